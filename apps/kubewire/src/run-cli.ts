@@ -74,22 +74,27 @@ async function runCommandLine(
       output: isVerbose ? { ...output, isVerbose } : output,
     })
   } catch (error) {
-    // A `UsageError` is an `ArgumentError`.
-    if (error instanceof ArgumentError) {
-      output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
-      return exitCode.usage
-    }
-    if (error instanceof InputError || error instanceof LimitError) {
-      output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
-      return exitCode.unreadable
-    }
-    if (error instanceof ClusterError) {
-      output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
-      return exitCode.unreachable
-    }
-    output.note(printInternalError(error))
-    return exitCode.internal
+    return reportError(error, entry, output)
   }
+}
+
+/** Prints the error that a command threw, and returns the exit code for it. */
+function reportError(error: unknown, entry: CommandEntry, output: Output): ExitCode {
+  // A `UsageError` is an `ArgumentError`.
+  if (error instanceof ArgumentError) {
+    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
+    return exitCode.usage
+  }
+  if (error instanceof InputError || error instanceof LimitError) {
+    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
+    return exitCode.unreadable
+  }
+  if (error instanceof ClusterError) {
+    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
+    return exitCode.unreachable
+  }
+  output.note(printInternalError(error))
+  return exitCode.internal
 }
 
 /**
@@ -113,15 +118,14 @@ function handleUnknownCommand(argv: readonly string[], output: Output): ExitCode
     output.note(`kubewire: unknown command ${quoteFound(first)}${suggestCommands(first)}\nSee 'kubewire --help'.\n`)
     return exitCode.usage
   }
-  const isHelp = argv.includes('--help') || argv.includes('-h')
-  if (isHelp) output.data(printOverview(subcommands))
-  else {
-    const found = argv[1] === undefined ? '' : `, found ${quoteFound(argv[1])}`
-    output.note(
-      `kubewire ${first}: expected ${subcommands.map(({ name }) => name.split(' ')[1]).join(' or ')}${found}\n`,
-    )
+  if (argv.includes('--help') || argv.includes('-h')) {
+    output.data(printOverview(subcommands))
+    return exitCode.fine
   }
-  return isHelp ? exitCode.fine : exitCode.usage
+  const expected = subcommands.map(({ name }) => name.split(' ')[1]).join(' or ')
+  const found = argv[1] === undefined ? '' : `, found ${quoteFound(argv[1])}`
+  output.note(`kubewire ${first}: expected ${expected}${found}\n`)
+  return exitCode.usage
 }
 
 // Returns a "did you mean" hint for a subcommand given without its group (`render`), or for a typo.

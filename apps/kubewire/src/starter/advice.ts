@@ -22,34 +22,29 @@ const remoteVersionAdvice =
  * output, remote charts), and what to do about it.
  */
 export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
-  // A remote chart or kustomize base that was not downloaded is listed in `skipped`. Its `values` are keyed by field
-  // path, such as `chart.version`.
-  const skippedValuePaths = inputs
-    .flatMap(({ skipped = [] }) => skipped)
-    .flatMap(({ values = {} }) => Object.keys(values))
-  const hasRemoteCharts = skippedValuePaths.some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
-  const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
-  // Find the repository's YAML files that no environment read. `() => true` accepts every path.
-  const unread = indexFiles(config)
-    .unread(readPaths, () => true)
-    .filter(mayAffectNetworking)
-  // `id` is the file's path in the repository, and `isValues` reports whether it looks like a Helm values file.
-  const reasonOf = ({ id, isValues }: UnreadFile): string => {
-    // Directories that start with `.helm` or `.k8s` do not count as hidden.
-    if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
-      return 'their directory is hidden, vendored or for tests'
-    return isValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
-  }
   return [
-    ...[...groupBy(unread, reasonOf)].flatMap(([reason, files]) =>
-      titledListLines(
-        `in no environment, since ${reason}`,
-        files.map(({ id }) => id),
-      ),
-    ),
+    ...adviceOnUnreadFiles(config, inputs),
     ...adviceOnTemplates(inputs.flatMap(({ templates = [] }) => templates)),
-    ...(hasRemoteCharts ? [remoteVersionAdvice] : []),
+    ...(hasRemoteVersions(inputs) ? [remoteVersionAdvice] : []),
   ]
+}
+
+/** Lists the repository's YAML files that no environment read, grouped by the reason. */
+function adviceOnUnreadFiles(config: Config, inputs: readonly Input[]): readonly string[] {
+  const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
+  const anyPath = (): boolean => true
+  const unread = indexFiles(config).unread(readPaths, anyPath).filter(mayAffectNetworking)
+  return [...groupBy(unread, whyUnread)].flatMap(([reason, files]) => {
+    const paths = files.map(({ id }) => id)
+    return titledListLines(`in no environment, since ${reason}`, paths)
+  })
+}
+
+function whyUnread({ id: path, isValues: looksLikeHelmValues }: UnreadFile): string {
+  // Directories that start with `.helm` or `.k8s` do not count as hidden.
+  if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(path))
+    return 'their directory is hidden, vendored or for tests'
+  return looksLikeHelmValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
 }
 
 function mayAffectNetworking({ id, text, isValues }: UnreadFile): boolean {
@@ -67,6 +62,13 @@ function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
   return [
     `diff fails on each change of these templates, since nothing renders them: ${names}. Either add values that turn them on, or list them under exclude if you do not deploy them`,
   ]
+}
+
+/** Reports whether an input names a version of a remote chart or kustomize base that was not downloaded. */
+function hasRemoteVersions(inputs: readonly Input[]): boolean {
+  // Such a chart or base is listed in `skipped`. Its `values` are keyed by field path, such as `chart.version`.
+  const fieldPaths = inputs.flatMap(({ skipped = [] }) => skipped).flatMap(({ values = {} }) => Object.keys(values))
+  return fieldPaths.some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
 }
 
 /** The ConfigMap entries under which ingress-nginx accepts snippets. */

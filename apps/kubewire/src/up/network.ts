@@ -10,47 +10,20 @@ import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inNamespace, ipBatch, mustRun, removeNamespace, splitCommand } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 
-/**
- * The preferred source addresses (IPv4, then IPv6) of the default routes. They make the connections of nginx and
- * `toolbox` come from their Pod IPs. Where none is given, the kernel chooses.
- */
-const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
+const addonPodIps = [demoNetwork.dnsPod, demoNetwork.ingressPod]
 
 /** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
 export async function createNetwork(plan: DemoPlan): Promise<void> {
   await writeResolvConf(plan)
-  const { node, addons, client, outside } = plan.namespaces
-  const addonPods = [demoNetwork.dnsPod, demoNetwork.ingressPod]
+  const { node, addons, client } = plan.namespaces
   for (const namespace of Object.values(plan.namespaces)) await createNamespace(namespace)
   for (const role of ['pods', 'addons', 'client', 'outside'] as const) await connect(plan, role)
-  await ipBatch(node, [
-    ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${nextHop('pods', network)}`),
-    ...addonPods.map((address) => `route add ${address} via ${nextHop('addons', address)}`),
-    ...demoNetwork.client.map((address) => `route add ${address} via ${nextHop('client', address)}`),
-    `route add ${demoNetwork.outsideSecond} via ${withoutPrefixLength(demoNetwork.outside[0])}`,
-    // The node needs a default route, because a packet to a Service address must be routable before kube-proxy's rules
-    // rewrite its destination.
-    `route add default via ${withoutPrefixLength(demoNetwork.outside[0])}`,
-    `route add default via ${withoutPrefixLength(demoNetwork.outside[1])}`,
-  ])
-  // The Pod IPs are assigned to the loopback devices. The node's routes above lead to them.
+  await addNodeRoutes(plan)
+  // The Pod IPs are assigned to the loopback devices. The node's routes lead to them.
   await ipBatch(client, addressLines('replace', demoNetwork.client, 'lo'))
-  await ipBatch(addons, addressLines('replace', addonPods, 'lo'))
-  for (const role of ['pods', 'addons', 'client'] as const) {
-    const [source4, source6] = sourceAddresses[role]
-    const src = (source: string | undefined): string => (source === undefined ? '' : ` src ${source}`)
-    const [via4, via6] = demoLinks[role].nodeAddresses
-    await ipBatch(plan.namespaces[role], [
-      `route add default via ${withoutPrefixLength(via4)}${src(source4)}`,
-      `route add default via ${withoutPrefixLength(via6)}${src(source6)}`,
-    ])
-  }
-  await ipBatch(outside, [
-    ...addressLines('replace', [demoNetwork.outsideSecond], 'lo'),
-    ...demoNetwork.loadBalancers.map(
-      (network) => `route add ${network} via ${withoutPrefixLength(demoNetwork.node[0])}`,
-    ),
-  ])
+  await ipBatch(addons, addressLines('replace', addonPodIps, 'lo'))
+  for (const role of ['pods', 'addons', 'client'] as const) await addDefaultRoutes(plan, role)
+  await configureOutside(plan)
   await mustRun(...splitCommand(inNamespace(node, 'sh', '-c', enableForwardingScript)))
 }
 
@@ -75,6 +48,46 @@ async function connect(plan: DemoPlan, role: keyof typeof demoLinks): Promise<vo
   await mustRun('ip', `link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`.split(' '))
   await ipBatch(node, [...addressLines('replace', nodeAddresses, nodeDevice), `link set ${nodeDevice} up`])
   await ipBatch(peer, [...addressLines('replace', addresses, device), `link set ${device} up`])
+}
+
+async function addNodeRoutes(plan: DemoPlan): Promise<void> {
+  const [outside4, outside6] = demoNetwork.outside
+  await ipBatch(plan.namespaces.node, [
+    ...demoNetwork.podNetworks.map((network) => `route add ${network} via ${nextHop('pods', network)}`),
+    ...addonPodIps.map((address) => `route add ${address} via ${nextHop('addons', address)}`),
+    ...demoNetwork.client.map((address) => `route add ${address} via ${nextHop('client', address)}`),
+    `route add ${demoNetwork.outsideSecond} via ${withoutPrefixLength(outside4)}`,
+    // The node needs a default route, because a packet to a Service address must be routable before kube-proxy's rules
+    // rewrite its destination.
+    `route add default via ${withoutPrefixLength(outside4)}`,
+    `route add default via ${withoutPrefixLength(outside6)}`,
+  ])
+}
+
+/**
+ * The preferred source addresses (IPv4, then IPv6) of the default routes. They make the connections of nginx and
+ * `toolbox` come from their Pod IPs. Where none is given, the kernel chooses.
+ */
+const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
+
+/** Routes all traffic from the network namespace `role` through the node. */
+async function addDefaultRoutes(plan: DemoPlan, role: keyof typeof sourceAddresses): Promise<void> {
+  const [source4, source6] = sourceAddresses[role]
+  const src = (source: string | undefined): string => (source === undefined ? '' : ` src ${source}`)
+  const [via4, via6] = demoLinks[role].nodeAddresses
+  await ipBatch(plan.namespaces[role], [
+    `route add default via ${withoutPrefixLength(via4)}${src(source4)}`,
+    `route add default via ${withoutPrefixLength(via6)}${src(source6)}`,
+  ])
+}
+
+/** Gives the external client its extra address, and routes to the load balancer addresses through the node. */
+async function configureOutside(plan: DemoPlan): Promise<void> {
+  const nodeIp = withoutPrefixLength(demoNetwork.node[0])
+  await ipBatch(plan.namespaces.outside, [
+    ...addressLines('replace', [demoNetwork.outsideSecond], 'lo'),
+    ...demoNetwork.loadBalancers.map((network) => `route add ${network} via ${nodeIp}`),
+  ])
 }
 
 // Writes a resolv.conf for each namespace. `ip netns exec` mounts /etc/netns/NAME/resolv.conf over the host's.

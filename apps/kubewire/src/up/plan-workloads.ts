@@ -49,22 +49,33 @@ export function planWorkloads(
   const steps = active
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
     .flatMap((workload) => workloadSteps(workload, pods, nodeName))
-  const owners = new Set(active.map((workload) => `${workload.kind} ${keyOf(workload)}`))
-  // Delete the Pods whose workload no longer exists.
-  for (const pod of pods) {
-    const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
-    const kind = demoWorkloadKinds.find((workloadKind) => ownerLabel(workloadKind) in labels)
-    if (kind !== undefined && !owners.has(`${kind} ${namespace}/${labels[ownerLabel(kind)]}`))
-      steps.push({ kind: 'delete-pod', namespace, name })
-  }
-  return [...steps, ...startSteps(pods)]
+  return [...steps, ...orphanSteps(active, pods), ...startSteps(pods)]
+}
+
+function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
+  const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
+  const ownedPods = pods.filter(
+    (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
+  )
+  const wanted = new Map(wantedPods(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
+  const existing = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
+  const steps: WorkloadStep[] = []
+  for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
+  for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
+  // A Pod counts as ready once it has an address, because `start-pod` sets both together.
+  const ready = ownedPods.filter(
+    (pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
+  ).length
+  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
+    steps.push({ kind: 'report', namespace, name, replicas: ready })
+  return steps
 }
 
 /**
  * Returns the Pods that a workload should have. A DaemonSet has no `replicas` and gets one Pod, which is right for the
  * demo's single node.
  */
-function podsOf(
+function wantedPods(
   { kind = '', metadata: { namespace = '', name = '' } = {}, spec = {} }: Workload,
   nodeName: string,
 ): readonly Pod[] {
@@ -86,22 +97,17 @@ function podsOf(
   })
 }
 
-function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
-  const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
-  const ownedPods = pods.filter(
-    (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
-  )
-  const wanted = new Map(podsOf(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
-  const existing = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
+/** Returns a step to delete each Pod whose workload no longer exists. */
+function orphanSteps(workloads: readonly Workload[], pods: readonly Pod[]): WorkloadStep[] {
+  const workloadKeys = new Set(workloads.map((workload) => `${workload.kind} ${keyOf(workload)}`))
   const steps: WorkloadStep[] = []
-  for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
-  for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
-  // A Pod counts as ready once it has an address, because `start-pod` sets both together.
-  const ready = ownedPods.filter(
-    (pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
-  ).length
-  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
-    steps.push({ kind: 'report', namespace, name, replicas: ready })
+  for (const pod of pods) {
+    const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
+    const ownerKind = demoWorkloadKinds.find((kind) => ownerLabel(kind) in labels)
+    if (ownerKind === undefined) continue
+    const ownerKey = `${ownerKind} ${namespace}/${labels[ownerLabel(ownerKind)]}`
+    if (!workloadKeys.has(ownerKey)) steps.push({ kind: 'delete-pod', namespace, name })
+  }
   return steps
 }
 

@@ -142,14 +142,17 @@ const statusesByKey: readonly (readonly [key: RegExp, statuses: readonly number[
 /** Returns the statuses that the annotations and `settings` can cause, including those of a snippet's `return`. */
 function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[] {
   const prefix = 'nginx.ingress.kubernetes.io/'
-  const annotations = Object.entries(metadata?.annotations ?? {}).flatMap(([key, value]) =>
-    key.startsWith(prefix) ? [[key.slice(prefix.length), value] as const] : [],
-  )
-  return [...Object.entries(settings), ...annotations].flatMap(([key, value]) => {
-    if (/^(?:permanent|temporal)-redirect-code$/.test(key)) return Number(value)
-    if (key.endsWith('-snippet')) return [...value.matchAll(/\breturn (\d{3})\b/g)].map(([, status]) => Number(status))
-    return statusesByKey.find(([pattern]) => pattern.test(key))?.[1] ?? []
-  })
+  const statuses = Object.entries(settings).flatMap(([key, value]) => statusesCausedBy(key, value))
+  for (const [key, value] of Object.entries(metadata?.annotations ?? {}))
+    if (key.startsWith(prefix)) statuses.push(...statusesCausedBy(key.slice(prefix.length), value))
+  return statuses
+}
+
+/** `key` is a ConfigMap key, or the name of an annotation without its prefix. */
+function statusesCausedBy(key: string, value: string): readonly number[] {
+  if (/^(?:permanent|temporal)-redirect-code$/.test(key)) return [Number(value)]
+  if (key.endsWith('-snippet')) return [...value.matchAll(/\breturn (\d{3})\b/g)].map(([, status]) => Number(status))
+  return statusesByKey.find(([pattern]) => pattern.test(key))?.[1] ?? []
 }
 
 /**
