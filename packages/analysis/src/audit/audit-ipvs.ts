@@ -32,25 +32,26 @@ export interface ProxyConfigurationText {
 /** Extracts the KubeProxyConfiguration documents from a YAML or JSON text, such as kubeadm's configuration. */
 export function proxyConfigurationsIn(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
   // Matches `kind` in YAML or JSON. The lookbehind skips escaped JSON inside a string.
-  const kind = /^kind: *["']?KubeProxyConfiguration\b|(?<!\\)"kind": *"KubeProxyConfiguration"/m
-  return text.split(/^---.*$/m).flatMap((document) => (kind.test(document) ? [{ object, text: document }] : []))
+  const kindPattern = /^kind: *["']?KubeProxyConfiguration\b|(?<!\\)"kind": *"KubeProxyConfiguration"/m
+  return text.split(/^---.*$/m).flatMap((document) => (kindPattern.test(document) ? [{ object, text: document }] : []))
 }
 
 /** Extracts the KubeProxyConfiguration documents from the ConfigMaps among `objects`. */
 export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly ProxyConfigurationText[] {
-  return objects
-    .filter((object): object is ConfigMap => object.kind === 'ConfigMap')
-    .flatMap(({ metadata: { name = '', namespace } = {}, data = {} }) =>
-      Object.entries(data ?? {}).flatMap(([key, value]) => {
-        const text = String(value)
-        const object = { kind: 'ConfigMap', name, ...(namespace && { namespace }) }
-        const found = proxyConfigurationsIn(text, object)
-        // kubeadm stores the configuration under this name and key. Accept it even without a `kind`, so that the parser
-        // reports the missing field.
-        const isKubeadmKey = name === 'kube-proxy' && key === 'config.conf'
-        return found.length === 0 && isKubeadmKey ? [{ object, text }] : found
-      }),
-    )
+  return objects.filter((object): object is ConfigMap => object.kind === 'ConfigMap').flatMap(configurationsInConfigMap)
+}
+
+function configurationsInConfigMap({ metadata = {}, data }: ConfigMap): readonly ProxyConfigurationText[] {
+  const { name = '', namespace } = metadata
+  return Object.entries(data ?? {}).flatMap(([key, value]) => {
+    const text = String(value)
+    const object = { kind: 'ConfigMap', name, ...(namespace && { namespace }) }
+    const found = proxyConfigurationsIn(text, object)
+    // kubeadm stores the configuration under this name and key. Accept it even without a `kind`, so that the parser
+    // reports the missing field.
+    const isKubeadmKey = name === 'kube-proxy' && key === 'config.conf'
+    return found.length === 0 && isKubeadmKey ? [{ object, text }] : found
+  })
 }
 
 /**
@@ -70,7 +71,8 @@ export function auditIpvs(
   const entries = parsed.flatMap(({ object, values }) => {
     if (values?.get('mode') !== 'ipvs') return []
     // Defaults depend on the mode, so apply them twice: to the configuration with the new mode, and to the IPVS one.
-    const changes = ipvsChanges(withDefaults(new Map([...values, ['mode', mode]])), withDefaults(values))
+    const afterSwitch = new Map([...values, ['mode', mode]])
+    const changes = ipvsChanges(withDefaults(afterSwitch), withDefaults(values))
     return [modeChange, ...changes].map(
       ({ field, change, action }): IpvsEntry => ({
         kind: 'ipvs',

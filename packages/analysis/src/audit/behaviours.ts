@@ -58,12 +58,7 @@ export const implicitBehaviours: readonly ImplicitBehaviour[] = [
     name: 'body-limit',
     summary: 'request bodies over 1 MB are rejected with 413 unless proxy-body-size is set',
     elsewhere: '',
-    find: (model) =>
-      model.settings['proxy-body-size'] === '1m'
-        ? model.servers.flatMap((server) =>
-            ingressesOf({ ...server, locations: server.locations.filter(hasDefaultBodyLimit) }),
-          )
-        : [],
+    find: ingressesWithDefaultBodyLimit,
   },
   {
     name: 'retries',
@@ -86,7 +81,7 @@ function hasTls(model: Model, host: string): boolean {
 }
 
 function ingressesOfServers({ servers }: Model, predicate: (server: Server) => boolean): ObjectRef[] {
-  return servers.filter(predicate).flatMap(ingressesOf)
+  return servers.filter(predicate).flatMap(({ locations }) => ingressesOf(locations))
 }
 
 /**
@@ -95,19 +90,25 @@ function ingressesOfServers({ servers }: Model, predicate: (server: Server) => b
  */
 function sharingHosts(accepted: readonly Ingress[]): ObjectRef[] {
   // `claimsOf` lists the host names that an Ingress uses. A name that is only in `spec.tls` adds no paths to the host.
-  const claims = accepted.flatMap((ingress) =>
-    claimsOf(ingress).flatMap(({ name, source }) =>
-      source === 'tls' ? [] : { name, object: refOf(ingress, 'Ingress') },
-    ),
-  )
-  return [...groupBy(claims, ({ name }) => name).values()]
-    .map((claimsOfHost) => claimsOfHost.map(({ object }) => object))
-    .filter((objects) => objects.some(({ namespace }) => namespace !== objects[0]?.namespace))
-    .flat()
+  const claims: { readonly host: string; readonly object: ObjectRef }[] = []
+  for (const ingress of accepted) {
+    for (const { name, source } of claimsOf(ingress))
+      if (source !== 'tls') claims.push({ host: name, object: refOf(ingress, 'Ingress') })
+  }
+  return [...groupBy(claims, ({ host }) => host).values()].flatMap((claimsOfHost) => {
+    const objects = claimsOfHost.map(({ object }) => object)
+    const namespaces = new Set(objects.map(({ namespace }) => namespace))
+    return namespaces.size > 1 ? objects : []
+  })
 }
 
-function ingressesOf({ locations }: Server): ObjectRef[] {
+function ingressesOf(locations: readonly Location[]): ObjectRef[] {
   return locations.map(({ route }) => route.ingress).filter((ref) => ref !== undefined)
+}
+
+function ingressesWithDefaultBodyLimit({ settings, servers }: Model): ObjectRef[] {
+  if (settings['proxy-body-size'] !== '1m') return []
+  return servers.flatMap(({ locations }) => ingressesOf(locations.filter(hasDefaultBodyLimit)))
 }
 
 function hasDefaultBodyLimit({ features }: Location): boolean {

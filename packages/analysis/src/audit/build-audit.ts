@@ -46,9 +46,7 @@ export function buildAudit(
   const { value: model } = translation
   // `predictSnippetFaults` adds the snippets and undefined variables that nginx itself is expected to reject.
   const problems = [...translation.problems, ...predictSnippetFaults(snapshot, translation)]
-  // The map keeps the last problem of each field. Errors go last, because an error decides what happens to the field.
-  const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
-  const problemAt = new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
+  const problemAt = problemsByField(problems)
   const accepted = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
   const entries = [
     ...annotationEntries(snapshot, problemAt),
@@ -64,52 +62,107 @@ export function buildAudit(
   )
 }
 
-/** Returns the entry for an Ingress field that the controller rejects. */
-function invalidFieldEntry({ object, path, message, fallback }: Problem): AuditEntry {
-  const detail = `${path}: ${message}; ${fallback}`
-  return { kind: 'behaviour', name: 'invalid-field', object, here: 'refused', detail, elsewhere: '' }
+/** Keyed by object and field path, such as `ConfigMap ingress-nginx/controller data["hsts"]`. */
+type ProblemsByField = ReadonlyMap<string, Problem>
+
+/** Keeps each field's last error, which decides what happens to the field, or else its last problem. */
+function problemsByField(problems: readonly Problem[]): ProblemsByField {
+  const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
+  return new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
 }
 
-/** Returns an entry for each object that a default behaviour of ingress-nginx affects, such as the HTTPS redirect. */
-function implicitEntries(model: Model, accepted: readonly Ingress[]): AuditEntry[] {
-  return implicitBehaviours.flatMap(({ name, summary: detail, elsewhere, find }): AuditEntry[] => {
-    const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
-    return [...unique.values()].map((object) => ({
-      kind: 'behaviour',
-      name,
-      object,
-      here: 'supported',
-      detail,
-      elsewhere,
-    }))
+function annotationEntries(snapshot: ClusterSnapshot, problemAt: ProblemsByField): AuditEntry[] {
+  return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
+    const object = refOf(ingress, 'Ingress')
+    return sortedEntries(ingress.metadata?.annotations)
+      .filter(([key]) => key.startsWith(annotationPrefix))
+      .map(([key, value]): AuditEntry => {
+        const name = key.slice(annotationPrefix.length)
+        const definition = annotations.find(({ names }) => names.includes(name))
+        const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
+        const difference = definition?.difference ?? differenceOfValue(name, value)
+        return {
+          kind: 'annotation',
+          name,
+          object,
+          value,
+          here: annotationStatus(problem, definition !== undefined, difference),
+          ...(definition === undefined ? {} : { risk: definition.risk }),
+          detail: detailOf(problem, difference, definition?.summary),
+          elsewhere: gatewayEquivalentOf(name),
+        }
+      })
   })
 }
 
+function annotationStatus(problem: Problem | undefined, isKnown: boolean, difference: string | undefined): HereStatus {
+  if (problem !== undefined) return statusOf(problem)
+  if (!isKnown) return 'unknown'
+  return difference === undefined ? 'supported' : 'changed'
+}
+
+interface SettingDefinition {
+  readonly summary: string
+  /** The nginx module that the setting needs. */
+  readonly module?: string
+  /** How ingress-ts intentionally differs from ingress-nginx for this setting. */
+  readonly difference?: string
+}
+
+function settingEntries(
+  snapshot: ClusterSnapshot,
+  problemAt: ProblemsByField,
+  configMap: string | undefined,
+): AuditEntry[] {
+  const [namespace = '', name = ''] = (configMap ?? '').split('/')
+  const object = { kind: 'ConfigMap', namespace, name }
+  return sortedEntries(snapshot.configMaps.get(name, namespace)?.data).map(([key, value]): AuditEntry => {
+    const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as SettingDefinition | undefined
+    const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
+    const difference = setting?.difference ?? differenceOfValue(key, value)
+    return {
+      kind: 'setting',
+      name: key,
+      object,
+      value,
+      here: settingStatus(problem, setting, difference),
+      detail: detailOf(problem, difference, setting?.summary),
+      elsewhere: '',
+    }
+  })
+}
+
+function settingStatus(
+  problem: Problem | undefined,
+  setting: SettingDefinition | undefined,
+  difference: string | undefined,
+): HereStatus {
+  if (setting === undefined) return 'unknown'
+  if (problem !== undefined) return statusOf(problem)
+  // ingress-ts traces with Lua, and does not load nginx's OpenTelemetry module.
+  if (setting.module === 'opentelemetry') return 'unavailable'
+  return difference ? 'changed' : 'supported'
+}
+
+/** Describes an annotation or ConfigMap key by its problem, its difference from ingress-nginx, or else its summary. */
+function detailOf(problem: Problem | undefined, difference: string | undefined, summary: string | undefined): string {
+  if (problem !== undefined) return `${problem.message}; ${problem.fallback}`
+  return difference ?? summary ?? 'unknown name, ignored'
+}
+
 /**
- * Returns an entry for each host name that `--host-ownership` rejects, or would reject if it were enabled. That flag
- * reserves each host name for one namespace, and rejects the claims of other namespaces to it.
+ * Describes a difference from ingress-nginx that depends on the value. Only ModSecurity rules have such differences.
  */
-function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
-  // A claimant is an Ingress or Gateway API object that uses host names. `recordedOwners` reads the current owners from
-  // the ConfigMap in which the controller stores them.
-  const claimants = claimantsOf(snapshot, options)
-  const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
-  const verb = options.hostOwnership ? 'rejects' : 'would reject'
-  // An object claims a name once for its rules and once for TLS. Report the name only once.
-  const byName = (object: string) => new Map(rejected.get(object)?.map(({ name, message }) => [name, message]))
-  return claimants.flatMap(({ ref: object }) =>
-    [...byName(printRef(object))].map(
-      ([name, message]): AuditEntry => ({
-        kind: 'behaviour',
-        name: 'host-ownership',
-        object,
-        value: name,
-        here: options.hostOwnership ? 'refused' : 'supported',
-        detail: `--host-ownership ${verb} this claim: ${message}`,
-        elsewhere: '',
-      }),
-    ),
-  )
+function differenceOfValue(name: string, value: string): string | undefined {
+  return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
+}
+
+/** Returns the status of an annotation or ConfigMap key for which a problem was found. */
+function statusOf({ code, severity, path }: Problem): HereStatus {
+  // A warning for `auth-request-redirect` is not a rejection. ingress-ts applies the value, and the warning only says
+  // that ingress-nginx treats it differently.
+  if (severity === 'warning' && path === annotationPath('auth-request-redirect')) return 'changed'
+  return code.endsWith('_UNAVAILABLE') ? 'unavailable' : 'refused'
 }
 
 /**
@@ -136,95 +189,50 @@ function serverBlockEntries(model: Model): AuditEntry[] {
   })
 }
 
-/** Problems, keyed by the object and field path that they concern. */
-type Problems = ReadonlyMap<string, Problem>
-
-function annotationEntries(snapshot: ClusterSnapshot, problemAt: Problems): AuditEntry[] {
-  return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
-    const object = refOf(ingress, 'Ingress')
-    return sortedEntries(ingress.metadata?.annotations)
-      .filter(([key]) => key.startsWith(annotationPrefix))
-      .map(([key, value]): AuditEntry => {
-        const name = key.slice(annotationPrefix.length)
-        const definition = annotations.find(({ names }) => names.includes(name))
-        const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
-        const difference = definition?.difference ?? differenceOfValue(name, value)
-        return {
-          kind: 'annotation',
-          name,
-          object,
-          value,
-          here: annotationStatus(problem, definition !== undefined, difference),
-          ...(definition === undefined ? {} : { risk: definition.risk }),
-          detail:
-            problem === undefined
-              ? (difference ?? definition?.summary ?? 'unknown name, ignored')
-              : `${problem.message}; ${problem.fallback}`,
-          elsewhere: gatewayEquivalentOf(name),
-        }
-      })
-  })
-}
-
-function annotationStatus(problem: Problem | undefined, isKnown: boolean, difference: string | undefined): HereStatus {
-  if (problem !== undefined) return statusOf(problem)
-  if (!isKnown) return 'unknown'
-  return difference === undefined ? 'supported' : 'changed'
-}
-
-interface SettingDefinition {
-  readonly summary: string
-  /** The nginx module that the setting needs. */
-  readonly module?: string
-  /** How ingress-ts intentionally differs from ingress-nginx for this setting. */
-  readonly difference?: string
-}
-
-function settingStatus(
-  problem: Problem | undefined,
-  setting: SettingDefinition | undefined,
-  difference: string | undefined,
-): HereStatus {
-  if (setting === undefined) return 'unknown'
-  if (problem !== undefined) return statusOf(problem)
-  // ingress-ts traces with Lua, and does not load nginx's OpenTelemetry module.
-  if (setting.module === 'opentelemetry') return 'unavailable'
-  return difference ? 'changed' : 'supported'
-}
-
-function settingEntries(snapshot: ClusterSnapshot, problemAt: Problems, configMap: string | undefined): AuditEntry[] {
-  const [namespace = '', name = ''] = (configMap ?? '').split('/')
-  const object = { kind: 'ConfigMap', namespace, name }
-  return sortedEntries(snapshot.configMaps.get(name, namespace)?.data).map(([key, value]): AuditEntry => {
-    const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as SettingDefinition | undefined
-    const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
-    const difference = setting?.difference ?? differenceOfValue(key, value)
-    return {
-      kind: 'setting',
-      name: key,
-      object,
-      value,
-      here: settingStatus(problem, setting, difference),
-      detail:
-        problem === undefined
-          ? (difference ?? setting?.summary ?? 'unknown name, ignored')
-          : `${problem.message}; ${problem.fallback}`,
-      elsewhere: '',
-    }
-  })
-}
-
 /**
- * Describes a difference from ingress-nginx that depends on the value. Only ModSecurity rules have such differences.
+ * Returns an entry for each host name that `--host-ownership` rejects, or would reject if it were enabled. That flag
+ * reserves each host name for one namespace, and rejects the claims of other namespaces to it.
  */
-function differenceOfValue(name: string, value: string): string | undefined {
-  return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
+function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
+  // A claimant is an Ingress or Gateway API object that uses host names. `recordedOwners` reads the current owners from
+  // the ConfigMap in which the controller stores them.
+  const claimants = claimantsOf(snapshot, options)
+  const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
+  const verb = options.hostOwnership ? 'rejects' : 'would reject'
+  return claimants.flatMap(({ ref: object }) => {
+    // An object claims a name once for its rules and once for TLS. Report the name only once.
+    const messageByHost = new Map(rejected.get(printRef(object))?.map(({ name, message }) => [name, message]))
+    return [...messageByHost].map(
+      ([host, message]): AuditEntry => ({
+        kind: 'behaviour',
+        name: 'host-ownership',
+        object,
+        value: host,
+        here: options.hostOwnership ? 'refused' : 'supported',
+        detail: `--host-ownership ${verb} this claim: ${message}`,
+        elsewhere: '',
+      }),
+    )
+  })
 }
 
-/** Returns the status of an annotation or ConfigMap key for which a problem was found. */
-function statusOf({ code, severity, path }: Problem): HereStatus {
-  // A warning for `auth-request-redirect` is not a rejection. ingress-ts applies the value, and the warning only says
-  // that ingress-nginx treats it differently.
-  if (severity === 'warning' && path === annotationPath('auth-request-redirect')) return 'changed'
-  return code.endsWith('_UNAVAILABLE') ? 'unavailable' : 'refused'
+/** Returns the entry for an Ingress field that the controller rejects. */
+function invalidFieldEntry({ object, path, message, fallback }: Problem): AuditEntry {
+  const detail = `${path}: ${message}; ${fallback}`
+  return { kind: 'behaviour', name: 'invalid-field', object, here: 'refused', detail, elsewhere: '' }
+}
+
+/** Returns an entry for each object that a default behaviour of ingress-nginx affects, such as the HTTPS redirect. */
+function implicitEntries(model: Model, accepted: readonly Ingress[]): AuditEntry[] {
+  return implicitBehaviours.flatMap(({ name, summary: detail, elsewhere, find }): AuditEntry[] => {
+    const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
+    return [...unique.values()].map((object) => ({
+      kind: 'behaviour',
+      name,
+      object,
+      here: 'supported',
+      detail,
+      elsewhere,
+    }))
+  })
 }
