@@ -163,29 +163,31 @@ async function runRound(
     // The cluster zones, such as `cluster.local.`. "Forward" is the opposite of reverse here, not the plugin.
     const zones = forwardZones(server)
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
-    if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
+    const isFirstRound = toRepeat === undefined
+    if (isFirstRound) for (const { zone } of zones) await checkServed(ports, zone)
     const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
     const sampleQueries = toRepeat ?? dnsSampleQueries(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
-    const inferredServices = assumedServices(input)
-    const results = await mapConcurrently(sampleQueries, async (sampleQuery, index) => {
+    const servicesWithAssumedData = assumedServices(input)
+    const resultsOrSkipped = await mapConcurrently(sampleQueries, async (sampleQuery, index) => {
       ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
       const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
       const answer = await listener.answer(query)
       if (answer.kind !== 'reply' || needsUpstream(sampleQuery, answer.reply)) return upstreamResult(sampleQuery)
-      const isAssumed = inferredServices.has(sampleQuery.service ?? '')
+      const isAssumed = servicesWithAssumedData.has(sampleQuery.service ?? '')
       return resultOf(sampleQuery, await ports.ask(query), answer.reply, { isAssumed, changes })
     })
-    const answered = new Set(results.map((result) => result?.sampleQuery.name))
+    const results = resultsOrSkipped.filter((result) => result !== undefined)
+    const namesWithResult = new Set(results.map(({ sampleQuery }) => sampleQuery.name))
     // The names from a Service or the Corefile for which every query was skipped.
-    const forwarded = sampleQueries.flatMap(({ name, isConfiguredName }) =>
-      isConfiguredName && !answered.has(name) ? name : [],
-    )
+    const forwarded = sampleQueries
+      .filter(({ name, isConfiguredName }) => isConfiguredName && !namesWithResult.has(name))
+      .map(({ name }) => name)
     const notes = [
       ...noteOn('not read, and taken as empty', [...unread]),
       ...noteOn('not asked, because they would be forwarded', forwarded),
     ]
-    return { results: results.filter((result) => result !== undefined), notes }
+    return { results, notes }
   } finally {
     server.close()
   }
@@ -231,14 +233,15 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
  */
 function symptomOf(theirs: Reply, ours: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
   const theirRecords = new Set(printData(theirs.answer))
-  const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
-  if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return undefined
+  const ourRecords = printData(ours.answer)
+  const onlyOurs = ourRecords.filter((line) => !theirRecords.has(line))
+  if (onlyOurs.length === 0 || theirs.rcode === rcode.REFUSED) return undefined
   // Kubewire names the endpoint `fd00::` as `fd00--0`. Older CoreDNS omits the final 0.
-  if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
+  if (onlyOurs.every((line) => line.includes('--0.'))) return 'endpoint name'
   // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
-  const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length
+  const isTheirsSubset = theirRecords.size + onlyOurs.length === ourRecords.length
   const ptrToDashedIp = / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./
-  return isSubset && lacking.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
+  return isTheirsSubset && onlyOurs.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
 }
 
 /**

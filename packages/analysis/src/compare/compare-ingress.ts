@@ -82,17 +82,12 @@ export function compareIngress(
   { config, flags = {}, runningVersion, isPartial, progress }: IngressCompareOptions,
 ): Comparison {
   const running = readNginxConf(config)
-  const ipv6 = listensOnIpv6(running)
-  // The first call detects the controller's flags in the input. The second translates the Ingresses with those flags,
-  // the IPv6 setting of the running nginx.conf, and the user's flags, which take precedence.
-  const detected = findController(input, flags)
-  const controller = findController(input, { ...detected.options, ...detected.args, ipv6, ...definedOptions(flags) })
-  const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.args?.configMap)
+  const { controller, configMapNote } = inferController(input, flags, running)
   // The range of ingress-nginx versions that could have generated the running nginx.conf.
   const possibleVersions = versionsOf(running)
   // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
   const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
-    (one) => runningVersion || isWithin(one, possibleVersions),
+    (candidate) => runningVersion || isWithin(candidate, possibleVersions),
   )
   // Otherwise assume the oldest possible version, so that no change since then is missed.
   const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
@@ -126,6 +121,22 @@ export function compareIngress(
   ]
   if (isPartial) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
   return comparisonOf('requests', results, { limits: limitations, read: inputNotes, changes: context.changes })
+}
+
+/**
+ * Translates the Ingresses with the controller's flags as detected in the input, the IPv6 setting of the running
+ * nginx.conf, and the user's `flags`, which take precedence.
+ */
+function inferController(
+  input: Input,
+  flags: IngressOptions,
+  running: readonly SourceNode[],
+): { readonly controller: InferredController; readonly configMapNote: string } {
+  const ipv6 = listensOnIpv6(running)
+  const detected = findController(input, flags)
+  const controller = findController(input, { ...detected.options, ...detected.args, ipv6, ...definedOptions(flags) })
+  const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.args?.configMap)
+  return { controller, configMapNote }
 }
 
 function listensOnIpv6(config: readonly SourceNode[]): boolean {
@@ -179,14 +190,14 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       running: printResult(theirs),
       kubewire: printResult(ours),
     }
-    const cause = theirs.uncertainty ?? ours.uncertainty
-    if (cause !== undefined) return { verdict: 'not compared' as const, cause, witness: sample }
+    const uncertainty = theirs.uncertainty ?? ours.uncertainty
+    if (uncertainty !== undefined) return { verdict: 'not compared' as const, cause: uncertainty, witness: sample }
     if (finding !== undefined) return explainRequestDifference(finding, theirs, ours, context)
-    const contextKey = theirs.contextKey + ours.contextKey
+    const locationsKey = theirs.contextKey + ours.contextKey
     const differences =
-      differencesAt.get(contextKey) ??
+      differencesAt.get(locationsKey) ??
       differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
-    differencesAt.set(contextKey, differences)
+    differencesAt.set(locationsKey, differences)
     if (differences.length > 0)
       return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
     return compareSnippetRules(theirs, ours, sample)

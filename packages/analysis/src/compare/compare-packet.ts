@@ -65,18 +65,20 @@ function causeOf(running: PacketResult, generated: PacketResult): string | undef
   if (isSameDistribution(running.outcomes, generated.outcomes))
     return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
   // `outcomes` maps each outcome, such as `drop` or `10.244.1.5:80 masqueraded`, to its probability.
-  const outcomeKeys = ({ outcomes }: PacketResult): string => [...outcomes.keys()].sort().join()
-  const targets = (result: PacketResult): string => outcomeKeys(result).replaceAll(' masqueraded', '')
-  if (targets(running) === targets(generated))
-    return outcomeKeys(running) === outcomeKeys(generated)
-      ? 'other shares of the endpoints'
-      : 'other masquerading; --config must be that of the node'
+  const runningOutcomes = [...running.outcomes.keys()].sort().join()
+  const generatedOutcomes = [...generated.outcomes.keys()].sort().join()
+  if (runningOutcomes === generatedOutcomes) return 'other shares of the endpoints'
+  const runningTargets = runningOutcomes.replaceAll(' masqueraded', '')
+  const generatedTargets = generatedOutcomes.replaceAll(' masqueraded', '')
+  if (runningTargets === generatedTargets) return 'other masquerading; --config must be that of the node'
   // `untouched` means that no rule translated the packet's destination.
-  if (targets(running) === 'untouched') return 'only Kubewire has a rule'
-  if (targets(generated) === 'untouched') return 'only the node has a rule'
-  return [running, generated].some(({ outcomes }) => outcomes.has('drop') || outcomes.has('reject'))
-    ? 'refused otherwise'
-    : 'other endpoints'
+  if (runningTargets === 'untouched') return 'only Kubewire has a rule'
+  if (generatedTargets === 'untouched') return 'only the node has a rule'
+  return mayDropOrReject(running) || mayDropOrReject(generated) ? 'refused otherwise' : 'other endpoints'
+}
+
+function mayDropOrReject({ outcomes }: PacketResult): boolean {
+  return outcomes.has('drop') || outcomes.has('reject')
 }
 
 function printResult({ outcomes, affinitySeconds, unknown }: PacketResult): string {

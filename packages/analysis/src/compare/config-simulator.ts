@@ -110,6 +110,18 @@ export function configSimulator(
   }
 }
 
+/**
+ * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
+ * so the request continues, and `certificateRequirements` reports it as a requirement.
+ */
+const subjectCheck = 'certificate_name'
+
+function withoutSubjectCheck(node: SourceNode): SourceNode {
+  const [variable, operator, pattern = ''] = node.args
+  const isCheck = node.name === 'if' && variable === '$ssl_client_s_dn' && operator === '!~'
+  return isCheck ? { ...node, name: subjectCheck, args: [pattern], children: [] } : node
+}
+
 /** nginx uses only the `allow` and `deny` directives of the innermost block that has any. */
 function addressFilterOf(levels: Levels): AddressFilter {
   const hasAccessRules = (level: readonly SourceNode[]): boolean =>
@@ -126,29 +138,23 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   // If nginx answers the request itself, only the listener, TLS and response header directives matter.
   if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
   // Drop the directives of the upstream modules that do not handle this request. `by` is a directive like `grpc_pass`.
-  const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
-  const directives = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
-  // With `auth-keepalive`, Lua code sends the auth subrequest to `$auth_path`, in place of `auth_request`.
-  const authLocation = locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path'])
-  for (const [name, value] of directivesAt([authLocation]))
-    if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) directives.set(`auth_request: ${name}`, value)
+  const unusedPrefixes = ['proxy_', 'grpc_', 'fastcgi_'].filter((prefix) => !outcome.by.startsWith(prefix))
+  const directives = new Map(all.filter(([name]) => !unusedPrefixes.some((prefix) => name.startsWith(prefix))))
+  for (const [name, value] of authSubrequestDirectives(levels, variables))
+    directives.set(`auth_request: ${name}`, value)
   const mirror = argumentOf(levels, 'mirror')
   if (mirror !== undefined) directives.set('mirror', subrequestUrl(levels, mirror))
   // Before 1.12, ingress-nginx passes `global-rate-limit` as an argument of its Lua call. 0 means no limit.
   const limit = luaValue(effectiveDirectives(levels, 'rewrite_by_lua_block')[0]?.code, 'limit') ?? '0'
-  return limit === '0' ? directives : directives.set('global-rate-limit', limit)
+  if (limit !== '0') directives.set('global-rate-limit', limit)
+  return directives
 }
 
-/**
- * A pseudo-directive that replaces the `if` which checks the subject of a client certificate. The simulator ignores it,
- * so the request continues, and `certificateRequirements` reports it as a requirement.
- */
-const subjectCheck = 'certificate_name'
-
-function withoutSubjectCheck(node: SourceNode): SourceNode {
-  const [variable, operator, pattern = ''] = node.args
-  const isCheck = node.name === 'if' && variable === '$ssl_client_s_dn' && operator === '!~'
-  return isCheck ? { ...node, name: subjectCheck, args: [pattern], children: [] } : node
+/** Returns the directives that set the headers, method and caching of the request's auth subrequest. */
+function authSubrequestDirectives(levels: Levels, variables: Trace['variables']): readonly [string, string][] {
+  // With `auth-keepalive`, Lua code sends the auth subrequest to `$auth_path`, in place of `auth_request`.
+  const location = locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path'])
+  return [...directivesAt([location])].filter(([name]) => /^proxy_(?:set_header|method|cache_valid)/.test(name))
 }
 
 function argumentOf(levels: Levels, name: string): string | undefined {
@@ -177,20 +183,24 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Acce
       text: `answers ${Number.parseInt(errorPage.what, 10)} with a page of ${outcome.upstream}`,
     }
   if (outcome.upstream === defaultBackendName) return notServed
-  const signIn = effectiveDirectives(levels, 'error_page')
-    .find(({ args }) => args[0] === '401')
-    ?.args.at(-1)
   return {
     outcome: 'admitted',
     text: printOutcome(outcome),
     guards: backendTlsGuards(trace),
     details: {
       protocol: outcome.by,
-      'sign-in page': withoutPassword(effectiveDirectives([locationNamed(levels, signIn)], 'return')[0]?.args[1]),
+      'sign-in page': signInUrl(levels),
       'client certificates': argumentOf(levels, 'ssl_verify_client')?.replace(/^off$/, ''),
       'allowed origin': request.headers?.['origin'] && responseHeaders['access-control-allow-origin'],
     },
   }
+}
+
+/** Returns the URL to which the location named in `error_page 401` redirects, without any password. */
+function signInUrl(levels: Levels): string | undefined {
+  const errorPage = effectiveDirectives(levels, 'error_page').find(({ args }) => args[0] === '401')
+  const location = locationNamed(levels, errorPage?.args.at(-1))
+  return withoutPassword(effectiveDirectives([location], 'return')[0]?.args[1])
 }
 
 /**
@@ -225,13 +235,14 @@ function authRequirements(
   if (satisfiesAny && checks.some(({ node }) => node?.name === 'allow')) return []
   const checkOf = (...names: readonly string[]) => checks.find(({ node }) => names.includes(node?.name ?? ''))?.node
   const needsPassword = checkOf('auth_basic') !== undefined || (argumentOf(levels, 'auth_digest') ?? 'off') !== 'off'
+  const requirements: AuthRequirement[] = []
+  if (needsPassword) requirements.push({ kind: 'basic authentication', accepts: ['a password'] })
   const subrequest = checkOf('auth_request', 'access_by_lua_block')
-  const requirements: AuthRequirement[] = needsPassword
-    ? [{ kind: 'basic authentication', accepts: ['a password'] }]
-    : []
-  if (subrequest === undefined) return requirements
-  const url = subrequestUrl(levels, subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path'])
-  return [...requirements, { kind: 'external authentication', accepts: [url] }]
+  if (subrequest !== undefined) {
+    const path = subrequest.name === 'auth_request' ? subrequest.args[0] : variables['auth_path']
+    requirements.push({ kind: 'external authentication', accepts: [subrequestUrl(levels, path)] })
+  }
+  return requirements
 }
 
 /**

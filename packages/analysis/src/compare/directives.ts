@@ -78,24 +78,33 @@ export function directivesAt(levels: Levels): Directives {
   return directives
 }
 
+/** One entry of `Directives`. */
+type Entry = readonly [name: string, value: string]
+
 /** Converts a directive to name and value pairs that are comparable between the controllers. */
-function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: string, value: string])[] {
+function entriesOf(node: SourceNode, levels: Levels): readonly Entry[] {
   const { name, args } = node
   const [first = '', ...rest] = args
   if (/^(?:\w+_set_header|add_header|error_page)$/.test(name))
     return [[`${name} ${first.toLowerCase()}`, rest.join(' ')]]
   if (name.startsWith('more_set_')) return [[`${name} ${first.split(':')[0]?.toLowerCase()}`, args.join(' ')]]
-  if (name === 'limit_req' || name === 'limit_conn')
-    return [[name, [...rest, ...zoneOf(node, levels.slice(0, 1))].join(' ')]]
+  if (name === 'limit_req' || name === 'limit_conn') {
+    const http = levels.slice(0, 1)
+    return [[name, [...rest, ...zoneOf(node, http)].join(' ')]]
+  }
   // The file names differ, so compare only whether the directive is present.
   if (name === 'ssl_dhparam' || name === 'ssl_session_ticket_key') return [[name, 'a file']]
   // Without `ssl_dhparam`, nginx offers no DHE cipher.
   if (name === 'ssl_ciphers' && effectiveDirectives(levels, 'ssl_dhparam').length === 0)
     return [[name, first.replaceAll(/:DHE-[\w-]+/g, '')]]
-  if (name !== 'listen') return [[name, printNode(node).slice(name.length + 1)]]
-  const socket = [first, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((flag) => rest.includes(flag))].join(' ')
+  if (name === 'listen') return listenEntries(node)
+  return [[name, printNode(node).slice(`${name} `.length)]]
+}
+
+function listenEntries({ name, args: [address = '', ...flags] }: SourceNode): readonly Entry[] {
+  const socket = [address, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((flag) => flags.includes(flag))].join(' ')
   // Older versions enable HTTP/2 with a `listen` flag, and newer ones with `http2 on`.
-  return [[name, socket], ...(rest.includes('http2') ? [['http2', 'on'] as const] : [])]
+  return [[name, socket], ...(flags.includes('http2') ? [['http2', 'on'] as const] : [])]
 }
 
 /**
@@ -111,10 +120,10 @@ function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly
   //   geo $remote_addr $exempt { default 0; 10.0.0.0/8 1; }
   //   map $exempt $limit { 0 $binary_remote_addr; 1 ""; }
   const map = effectiveDirectives(http, 'map').find(({ args }) => args[1] === key)
-  const exempt = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
-  const ranges = exempt?.children.flatMap((range) => (range.args[0] === '1' ? `except ${range.name}` : [])) ?? []
+  const geo = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
+  const exemptRanges = (geo?.children ?? []).filter(({ args }) => args[0] === '1').map((range) => range.name)
   const realKey = effectiveDirectives([map?.children ?? []], '0')[0]?.args[0] ?? key
-  return [...rate, `by ${realKey}`, ...ranges.sort()]
+  return [...rate, `by ${realKey}`, ...exemptRanges.sort().map((range) => `except ${range}`)]
 }
 
 /** Prints a directive or block on one line. */

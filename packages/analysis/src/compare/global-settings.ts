@@ -49,18 +49,26 @@ export function luaDifferences(
  * referers are compared even if only one configuration has them.
  */
 export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
-  const mapsOf = (config: Config): Config =>
-    ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
-  const comparableMaps = (config: Config, other: Config): ReadonlyMap<string, string> => {
-    // The last argument of a `map` or `geo` block is the variable that it defines.
-    const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
-    // The two controllers compute these variables differently, so their definitions are not comparable.
-    for (const name of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
-      names.delete(name)
-    const maps = mapsOf(config).filter(({ args }) => names.has(args.at(-1)))
-    return new Map(maps.map(({ args, children }) => [`map ${args.at(-1)}`, children.map(printNode).sort().join('; ')]))
-  }
   return differingDirectives(comparableMaps(running, ours), comparableMaps(ours, running))
+}
+
+/** Returns the sorted entries of each block of `config` that is compared with `other`, keyed like `map $block_ua`. */
+function comparableMaps(config: Config, other: Config): ReadonlyMap<string, string> {
+  const variables = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(definedVariable)])
+  // The two controllers compute these variables differently, so their definitions are not comparable.
+  for (const variable of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
+    variables.delete(variable)
+  const maps = mapsOf(config).filter((map) => variables.has(definedVariable(map)))
+  return new Map(maps.map((map) => [`map ${definedVariable(map)}`, map.children.map(printNode).sort().join('; ')]))
+}
+
+function mapsOf(config: Config): readonly SourceNode[] {
+  return ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
+}
+
+/** Returns the variable that a `map` or `geo` block defines. */
+function definedVariable({ args }: SourceNode): string | undefined {
+  return args.at(-1)
 }
 
 /**
@@ -68,18 +76,19 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
  * SSL passthrough and Gateways are ignored, unless the running configuration has the same port.
  */
 export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
+  // Maps a label such as `TCP port 5432` to Kubewire's backend. That is named as in ingress-nginx, such as
+  // `tcp-shop-db-5432`, so that the two are comparable.
   const backends = new Map(
-    // Name Kubewire's backends as ingress-nginx does, such as `tcp-shop-db-5432`, so that the two are comparable.
     stream.map(({ protocol, port, service, servicePort }) => [
       `${protocol} port ${port}`,
       `${protocol.toLowerCase()}-${service.namespace}-${service.name}-${servicePort}`,
     ]),
   )
-  const theirs = streamPorts(running, new Map())
+  const runningPorts = streamPorts(running, new Map())
   // `backends` has only the ports of the tcp-services and udp-services ConfigMaps. Any other port of Kubewire is one of
   // its additional listeners.
-  const ourPorts = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || theirs.has(port))
-  return differingDirectives(theirs, new Map(ourPorts))
+  const ourPorts = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || runningPorts.has(port))
+  return differingDirectives(runningPorts, new Map(ourPorts))
 }
 
 /**

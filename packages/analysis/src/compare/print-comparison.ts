@@ -8,8 +8,6 @@ import { markdownList, markdownRow, printJson } from '../report/escape.ts'
 import { printAdvice } from '../versions/running-version.ts'
 import type { CauseGroup, ComparedSample, Comparison } from './comparison.ts'
 
-const titles = { different: 'Different', notCompared: 'Not compared' } as const
-
 /**
  * Formats a comparison. JSON lists every sample that differs or was not compared, grouped by cause (a group's
  * `witnesses`). Unless `isVerbose` is set, text and Markdown show at most one sample for each host or Service under
@@ -21,33 +19,41 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
   const total = counts.same + counts.different + counts.notCompared
   const head = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared`
   const [printGroup, printList] = format === 'text' ? [groupText, listText] : [groupMarkdown, markdownList]
-  const groups = (['different', 'notCompared'] as const).flatMap((key) =>
-    result[key].map((group) => {
-      const bySubject = groupBy(group.witnesses, ({ subject, question }) => subject ?? question)
-      const firstPerSubject = [...bySubject.values()].flatMap((samples) => samples.slice(0, 1))
-      const title = `${titles[key]}: ${group.cause} (${firstPerSubject.length} affected)`
-      return printGroup(title, isVerbose ? group : { ...group, witnesses: mergeEqualResults(firstPerSubject) })
-    }),
-  )
+  const printCause = (heading: string, group: CauseGroup): string => {
+    const examples = firstPerSubject(group.witnesses)
+    const title = `${heading}: ${group.cause} (${examples.length} affected)`
+    return printGroup(title, isVerbose ? group : { ...group, witnesses: mergeEqualResults(examples) })
+  }
   // `changes` are the behaviour changes since the running version. One with a `setting` can be undone by that ConfigMap
   // key or flag.
   return [
     printList(head, inputNotes).trimStart(),
     printList("Settings that keep today's behaviour:", changes.filter(({ setting }) => setting).map(printAdvice)),
-    ...groups,
+    ...result.different.map((group) => printCause('Different', group)),
+    ...result.notCompared.map((group) => printCause('Not compared', group)),
     printList('Other changes since the running version:', changes.filter(({ setting }) => !setting).map(printAdvice)),
     printList('This comparison cannot show:', limits),
   ].join('')
 }
 
+function subjectOf({ subject, question }: ComparedSample): string {
+  return subject ?? question
+}
+
+function firstPerSubject(samples: readonly ComparedSample[]): readonly ComparedSample[] {
+  return [...groupBy(samples, subjectOf).values()].flatMap((group) => group.slice(0, 1))
+}
+
 /** Merges samples that have the same pair of results into one example, which names the others. */
 function mergeEqualResults(samples: readonly ComparedSample[]): readonly ComparedSample[] {
-  return [...groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`).values()].flatMap(
-    ([first, ...others]) => {
-      const names = others.map(({ subject, question }) => subject ?? question).join(', ')
-      return first === undefined ? [] : { ...first, question: first.question + (names && `; likewise ${names}`) }
-    },
-  )
+  const byResults = groupBy(samples, ({ running, kubewire }) => `${running}\n${kubewire}`)
+  const merged: ComparedSample[] = []
+  for (const [first, ...others] of byResults.values()) {
+    if (first === undefined) continue
+    const names = others.map(subjectOf).join(', ')
+    merged.push({ ...first, question: names === '' ? first.question : `${first.question}; likewise ${names}` })
+  }
+  return merged
 }
 
 function listText(title: string, lines: readonly string[]): string {

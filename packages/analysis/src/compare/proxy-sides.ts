@@ -120,16 +120,11 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       const visitedChains = new Set(outcomes.flatMap(({ chains }) => chains))
       const rules = [...visitedChains].flatMap((chain) => table.chains.get(chain)?.rules ?? [])
       // A `remember` action adds the client to an affinity set, whose timeout is the affinity timeout.
-      const [affinity] = rules.flatMap(({ action }) => (action.kind === 'remember' ? action.set : []))
+      const [affinitySet] = rules.flatMap(({ action }) => (action.kind === 'remember' ? action.set : []))
       return {
         outcomes: distributionOf(outcomes),
-        affinitySeconds: table.sets.get(affinity ?? '')?.timeoutSeconds ?? 0,
-        sourceRanges: rules.flatMap(({ when, action }) => {
-          const drops = action.kind === 'verdict' && action.verdict.kind === 'drop'
-          // In a rule that does not drop, a single source address is an endpoint whose connections to itself are
-          // masqueraded (hairpin), and not a source range.
-          return when.flatMap(rangesOf).filter(({ first, last }) => drops || first !== last)
-        }),
+        affinitySeconds: table.sets.get(affinitySet ?? '')?.timeoutSeconds ?? 0,
+        sourceRanges: rules.flatMap(sourceRangesOf),
         // The parser marks a rule that it does not understand as `unread`.
         unknown: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],
       }
@@ -137,8 +132,16 @@ export function nftablesSide(table: TraceableTable): ProxySide {
   }
 }
 
-/** One match condition of an nftables rule. */
-type NftCondition = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]['when'][number]
+type NftRule = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]
+type NftCondition = NftRule['when'][number]
+
+function sourceRangesOf({ when: conditions, action }: NftRule): readonly SourceRange[] {
+  const ranges = conditions.flatMap(rangesOf)
+  if (action.kind === 'verdict' && action.verdict.kind === 'drop') return ranges
+  // In a rule that does not drop, a single source address is an endpoint whose connections to itself are masqueraded
+  // (hairpin), and not a source range.
+  return ranges.filter(({ first, last }) => first !== last)
+}
 
 /** Returns the ranges against which a condition tests the source address. */
 function rangesOf(condition: NftCondition): readonly SourceRange[] {
