@@ -117,11 +117,11 @@ export function createRulesetBuilder(): RulesetBuilder {
     build(snapshot, options, { rewritesAll = false, changed } = {}) {
       const hasSameOptions = state !== undefined && giveSameServiceChains(state.options, options)
       const reusableState = hasSameOptions && !rewritesAll ? state : undefined
-      const changes =
+      const inputs =
         changed === undefined || reusableState === undefined
-          ? findChanges(snapshot, options, reusableState)
-          : lookUpReportedChanges(changed, snapshot)
-      state = nextState(reusableState, changes, options)
+          ? findChangedInputs(snapshot, options, reusableState)
+          : lookUpReportedInputs(changed, snapshot)
+      state = nextState(reusableState, inputs, options)
       return resultOf(state)
     },
   }
@@ -152,8 +152,8 @@ function giveSameServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
   )
 }
 
-/** A Service that may have changed. `service` is absent if it was deleted or is not proxied. */
-interface ChangedService {
+/** The current objects of a Service to resolve again. `service` is absent if it was deleted or is not proxied. */
+interface ServiceInput {
   readonly key: string
   readonly service?: Service
   readonly slices: readonly EndpointSlice[]
@@ -162,22 +162,23 @@ interface ChangedService {
 const noSlices: readonly EndpointSlice[] = []
 
 /** Looks up the current objects of the Services that the caller reported as changed. */
-function lookUpReportedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly ChangedService[] {
+function lookUpReportedInputs(changed: ServicesChanged, { services }: ProxySnapshot): readonly ServiceInput[] {
   return [...new Set(changed.services)].map((key) => {
     const slash = key.indexOf('/')
-    // `get` takes the name first, and then the namespace.
-    const service = services.get(key.slice(slash + 1), key.slice(0, slash))
+    const namespace = key.slice(0, slash)
+    const name = key.slice(slash + 1)
+    const service = services.get(name, namespace)
     if (service === undefined || !isProxiedService(service)) return { key, slices: noSlices }
     return { key, service, slices: changed.slicesOf(key) }
   })
 }
 
 // Finds the changed Services by comparing the identity of their objects with the previous build.
-function findChanges(
+function findChangedInputs(
   snapshot: ProxySnapshot,
   options: ProxyOptions,
   before: BuilderState | undefined,
-): readonly ChangedService[] {
+): readonly ServiceInput[] {
   const slicesByKey = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = sliceServiceKey(slice, options.family)
@@ -185,18 +186,17 @@ function findChanges(
   }
   // The Services of the previous build. Those left after the loop were deleted or are no longer proxied.
   const unseen = new Map(before?.services.map((previous) => [previous.key, previous] as const))
-  const changes: ChangedService[] = []
+  const inputs: ServiceInput[] = []
   for (const service of snapshot.services) {
     if (!isProxiedService(service)) continue
     const key = keyOf(service)
     const slices = slicesByKey.get(key) ?? noSlices
     const previous = unseen.get(key)
     unseen.delete(key)
-    if (previous?.service !== service || !haveSameSlices(previous.slices, slices))
-      changes.push({ key, service, slices })
+    if (previous?.service !== service || !haveSameSlices(previous.slices, slices)) inputs.push({ key, service, slices })
   }
-  for (const key of unseen.keys()) changes.push({ key, slices: noSlices })
-  return changes
+  for (const key of unseen.keys()) inputs.push({ key, slices: noSlices })
+  return inputs
 }
 
 function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
@@ -208,13 +208,13 @@ function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
 /** Applies the changed Services to the previous state, and returns the new state. */
 function nextState(
   before: BuilderState | undefined,
-  changed: readonly ChangedService[],
+  inputs: readonly ServiceInput[],
   options: ProxyOptions,
 ): BuilderState {
   const previousServices = before?.services ?? []
   let endpointCount = before?.endpointCount ?? 0
   // Resolve all changed Services first, because the total number of endpoints decides whether their rules get comments.
-  const resolvedServices = changed.map(({ key, service, slices }) => {
+  const resolvedServices = inputs.map(({ key, service, slices }) => {
     const previous = findService(previousServices, key)
     const resolved = service && readService(key, service, slices, options)
     endpointCount += (resolved?.endpointCount ?? 0) - (previous?.endpointCount ?? 0)

@@ -96,10 +96,10 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   }
   const clusterIp = parser.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
   if (clusterIp === undefined) return withProblems([], parser.problems)
-  const serviceSettings = serviceInfo(service, clusterIp, parser, options)
-  const info: ServicePortInfo[] = []
+  const serviceSettings = readServiceSettings(service, clusterIp, parser, options)
+  const ports: ServicePortInfo[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
-    if (isValidServicePort(port)) info.push(portInfo(port, serviceSettings))
+    if (isValidServicePort(port)) ports.push(portInfo(port, serviceSettings))
     else
       parser.addProblem(
         'IPT_SERVICE_PORT',
@@ -108,7 +108,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
         'the port is ignored',
       )
   }
-  return withProblems(info, parser.problems)
+  return withProblems(ports, parser.problems)
 }
 
 function isValidServicePort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
@@ -118,13 +118,42 @@ function isValidServicePort({ port, protocol = 'TCP', name = '' }: ServicePort):
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
 
 /** The settings that all ports of a Service have in common. */
-type ServiceInfo = Omit<ServicePortInfo, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
+type ServiceSettings = Omit<ServicePortInfo, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
+
+function readServiceSettings(
+  service: Service,
+  clusterIp: Ip,
+  parser: ServiceParser,
+  { family, allowsExternalIps = true }: ServicePortOptions,
+): ServiceSettings {
+  const spec = service.spec ?? {}
+  const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) => {
+    const isVip = (ipMode ?? 'VIP') === 'VIP'
+    return ip && isVip ? [ip] : []
+  })
+  const isExternalLocal = spec.externalTrafficPolicy === 'Local' && usesExternalPolicy(spec)
+  const settings: { -readonly [field in keyof ServiceSettings]: ServiceSettings[field] } = {
+    service: refOf(service, 'Service'),
+    namespace: service.metadata?.namespace ?? '',
+    serviceName: service.metadata?.name ?? '',
+    clusterIp,
+    externalIps: allowsExternalIps ? parser.addresses(spec.externalIPs ?? none, 'spec.externalIPs', family) : none,
+    vips: parser.addresses(vips, 'status.loadBalancer.ingress', family),
+    sourceRanges: parser.sourceRanges(spec.loadBalancerSourceRanges ?? none, family),
+    isExternalLocal,
+    isInternalLocal: spec.internalTrafficPolicy === 'Local',
+  }
+  if (spec.sessionAffinity === 'ClientIP') settings.affinitySeconds = affinitySecondsOf(service)
+  const healthPort = spec.healthCheckNodePort ?? 0
+  if (spec.type === 'LoadBalancer' && isExternalLocal && isPort(healthPort)) settings.healthCheckNodePort = healthPort
+  return settings
+}
 
 // Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
 // built at startup.
 function portInfo(
   { name = '', protocol = 'TCP', port, nodePort }: ServicePort,
-  serviceSettings: ServiceInfo,
+  serviceSettings: ServiceSettings,
 ): ServicePortInfo {
   const { namespace, serviceName, affinitySeconds, healthCheckNodePort } = serviceSettings
   const id = name === '' ? `${namespace}/${serviceName}` : `${namespace}/${serviceName}:${name}`
@@ -150,35 +179,6 @@ function portInfo(
   return info
 }
 
-function serviceInfo(
-  service: Service,
-  clusterIp: Ip,
-  parser: ServiceParser,
-  { family, allowsExternalIps = true }: ServicePortOptions,
-): ServiceInfo {
-  const spec = service.spec ?? {}
-  const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) => {
-    const isVip = (ipMode ?? 'VIP') === 'VIP'
-    return ip && isVip ? [ip] : []
-  })
-  const isExternalLocal = spec.externalTrafficPolicy === 'Local' && usesExternalPolicy(spec)
-  const info: { -readonly [field in keyof ServiceInfo]: ServiceInfo[field] } = {
-    service: refOf(service, 'Service'),
-    namespace: service.metadata?.namespace ?? '',
-    serviceName: service.metadata?.name ?? '',
-    clusterIp,
-    externalIps: allowsExternalIps ? parser.addresses(spec.externalIPs ?? none, 'spec.externalIPs', family) : none,
-    vips: parser.addresses(vips, 'status.loadBalancer.ingress', family),
-    sourceRanges: parser.sourceRanges(spec.loadBalancerSourceRanges ?? none, family),
-    isExternalLocal,
-    isInternalLocal: spec.internalTrafficPolicy === 'Local',
-  }
-  if (spec.sessionAffinity === 'ClientIP') info.affinitySeconds = affinitySeconds(service)
-  const healthPort = spec.healthCheckNodePort ?? 0
-  if (spec.type === 'LoadBalancer' && isExternalLocal && isPort(healthPort)) info.healthCheckNodePort = healthPort
-  return info
-}
-
 const none: readonly never[] = []
 
 // COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
@@ -192,7 +192,7 @@ function usesExternalPolicy(spec: NonNullable<Service['spec']>): boolean {
 const defaultAffinitySeconds = 3 * 3600
 const maxAffinitySeconds = 24 * 3600
 
-function affinitySeconds(service: Service): number {
+function affinitySecondsOf(service: Service): number {
   const seconds = service.spec?.sessionAffinityConfig?.clientIP?.timeoutSeconds
   if (seconds === undefined || !Number.isInteger(seconds)) return defaultAffinitySeconds
   return seconds > 0 && seconds <= maxAffinitySeconds ? seconds : defaultAffinitySeconds

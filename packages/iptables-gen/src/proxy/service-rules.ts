@@ -48,18 +48,18 @@ export function readService(
   options: ProxyOptions,
 ): ServiceRulesDraft {
   const parsed = servicePorts(service, options)
-  const endpoints = mergeSlices(slices, options)
+  const merged = mergeSlices(slices, options)
   let endpointCount = 0
   const ports = parsed.value.map((info): PortView => {
-    const all = endpoints.value.get(endpointsKey(info.portName, info.protocol)) ?? noEndpoints
+    const all = merged.value.get(endpointsKey(info.portName, info.protocol)) ?? noEndpoints
     endpointCount += all.length
     const hash = servicePortHash(info.id, info.protocol, options.digest)
     const view = { facts: info, all, endpoints: categorizeEndpoints(all, info, options), hash }
-    return info.healthCheckNodePort === undefined ? view : { ...view, localReady: countLocalReady(endpoints.value) }
+    return info.healthCheckNodePort === undefined ? view : { ...view, localReady: countLocalReady(merged.value) }
   })
   if (ports.length > 1) ports.sort((a, b) => compareText(a.facts.key, b.facts.key))
   const problems =
-    parsed.problems.length + endpoints.problems.length === 0 ? noProblems : [...parsed.problems, ...endpoints.problems]
+    parsed.problems.length + merged.problems.length === 0 ? noProblems : [...parsed.problems, ...merged.problems]
   return { key, service, slices, ports, endpointCount, problems, isLargeCluster: false }
 }
 
@@ -130,14 +130,16 @@ function sharedRules(
   table: 'filter' | 'nat',
   context: SectionContext,
 ): readonly SharedChainRules[] {
-  let all: readonly SharedChainRules[] = noRules
+  let collected: readonly SharedChainRules[] = noRules
   for (const port of ports)
     for (const section of sharedSections[table]) {
       const rules = section(port, context)
-      if (rules.length > 0) all = all.length === 0 ? rules : [...all, ...rules]
+      if (rules.length > 0) collected = collected.length === 0 ? rules : [...collected, ...rules]
     }
   // A section can return rules for both tables, as `loadBalancerSection` does, so keep only those for this one.
-  return all.every((entry) => entry.table === table) ? all : all.filter((entry) => entry.table === table)
+  return collected.every((entry) => entry.table === table)
+    ? collected
+    : collected.filter((entry) => entry.table === table)
 }
 
 const noRules: readonly SharedChainRules[] = []

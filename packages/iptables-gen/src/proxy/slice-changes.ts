@@ -27,16 +27,16 @@ export interface SliceChanges {
   /** Returns the slices of a Service (`namespace/name`) as of the last `accept`. */
   slicesOf(service: string): readonly EndpointSlice[]
   /**
-   * Marks the pending changes as applied. They are not reported again, so a caller that then fails to install the rules
-   * must rebuild those of all Services.
+   * Marks the pending changes as accepted. They are not reported again, so a caller that then fails to install the
+   * rules must rebuild those of all Services.
    */
   accept(): AcceptedSlices
 }
 
-/** Creates a tracker in which no EndpointSlice has been applied yet. */
+/** Creates a tracker in which no EndpointSlice has been accepted yet. */
 export function createSliceChanges(family: IpFamily): SliceChanges {
   // The accepted slices by Service. Most Services have one slice, for which an array takes less memory than a map.
-  const applied = new Map<string, readonly EndpointSlice[]>()
+  const accepted = new Map<string, readonly EndpointSlice[]>()
   /** Changed slices by Service and then by the slice's `namespace/name`. `undefined` marks a deleted slice. */
   const pending = new Map<string, Map<string, EndpointSlice | undefined>>()
   return {
@@ -44,29 +44,31 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
     update(slice, isDeleted = false) {
       const service = sliceServiceKey(slice, family)
       if (service === undefined) return false
-      const name = keyOf(slice)
+      const sliceKey = keyOf(slice)
       const changes = pending.get(service) ?? new Map<string, EndpointSlice | undefined>()
-      const previous = changes.has(name) ? changes.get(name) : applied.get(service)?.find((old) => keyOf(old) === name)
+      const previous = changes.has(sliceKey)
+        ? changes.get(sliceKey)
+        : accepted.get(service)?.find((old) => keyOf(old) === sliceKey)
       const isUnchanged = isDeleted ? previous === undefined : deepEqual(previous, slice)
       if (isUnchanged) return false
-      pending.set(service, changes.set(name, isDeleted ? undefined : slice))
+      pending.set(service, changes.set(sliceKey, isDeleted ? undefined : slice))
       return true
     },
     get pending() {
       return pending.size
     },
     slicesOf(service) {
-      return applied.get(service) ?? none
+      return accepted.get(service) ?? none
     },
     accept() {
       const services = [...pending.keys()]
       let touchesUdp = false
       for (const [service, changes] of pending) {
-        const before = applied.get(service) ?? none
+        const before = accepted.get(service) ?? none
         touchesUdp ||= before.some(hasUdpEndpoints) || [...changes.values()].some(hasUdpEndpoints)
         const after = applyChanges(before, changes)
-        if (after.length === 0) applied.delete(service)
-        else applied.set(service, after)
+        if (after.length === 0) accepted.delete(service)
+        else accepted.set(service, after)
       }
       pending.clear()
       return { services, touchesUdp }
@@ -81,9 +83,9 @@ function applyChanges(
   changes: ReadonlyMap<string, EndpointSlice | undefined>,
 ): readonly EndpointSlice[] {
   const slices = new Map<string, EndpointSlice>(before.map((slice) => [keyOf(slice), slice]))
-  for (const [name, slice] of changes) {
-    if (slice === undefined) slices.delete(name)
-    else slices.set(name, slice)
+  for (const [sliceKey, slice] of changes) {
+    if (slice === undefined) slices.delete(sliceKey)
+    else slices.set(sliceKey, slice)
   }
   return [...slices.values()]
 }

@@ -1,6 +1,8 @@
 // Determines which UDP conntrack entries must be deleted after endpoints change. UDP connections are never closed, so a
 // client that keeps sending would otherwise stay pinned to a removed endpoint. TCP and SCTP entries are never deleted.
-// A "front end" is an IP and port, or a NodePort, at which clients reach a Service.
+//
+// A destination is an `address:port` or a NodePort number. A "front end" is a Service port that is reachable there,
+// together with its serving endpoints. A destination has several front ends if Services share it.
 //
 // Source: kube-proxy 1.37 pkg/proxy/conntrack/cleanup.go, including the reconciliation of Services without endpoints
 // (kubernetes/kubernetes#139629).
@@ -31,13 +33,13 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
   readonly reason: 'no-serving-endpoint' | 'endpoint-gone'
 }
 
-/** One of the UDP Service ports behind a front end, with its serving endpoints as `ip:port`. */
+/** A UDP Service port at a destination, with its serving endpoints as `ip:port`. */
 export interface UdpFrontEnd {
   readonly servicePort: string
   readonly serving: ReadonlySet<string>
 }
 
-/** The UDP Service ports behind each front end. The key is `address:port`, or the number of a NodePort. */
+/** The front ends by destination, such as `'10.96.0.10:53'` or the NodePort `30053`. */
 export type FrontEnds = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
@@ -71,7 +73,7 @@ export function staleFlows<F extends TrackedFlow>(
   return stale
 }
 
-/** Indexes the UDP Service ports by front end. A NodePort without a serving endpoint is left out. */
+/** Indexes the UDP Service ports by destination. A NodePort without a serving endpoint is left out. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
   // `facts` has the port's settings from its Service, in which `vips` are the load balancer IPs. `all` has every
@@ -80,12 +82,11 @@ export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
     if (portInfo.protocol !== 'UDP') continue
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
     const ips = [portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps]
-    const keys = [
-      ...ips.map((ip) => joinHostPort(ip.text, portInfo.port)),
-      // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
-      ...(portInfo.nodePort !== undefined && serving.size > 0 ? [portInfo.nodePort] : []),
-    ]
-    for (const key of keys) frontEnds.set(key, [...(frontEnds.get(key) ?? []), { servicePort: portInfo.id, serving }])
+    const destinations: (string | number)[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
+    // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
+    if (portInfo.nodePort !== undefined && serving.size > 0) destinations.push(portInfo.nodePort)
+    for (const destination of destinations)
+      frontEnds.set(destination, [...(frontEnds.get(destination) ?? []), { servicePort: portInfo.id, serving }])
   }
   return frontEnds
 }

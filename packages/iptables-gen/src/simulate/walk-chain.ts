@@ -75,14 +75,14 @@ export function walkChain(
     if (activeBranches.length === 0) break
     const next: PacketBranch[] = []
     for (const branch of activeBranches) {
-      const match = matchRule(rule, branch.packet)
-      if (match.probability === 0) {
+      const chance = chanceOf(rule, branch.packet)
+      if (chance.probability === 0) {
         next.push(branch)
         continue
       }
       if (++limits.matchCount > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
-      const matched = { rule, chain, position: i + 1, match }
-      for (const result of runRule(matched, branch, { table, stage, limits, depth })) {
+      const possible = { rule, chain, position: i + 1, chance }
+      for (const result of runRule(possible, branch, { table, stage, limits, depth })) {
         if (result.end === 'fall-through') next.push(result.branch)
         else results.push(result)
       }
@@ -97,17 +97,17 @@ export function walkChain(
 }
 
 /** The chance that a rule matches, given that its `unknown` matches, which cannot be evaluated, all succeed. */
-interface RuleMatch {
+interface RuleChance {
   readonly probability: number
   readonly unknown: readonly Match[]
 }
 
 /** A rule that may match the packet, with its 1-based position in its chain. */
-interface MatchedRule {
+interface PossibleRule {
   readonly rule: Rule
   readonly chain: Chain
   readonly position: number
-  readonly match: RuleMatch
+  readonly chance: RuleChance
 }
 
 /** The arguments of `walkChain` that a jump passes on to the next chain. */
@@ -118,39 +118,7 @@ interface Walk {
   readonly depth: number
 }
 
-// Returns the paths through a rule that may match. A path on which it does not match, if there is one, comes first.
-function runRule(matched: MatchedRule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
-  const { rule, chain, position, match } = matched
-  const { stage } = walk
-  const skipped = (changes: Partial<PacketBranch>): ChainResult => ({
-    branch: { ...branch, ...changes },
-    end: 'fall-through',
-  })
-  // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
-  const pathsIfMatched = (assumed: Assumed): readonly ChainResult[] => [
-    ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
-    ...applyTarget(rule, enterRule({ ...branch, assumed }, matched, stage), walk),
-  ]
-  if (match.unknown.length === 0) return pathsIfMatched(branch.assumed)
-  // For a match that cannot be evaluated, a path assumes an outcome and keeps to it in later rules. Some matches can
-  // give a different result in each rule, so `ruleId` limits the assumption about them to this rule.
-  const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
-  const assumptions = match.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
-  // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
-  // that case out.
-  const assumedIfMatched = assumeAll(branch.assumed, assumptions)
-  const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
-  if (assumedIfMatched === undefined) return [skipped({})]
-  if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
-  if (!takeFork(walk.limits)) return [skipped({})]
-  const results = pathsIfMatched(assumedIfMatched)
-  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
-  if (results.every((result) => result.end === 'fall-through' && result.branch.packet === branch.packet))
-    return [skipped({})]
-  return [skipped({ assumed: assumedIfMissed }), ...results]
-}
-
-function matchRule(rule: Rule, packet: PacketState): RuleMatch {
+function chanceOf(rule: Rule, packet: PacketState): RuleChance {
   let probability = 1
   let unknown: Match[] | undefined
   for (const match of rule.matches) {
@@ -162,6 +130,40 @@ function matchRule(rule: Rule, packet: PacketState): RuleMatch {
     else if (result !== true) probability *= result
   }
   return { probability, unknown: unknown ?? [] }
+}
+
+// Returns the paths through a rule that may match. A path on which it does not match, if there is one, comes first.
+function runRule(possible: PossibleRule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
+  const { rule, chain, position, chance } = possible
+  const { stage } = walk
+  const skipped = (changes?: Partial<PacketBranch>): ChainResult => ({
+    branch: { ...branch, ...changes },
+    end: 'fall-through',
+  })
+  // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
+  const pathsIfMatched = (assumed: Assumed): readonly ChainResult[] => [
+    ...(chance.probability < 1
+      ? [skipped({ assumed, probability: branch.probability * (1 - chance.probability) })]
+      : []),
+    ...applyTarget(rule, enterRule({ ...branch, assumed }, possible, stage), walk),
+  ]
+  if (chance.unknown.length === 0) return pathsIfMatched(branch.assumed)
+  // For a match that cannot be evaluated, a path assumes an outcome and keeps to it in later rules. Some matches can
+  // give a different result in each rule, so `ruleId` limits the assumption about them to this rule.
+  const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
+  const assumptions = chance.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
+  // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
+  // that case out.
+  const assumedIfMatched = assumeAll(branch.assumed, assumptions)
+  const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
+  if (assumedIfMatched === undefined) return [skipped()]
+  if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
+  if (!takeFork(walk.limits)) return [skipped()]
+  const results = pathsIfMatched(assumedIfMatched)
+  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
+  const hasEffect = results.some((result) => result.end !== 'fall-through' || result.branch.packet !== branch.packet)
+  if (!hasEffect) return [skipped()]
+  return [skipped({ assumed: assumedIfMissed }), ...results]
 }
 
 // Uses up one fork, and returns false if none is left. Each rule that cannot be evaluated may double the number of
@@ -176,7 +178,7 @@ function takeFork(limits: WalkLimits): boolean {
 /** Records a matched rule as a step of the branch, and applies any `-m recent --set`. The target is not applied yet. */
 function enterRule(
   branch: PacketBranch,
-  { rule, chain, position, match }: MatchedRule,
+  { rule, chain, position, chance }: PossibleRule,
   stage: HookStage,
 ): PacketBranch {
   const step: TraceStep = {
@@ -186,15 +188,15 @@ function enterRule(
     position,
     rule,
     before: branch.packet,
-    ...(match.probability < 1 ? { probability: match.probability } : {}),
-    ...(match.unknown.length > 0
-      ? { assumes: match.unknown.map((condition) => matchDefinition(condition).describe(condition)) }
+    ...(chance.probability < 1 ? { probability: chance.probability } : {}),
+    ...(chance.unknown.length > 0
+      ? { assumes: chance.unknown.map((condition) => matchDefinition(condition).describe(condition)) }
       : {}),
   }
   return {
     ...branch,
     packet: withRecentLists(branch.packet, rule),
-    probability: branch.probability * match.probability,
+    probability: branch.probability * chance.probability,
     steps: { step, previous: branch.steps },
   }
 }

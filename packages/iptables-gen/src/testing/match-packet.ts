@@ -64,6 +64,9 @@ interface TestInput {
   readonly problems: readonly Problem[]
 }
 
+/** One item of `landsOn`, as a predicate on the text that `resultOf` returns. */
+type ExpectedResult = (result: string) => boolean
+
 const serviceReference = /^(?:svc|services?)\//i
 
 /** The matcher `toDeliver`, for `expect.extend` of jest or vitest. */
@@ -99,7 +102,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const input = { objects, snapshot, problems }
   // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
   const nodeAddress = setup.nodeAddresses?.[0] ?? defaultNodeAddress
-  const source = connectionEndOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
+  const clientText = from.replace(/^node( +|$)/, '') || nodeAddress
+  const source = connectionEndOf(clientText, input).ip
   if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, input, expectation, rules)
   // A client that is not a bare IP address is either the node, or a Pod or workload.
@@ -126,9 +130,13 @@ function matchFrom(
   rules: Ruleset | undefined,
 ): MatchResult {
   const { snapshot, problems } = input
-  const { destination, protocol, service, loadBalancer } = resolveDestination(to, { source, usesLoadBalancer }, input)
-  // `loadBalancer` is a copy of the Service with a load balancer IP. It has the same name, so it replaces the original.
-  const { services } = loadBalancer ? snapshotOf([...snapshot.services, loadBalancer]) : snapshot
+  const { destination, protocol, service, placeholderService } = resolveDestination(
+    to,
+    { source, usesLoadBalancer },
+    input,
+  )
+  // The placeholder has the same name as the Service, and so replaces it.
+  const { services } = placeholderService ? snapshotOf([...snapshot.services, placeholderService]) : snapshot
   const expectedResults = landsOn
     .trim()
     .split(/\s+/)
@@ -150,15 +158,13 @@ function matchFrom(
   )
   const actualResults = [...new Set(trace.outcomes.map(resultOf))].sort()
   const isMasqueraded = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
-  const areAllExpected = actualResults.every((result) => expectedResults.some((matches) => matches(result)))
-  const areAllFound = expectedResults.every((matches) => actualResults.some(matches))
   const isSourceAsExpected = isSourceRewritten === undefined || isSourceRewritten === isMasqueraded
-  const pass = areAllExpected && areAllFound && isSourceAsExpected
+  const pass = areResultsAsExpected(actualResults, expectedResults) && isSourceAsExpected
   // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. The
   // exception is a passing test that expects `rejected`: it states that the Service is meant to have no endpoints.
   const mayBeInconclusive = actualResults.includes('dropped') || (actualResults.includes('rejected') && !pass)
   if (mayBeInconclusive && rules === undefined && service) {
-    const isExternal = loadBalancer !== undefined
+    const isExternal = placeholderService !== undefined
     const reason = whyFailureIsInconclusive(service, snapshot, problems, setup, isExternal)
     if (reason !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${reason}`)
   }
@@ -170,13 +176,20 @@ function matchFrom(
   return { pass, message }
 }
 
+/** Reports whether every actual result is expected, and every expected result occurs. */
+function areResultsAsExpected(actual: readonly string[], expected: readonly ExpectedResult[]): boolean {
+  const areAllExpected = actual.every((result) => expected.some((matches) => matches(result)))
+  const areAllFound = expected.every((matches) => actual.some(matches))
+  return areAllExpected && areAllFound
+}
+
 interface ResolvedDestination {
   readonly destination: { readonly ip: Ip; readonly port: number }
   readonly protocol: string
   /** The Service whose cluster IP `to` refers to, if any. */
   readonly service: Service | undefined
   /** That Service with a placeholder load balancer IP, if the packet is sent there instead of to the cluster IP. */
-  readonly loadBalancer: Service | undefined
+  readonly placeholderService: Service | undefined
 }
 
 /** Resolves `to`, such as `svc/dns:53/udp` or `10.96.0.1:443`, to the packet's destination. */
@@ -196,7 +209,7 @@ function resolveDestination(
   if (ip.family !== source.family)
     throw new Error(`expected two addresses of one family, found ${source.text} and ${ip.text}`)
   const protocol = protocolSuffix?.toLowerCase() ?? serviceProtocol ?? 'tcp'
-  return { destination: { ip, port }, protocol, service, loadBalancer: placeholder?.service }
+  return { destination: { ip, port }, protocol, service, placeholderService: placeholder?.service }
 }
 
 /** If a Pod's address is outside the Pod network, makes that address the Pod network, so that the rules see a Pod. */
@@ -239,8 +252,7 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
   return { ...setup, nodeAddresses: setup.nodeAddresses ?? [defaultNodeAddress, ...statusAddresses] }
 }
 
-/** Parses one item of `landsOn` into a predicate on the text that `resultOf` returns. */
-function parseExpectedResult(token: string, input: TestInput): (result: string) => boolean {
+function parseExpectedResult(token: string, input: TestInput): ExpectedResult {
   if (['untouched', 'rejected', 'dropped'].includes(token)) return (result) => result === token
   const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)

@@ -3,7 +3,7 @@
 // table is skipped and reported as a problem.
 
 import { type IpFamily, type Problem, quoteFound, type WithProblems, withProblems } from '@kubewire/kube-model'
-import type { Policy } from '../ruleset/chain.ts'
+import type { Chain, Policy } from '../ruleset/chain.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
 import { splitWords } from '../words.ts'
@@ -74,13 +74,7 @@ function declaredChains(lines: readonly string[]): ReadonlySet<string> {
 
 /** Applies one line to the table's chains. Returns false if the line is invalid. */
 function readLine(line: string, chains: Map<string, ChainDraft>, declared: ReadonlySet<string>): boolean {
-  // `:NAME POLICY [PACKETS:BYTES]` declares a chain. The policy is `-` unless the chain is built in.
-  if (line.startsWith(':')) {
-    const [name = '', policy = ''] = line.slice(1).split(' ')
-    if (!isName(name)) return false
-    chains.set(name, { policy: policy === 'ACCEPT' || policy === 'DROP' ? policy : undefined, rules: [] })
-    return true
-  }
+  if (line.startsWith(':')) return readDeclaration(line, chains)
   // `iptables-save -c` puts the counters, `[PACKETS:BYTES]`, before each rule.
   const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
   const [command, name = ''] = args
@@ -98,25 +92,37 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
   return true
 }
 
+/** Reads `:NAME POLICY [PACKETS:BYTES]`, which declares a chain. The policy is `-` unless the chain is built in. */
+function readDeclaration(line: string, chains: Map<string, ChainDraft>): boolean {
+  const [name = '', policy = ''] = line.slice(1).split(' ')
+  if (!isName(name)) return false
+  chains.set(name, { policy: policy === 'ACCEPT' || policy === 'DROP' ? policy : undefined, rules: [] })
+  return true
+}
+
 // iptables never quotes the name of a chain, module or target. So a name is valid only if it has no whitespace, quotes,
 // backslashes or control characters.
 function isName(arg: string): boolean {
   return /^[^\s"'\\\p{Cc}]+$/u.test(arg)
 }
 
+/** Reports whether every `-m`, `-j` and `-g` is followed by a valid name. */
 function hasValidNames(args: readonly string[]): boolean {
-  return args.every((arg, i) => !['-m', '-j', '-g'].includes(arg) || isName(args[i + 1] ?? ''))
+  for (let i = 0; i < args.length; i++) {
+    const takesName = args[i] === '-m' || args[i] === '-j' || args[i] === '-g'
+    if (takesName && !isName(args[i + 1] ?? '')) return false
+  }
+  return true
 }
 
 function finishTables(tables: { readonly [name in TableName]?: Map<string, ChainDraft> }): Ruleset['tables'] {
-  const entries = Object.entries(tables).map(([table, chains]) => [
-    table,
-    new Map(
-      [...chains].map(([name, { policy, rules }]) => [
-        name,
-        policy === undefined ? { name, rules } : { name, rules, policy },
-      ]),
-    ),
-  ])
+  const entries = Object.entries(tables).map(([table, drafts]) => [table, finishChains(drafts)])
   return Object.fromEntries(entries) as Ruleset['tables']
+}
+
+function finishChains(drafts: ReadonlyMap<string, ChainDraft>): ReadonlyMap<string, Chain> {
+  const chains = new Map<string, Chain>()
+  for (const [name, { policy, rules }] of drafts)
+    chains.set(name, policy === undefined ? { name, rules } : { name, rules, policy })
+  return chains
 }
