@@ -41,13 +41,7 @@ export function validateIngress(ingress: ApiObject, _context: unknown, old?: Api
     errors.push(...backendErrors(objectAt(spec, 'defaultBackend'), 'spec.defaultBackend'))
   }
   objectsAt(spec, 'tls').forEach((tls, i) => {
-    textsAt(tls, 'hosts').forEach((host, j) => {
-      const problem = hostProblem(host)
-      if (problem !== undefined) errors.push(invalidValue(`spec.tls[${i}].hosts[${j}]`, host, problem))
-    })
-    const secretName = textAt(tls, 'secretName')
-    const problem = secretName === '' ? undefined : subdomainProblem(secretName)
-    if (problem !== undefined) errors.push(invalidValue(`spec.tls[${i}].secretName`, secretName, problem))
+    for (const error of tlsErrors(tls, `spec.tls[${i}]`)) errors.push(error)
   })
   rules.forEach((rule, i) => {
     errors.push(...ruleErrors(rule, `spec.rules[${i}]`))
@@ -59,6 +53,18 @@ export function validateIngress(ingress: ApiObject, _context: unknown, old?: Api
   return errors
 }
 
+function tlsErrors(tls: JsonObject, field: string): FieldError[] {
+  const errors: FieldError[] = []
+  textsAt(tls, 'hosts').forEach((host, i) => {
+    const problem = hostProblem(host)
+    if (problem !== undefined) errors.push(invalidValue(`${field}.hosts[${i}]`, host, problem))
+  })
+  const secretName = textAt(tls, 'secretName')
+  const problem = secretName === '' ? undefined : subdomainProblem(secretName)
+  if (problem !== undefined) errors.push(invalidValue(`${field}.secretName`, secretName, problem))
+  return errors
+}
+
 function hostProblem(host: string): string | undefined {
   if (!host.includes('*')) return subdomainProblem(host)
   const isWildcard = host.startsWith('*.') && subdomainProblem(host.slice(2)) === undefined
@@ -67,18 +73,18 @@ function hostProblem(host: string): string | undefined {
     : "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character (e.g. '*.example.com', regex used for validation is '\\*\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 }
 
-function ruleErrors(rule: JsonObject, path: string): FieldError[] {
+function ruleErrors(rule: JsonObject, field: string): FieldError[] {
   const host = textAt(rule, 'host')
   const errors: FieldError[] = []
   if (host !== '') {
     const problem = parseIp(host) ? 'must be a DNS name, not an IP address' : hostProblem(host)
-    if (problem !== undefined) errors.push(invalidValue(`${path}.host`, host, problem))
+    if (problem !== undefined) errors.push(invalidValue(`${field}.host`, host, problem))
   }
   if (rule['http'] === undefined) return errors
   const paths = objectsAt(objectAt(rule, 'http'), 'paths')
-  if (paths.length === 0) errors.push(required(`${path}.http.paths`))
+  if (paths.length === 0) errors.push(required(`${field}.http.paths`))
   paths.forEach((httpPath, i) => {
-    errors.push(...pathErrors(httpPath, `${path}.http.paths[${i}]`))
+    errors.push(...pathErrors(httpPath, `${field}.http.paths[${i}]`))
   })
   return errors
 }
@@ -105,41 +111,42 @@ function pathErrors(entry: JsonObject, field: string): FieldError[] {
   return [...errors, ...backendErrors(objectAt(entry, 'backend'), `${field}.backend`)]
 }
 
-function backendErrors(backend: JsonObject, path: string): FieldError[] {
+function backendErrors(backend: JsonObject, field: string): FieldError[] {
   const hasResource = backend['resource'] !== undefined
   const hasService = backend['service'] !== undefined
   if (hasResource && hasService) {
-    return [invalidValue(path, '', 'cannot set both resource and service backends')]
+    return [invalidValue(field, '', 'cannot set both resource and service backends')]
   }
   if (hasResource) {
     const resource = objectAt(backend, 'resource')
     return ['kind', 'name']
       .filter((key) => textAt(resource, key) === '')
-      .map((key) => required(`${path}.resource.${key}`))
+      .map((key) => required(`${field}.resource.${key}`))
   }
-  if (!hasService) return [invalidValue(path, '', 'resource or service backend is required')]
+  if (!hasService) return [invalidValue(field, '', 'resource or service backend is required')]
   const service = objectAt(backend, 'service')
-  const name = textAt(service, 'name')
-  const errors: FieldError[] = []
-  if (name === '') errors.push(required(`${path}.service.name`))
-  else {
-    const problem = dnsLabelProblem(name)
-    if (problem !== undefined) errors.push(invalidValue(`${path}.service.name`, name, problem))
-  }
-  const port = objectAt(service, 'port')
-  const number = numberAt(port, 'number')
-  const portName = textAt(port, 'name')
+  return [...serviceNameErrors(textAt(service, 'name'), field), ...servicePortErrors(objectAt(service, 'port'), field)]
+}
+
+function serviceNameErrors(name: string, backendField: string): FieldError[] {
+  const field = `${backendField}.service.name`
+  if (name === '') return [required(field)]
+  const problem = dnsLabelProblem(name)
+  return problem === undefined ? [] : [invalidValue(field, name, problem)]
+}
+
+function servicePortErrors(port: JsonObject, backendField: string): FieldError[] {
+  const field = `${backendField}.service.port`
+  const name = textAt(port, 'name')
   // As in the API server, the port number 0 counts as absent.
-  if (number && portName !== '') errors.push(invalidValue(path, '', 'cannot set both port name & port number'))
-  else if (portName !== '') {
-    for (const problem of portNameProblems(portName))
-      errors.push(invalidValue(`${path}.service.port.name`, portName, problem))
-  } else if (number) {
-    if (number < 1 || number > 65535) {
-      errors.push(invalidValue(`${path}.service.port.number`, number, 'must be between 1 and 65535, inclusive'))
-    }
-  } else errors.push(required(path, 'port name or number is required'))
-  return errors
+  const number = numberAt(port, 'number') || undefined
+  if (number === undefined) {
+    if (name === '') return [required(backendField, 'port name or number is required')]
+    return portNameProblems(name).map((problem) => invalidValue(`${field}.name`, name, problem))
+  }
+  if (name !== '') return [invalidValue(backendField, '', 'cannot set both port name & port number')]
+  if (number >= 1 && number <= 65535) return []
+  return [invalidValue(`${field}.number`, number, 'must be between 1 and 65535, inclusive')]
 }
 
 /** Validates an IngressClass. For an update, it checks only that `spec.controller` equals that of `old`. */

@@ -53,42 +53,22 @@ export function pathSegmentProblem(text: string): string | undefined {
 /** Validates the metadata of a new object. */
 export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
   const { name = '', generateName = '', labels = {}, annotations = {}, finalizers = [] } = object.metadata
-  const errors: FieldError[] = []
-  if (name === '') errors.push(required('metadata.name', 'name or generateName is required'))
-  else {
-    const problem = (kind.rules.validateName ?? subdomainProblem)(name)
-    if (problem !== undefined) {
-      // The name may have been generated from `generateName`, so the error is reported for that prefix too.
-      if (generateName !== '') errors.push(invalidValue('metadata.generateName', generateName, problem))
-      errors.push(invalidValue('metadata.name', name, problem))
-    }
-  }
-  errors.push(...labelErrors(labels, 'metadata.labels'))
-  for (const key of Object.keys(annotations)) {
-    // Annotation keys follow the rule for label keys, except that their prefix may contain upper-case letters.
-    if (!isLabelKey(key.toLowerCase())) errors.push(invalidValue('metadata.annotations', key, keyRule))
-  }
-  const annotationBytes = Object.entries(annotations).reduce(
-    (sum, [key, value]) => sum + new TextEncoder().encode(key + value).length,
-    0,
-  )
-  if (annotationBytes > maxAnnotationBytes) errors.push(tooLong('metadata.annotations', maxAnnotationBytes))
-  // A finalizer has the syntax of a label key. Only built-in kinds also require a standard name or a domain prefix.
-  finalizers.forEach((finalizer, i) => {
-    if (!isLabelKey(finalizer)) errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
-    else if (!kind.isCustom && !isStandardOrQualified(finalizer)) {
-      const detail = 'name is neither a standard finalizer name nor is it fully qualified'
-      errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, detail))
-    }
-  })
-  return [...errors, ...ownerErrors(object)]
+  return [
+    ...nameErrors(name, generateName, kind),
+    ...labelErrors(labels, 'metadata.labels'),
+    ...annotationErrors(annotations),
+    ...finalizerErrors(finalizers, kind),
+    ...ownerErrors(object),
+  ]
 }
 
-const maxAnnotationBytes = 256 * 1024
-const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
-
-function isStandardOrQualified(finalizer: string): boolean {
-  return standardFinalizers.has(finalizer) || finalizer.includes('/')
+function nameErrors(name: string, generateName: string, kind: NamedKind): FieldError[] {
+  if (name === '') return [required('metadata.name', 'name or generateName is required')]
+  const problem = (kind.rules.validateName ?? subdomainProblem)(name)
+  if (problem === undefined) return []
+  const nameError = invalidValue('metadata.name', name, problem)
+  // The name may have been generated from `generateName`, so the error is reported for that prefix too.
+  return generateName === '' ? [nameError] : [invalidValue('metadata.generateName', generateName, problem), nameError]
 }
 
 /** Validates label keys and values. `path` is the field to report. */
@@ -101,6 +81,32 @@ export function labelErrors(labels: { readonly [key: string]: string }, path: st
   }
   return errors
 }
+
+const maxAnnotationBytes = 256 * 1024
+
+function annotationErrors(annotations: { readonly [key: string]: string }): FieldError[] {
+  const errors: FieldError[] = []
+  let totalBytes = 0
+  for (const [key, value] of Object.entries(annotations)) {
+    // Annotation keys follow the rule for label keys, except that their prefix may contain upper-case letters.
+    if (!isLabelKey(key.toLowerCase())) errors.push(invalidValue('metadata.annotations', key, keyRule))
+    totalBytes += new TextEncoder().encode(key + value).length
+  }
+  if (totalBytes > maxAnnotationBytes) errors.push(tooLong('metadata.annotations', maxAnnotationBytes))
+  return errors
+}
+
+// A finalizer has the syntax of a label key. Only built-in kinds also require a standard name or a domain prefix.
+function finalizerErrors(finalizers: readonly string[], kind: NamedKind): FieldError[] {
+  return finalizers.flatMap((finalizer, i) => {
+    const path = `metadata.finalizers[${i}]`
+    if (!isLabelKey(finalizer)) return [invalidValue(path, finalizer, keyRule)]
+    if (kind.isCustom || standardFinalizers.has(finalizer) || finalizer.includes('/')) return []
+    return [invalidValue(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')]
+  })
+}
+
+const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
 function ownerErrors({ metadata }: ApiObject): FieldError[] {
   return (metadata.ownerReferences ?? []).flatMap((owner, i) => {

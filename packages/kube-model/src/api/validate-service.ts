@@ -61,7 +61,7 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   errors.push(...affinityErrors(spec))
   errors.push(...externalIpErrors(spec))
   if (!serviceTypes.includes(type)) errors.push(notSupported('spec.type', type, serviceTypes))
-  if (type !== 'ExternalName') errors.push(...clusterIpErrors(spec))
+  if (type !== 'ExternalName') errors.push(...ipFamilyErrors(spec), ...clusterIpErrors(spec))
   errors.push(...loadBalancerErrors(spec, type), ...trafficPolicyErrors(spec, type))
   if (old) errors.push(...changedClusterIpErrors(spec, objectAt(old, 'spec')))
   return errors
@@ -178,11 +178,9 @@ function externalIpErrors(spec: JsonObject): FieldError[] {
 
 const ipFamilyPolicies = ['PreferDualStack', 'RequireDualStack', 'SingleStack']
 
-function clusterIpErrors(spec: JsonObject): FieldError[] {
-  const addresses = textsAt(spec, 'clusterIPs')
+function ipFamilyErrors(spec: JsonObject): FieldError[] {
   const families = textsAt(spec, 'ipFamilies')
   const policy = spec['ipFamilyPolicy']
-  const clusterIp = textAt(spec, 'clusterIP')
   const errors: FieldError[] = []
   families.forEach((family, i) => {
     if (family !== 'IPv4' && family !== 'IPv6') {
@@ -192,6 +190,13 @@ function clusterIpErrors(spec: JsonObject): FieldError[] {
   if (policy !== undefined && !ipFamilyPolicies.includes(String(policy))) {
     errors.push(notSupported('spec.ipFamilyPolicy', policy, ipFamilyPolicies))
   }
+  return errors
+}
+
+function clusterIpErrors(spec: JsonObject): FieldError[] {
+  const addresses = textsAt(spec, 'clusterIPs')
+  const clusterIp = textAt(spec, 'clusterIP')
+  const errors: FieldError[] = []
   if (addresses.length > 2) {
     errors.push({
       reason: 'FieldValueTooMany',
@@ -279,7 +284,6 @@ function changedClusterIpErrors(spec: JsonObject, old: JsonObject): FieldError[]
   if (textAt(old, 'type') === 'ExternalName' || textAt(spec, 'type') === 'ExternalName') return []
   const before = textsAt(old, 'clusterIPs')
   const after = textsAt(spec, 'clusterIPs')
-  if (before[0] === undefined || after.length === 0) return []
   return after.flatMap((address, i) =>
     i < before.length && address !== before[i]
       ? [invalidValue(`spec.clusterIPs[${i}]`, after, 'may not change once set')]

@@ -91,7 +91,8 @@ function endpointErrors(endpoint: JsonObject, path: string, addressType: string)
   return [
     ...addresses.flatMap((address, i) => addressErrors(address, field, `${field}[${i}]`, addressType)),
     ...hostnameErrors(endpoint, path),
-    ...nodeAndHintErrors(endpoint, path),
+    ...nodeNameErrors(endpoint, path),
+    ...hintErrors(endpoint, path),
   ]
 }
 
@@ -133,11 +134,14 @@ function hostnameErrors(endpoint: JsonObject, path: string): FieldError[] {
   return problem === undefined ? [] : [invalidValue(`${path}.hostname`, hostname, problem)]
 }
 
-/** Validates an endpoint's `nodeName` and topology hints. */
-function nodeAndHintErrors(endpoint: JsonObject, path: string): FieldError[] {
+function nodeNameErrors(endpoint: JsonObject, path: string): FieldError[] {
   const nodeName = textAt(endpoint, 'nodeName')
   const problem = endpoint['nodeName'] == null ? undefined : subdomainProblem(nodeName)
-  const errors = problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]
+  return problem === undefined ? [] : [invalidValue(`${path}.nodeName`, nodeName, problem)]
+}
+
+function hintErrors(endpoint: JsonObject, path: string): FieldError[] {
+  const errors: FieldError[] = []
   const hints = endpoint['hints'] as JsonObject | undefined
   for (const list of ['forZones', 'forNodes']) {
     const names = objectsAt(hints, list).map((entry) => textAt(entry, 'name'))
