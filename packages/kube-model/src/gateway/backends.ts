@@ -3,6 +3,7 @@
 
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
+import type { Service, ServicePort } from '../objects/service.ts'
 import { condition, type Fault, ignoredOptions, isFault } from './conditions.ts'
 import {
   checkReferenceGrant,
@@ -45,15 +46,13 @@ export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
     const { targetRefs = [], validation } = object.spec ?? {}
     const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
     const { tlsOrError, acceptedError, caError } = resolveValidation(context, ref, validation)
+    const keys = targets.map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
     // A target that is already in the map belongs to an older policy.
-    const newTargets = targets
-      .map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
-      .filter((key) => !byTarget.has(key))
-    for (const key of newTargets) byTarget.set(key, tlsOrError)
-    const conflict =
-      newTargets.length < targets.length
-        ? { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
-        : undefined
+    const freeKeys = keys.filter((key) => !byTarget.has(key))
+    for (const key of freeKeys) byTarget.set(key, tlsOrError)
+    let conflict: Fault | undefined
+    if (freeKeys.length < keys.length)
+      conflict = { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
     return {
       ref,
       object,
@@ -138,10 +137,7 @@ export function resolveBackend(
   if (reference.port === undefined)
     return { reason: 'BackendNotFound', message: `the reference to ${printRef(serviceRef)} needs a port` }
   const transport = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
-  const port =
-    service.spec?.ports?.find(({ port, protocol }) => port === reference.port && (protocol ?? 'TCP') === transport) ??
-    // An ExternalName Service need not declare its ports.
-    (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
+  const port = findPort(service, reference.port, transport)
   if (port === undefined)
     return { reason: 'BackendNotFound', message: `${printRef(serviceRef)} has no ${transport} port ${reference.port}` }
   // A policy for this port takes precedence over one for the whole Service.
@@ -158,11 +154,23 @@ export function resolveBackend(
   // Routes that forward raw connections (TCP, UDP and TLS) do not originate TLS to the backend.
   if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
-  const protocol = port.appProtocol?.toLowerCase() ?? ''
-  if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(protocol))
+  const appProtocol = port.appProtocol?.toLowerCase() ?? ''
+  if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(appProtocol))
     return {
       reason: 'UnsupportedProtocol',
-      message: `appProtocol ${protocol} of ${printRef(serviceRef)} needs a BackendTLSPolicy`,
+      message: `appProtocol ${appProtocol} of ${printRef(serviceRef)} needs a BackendTLSPolicy`,
     }
-  return { service, port, tls, isHttp2: route.kind === 'GRPCRoute' || ['kubernetes.io/h2c', 'grpc'].includes(protocol) }
+  return {
+    service,
+    port,
+    tls,
+    isHttp2: route.kind === 'GRPCRoute' || ['kubernetes.io/h2c', 'grpc'].includes(appProtocol),
+  }
+}
+
+function findPort({ spec }: Service, number: number, transport: 'TCP' | 'UDP'): ServicePort | undefined {
+  const declared = spec?.ports?.find(({ port, protocol }) => port === number && (protocol ?? 'TCP') === transport)
+  if (declared !== undefined) return declared
+  // An ExternalName Service need not declare its ports.
+  return spec?.type === 'ExternalName' ? { port: number } : undefined
 }

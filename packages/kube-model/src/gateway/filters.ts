@@ -65,15 +65,21 @@ function whyInvalid(
   if (presentFields.length !== 1 || presentFields[0] !== expectedField)
     return `a filter of type ${filter.type} needs the field ${expectedField} and no other`
   if (filter.externalAuth !== undefined) return whyInvalidAuth(filter.externalAuth)
-  for (const { name, value = '' } of changesOf(filter.requestHeaderModifier ?? filter.responseHeaderModifier)) {
+  const headerError = whyInvalidHeaders(filter.requestHeaderModifier ?? filter.responseHeaderModifier)
+  if (headerError !== undefined) return headerError
+  // `join` turns all CORS values, including lists, into one string to search.
+  if (hasControlCharacter(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
+  return whyInvalidRedirectOrRewrite(filter, matches)
+}
+
+function whyInvalidHeaders(modifier: HeaderModifier | undefined): string | undefined {
+  for (const { name, value = '' } of changesOf(modifier)) {
     if (!httpToken.test(name)) return `${quoteFound(name)} is not a valid header name`
     if (/^(content-length|transfer-encoding)$/i.test(name)) return `${name} frames the message and cannot be changed`
     if (hasControlCharacter(value))
       return `the value of header ${name} contains a line break or another control character`
   }
-  // `join` turns all CORS values, including lists, into one string to search.
-  if (hasControlCharacter(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
-  return whyInvalidRedirectOrRewrite(filter, matches)
+  return undefined
 }
 
 function whyInvalidRedirectOrRewrite(filter: RouteFilter, matches: readonly ResolvedMatch[]): string | undefined {
@@ -126,15 +132,24 @@ export function combineFilters(
     rewrite: rewrites.length === 0 ? undefined : Object.assign({}, ...rewrites),
     cors: filters.findLast(({ cors }) => cors)?.cors,
     extensions: filters.flatMap(({ extensionRef }) => extensionRef ?? []),
-    mirrors: filters
-      .flatMap(({ requestMirror }) => requestMirror ?? [])
-      .flatMap(({ backendRef, percent = 100, fraction }) => {
-        const backend = mirrorBackend(backendRef)
-        if (backend === undefined) return []
-        // Without `fraction`, the share of mirrored requests is `percent` out of 100.
-        return { backend, fraction: (fraction?.numerator ?? percent) / (fraction?.denominator || 100) }
-      }),
+    mirrors: mirrorsOf(filters, mirrorBackend),
   }
+}
+
+function mirrorsOf(
+  filters: readonly RouteFilter[],
+  mirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,
+): ResolvedFilters['mirrors'] {
+  const mirrors: ResolvedFilters['mirrors'][number][] = []
+  for (const { requestMirror } of filters) {
+    if (!requestMirror) continue
+    const { backendRef, percent = 100, fraction } = requestMirror
+    const backend = mirrorBackend(backendRef)
+    if (backend === undefined) continue
+    // Without `fraction`, the share of mirrored requests is `percent` out of 100.
+    mirrors.push({ backend, fraction: (fraction?.numerator ?? percent) / (fraction?.denominator || 100) })
+  }
+  return mirrors
 }
 
 function changesOf({ set = [], add = [], remove = [] }: HeaderModifier = {}): readonly HeaderChange[] {

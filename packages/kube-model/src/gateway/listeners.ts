@@ -62,15 +62,12 @@ export function resolveListeners(
 
     const kinds = kindsOf(context, listener)
     const certificates = resolveListenerCertificates(context, owner, listener)
-    // The Gateway's settings for validating client certificates on this listener, if any.
-    const validation = frontendValidation(gateway, listener)
-    const clientCas =
-      validation &&
-      resolveCaBundles(context, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
-    // One usable CA bundle is enough to accept the listener. An invalid one is still a reference error.
-    const clientCaError = clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined
-    const rejection = withListenerPath(conflict ?? validateProtocol(context, listener) ?? socketError ?? clientCaError)
-    const referenceError = certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.missingSecretError
+    const clients = resolveClientValidation(context, gateway, listener)
+    const rejection = withListenerPath(
+      conflict ?? validateProtocol(context, listener) ?? socketError ?? clients?.rejection,
+    )
+    const referenceError =
+      certificates.fault ?? clients?.referenceError ?? kinds.fault ?? certificates.missingSecretError
     return {
       ref: owner,
       object: listener,
@@ -78,10 +75,7 @@ export function resolveListeners(
       socket,
       supportedKinds: kinds.supported,
       certificates: certificates.usable,
-      clientValidation: clientCas && {
-        caBundles: clientCas.caBundles,
-        isOptional: validation?.mode === 'AllowInsecureFallback',
-      },
+      clientValidation: clients?.validation,
       // The error that keeps the listener from serving traffic. An accepted listener may still lack a certificate.
       fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.fault)),
       // The socket on which this listener reserves its hostname, unless another object already has it.
@@ -100,6 +94,36 @@ export function resolveListeners(
   // the listeners gives no precedence.
   for (const listener of resolved) reserve(reservations, listener)
   return resolved
+}
+
+interface ClientValidationResult {
+  readonly validation: ResolvedListener['clientValidation']
+  /** Set if no CA bundle is usable. One is enough to accept the listener. */
+  readonly rejection: Fault | undefined
+  /** The first CA reference that does not resolve, even if others do. */
+  readonly referenceError: Fault | undefined
+}
+
+/** Resolves the Gateway's settings for validating client certificates on this listener, if it has any. */
+function resolveClientValidation(
+  context: ReferenceContext,
+  gateway: Gateway,
+  listener: Listener,
+): ClientValidationResult | undefined {
+  const settings = frontendValidation(gateway, listener)
+  if (!settings) return undefined
+  const gatewayRef = refOf(gateway, 'Gateway')
+  const { caBundles, fault } = resolveCaBundles(
+    context,
+    gatewayRef,
+    settings.caCertificateRefs,
+    'InvalidCACertificateKind',
+  )
+  return {
+    validation: { caBundles, isOptional: settings.mode === 'AllowInsecureFallback' },
+    rejection: caBundles.length === 0 ? noValidCa(fault) : undefined,
+    referenceError: fault,
+  }
 }
 
 interface ListenerSockets {
@@ -145,10 +169,10 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
   // A TLS listener must pass TLS through, unless the data plane can also terminate it. Any other listener must have the
   // default mode, `Terminate`.
-  const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
+  const requiredMode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
   const allowsAnyMode = protocol === 'TLS' && options.terminatesTls
-  if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== mode)
-    return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${mode}` }
+  if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== requiredMode)
+    return { reason: 'UnsupportedValue', message: `tls.mode of a ${protocol} listener must be ${requiredMode}` }
   return filters === undefined
     ? undefined
     : { reason: 'UnsupportedValue', message: 'listener filters are not supported' }
@@ -157,8 +181,7 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
 /**
  * Returns a listener's protocol or hostname conflict.
  *
- * - Within one Gateway or ListenerSet, conflicting listeners are all rejected. The exception is an HTTP or HTTPS
- *   listener, which keeps its port against a TLS or TCP listener.
+ * - Within one Gateway or ListenerSet, conflicting listeners are all rejected, except as `competesWith` says.
  * - Between objects, the earlier one wins. `reservation` is what earlier objects hold on the listener's socket.
  */
 function portConflict(
@@ -168,12 +191,9 @@ function portConflict(
   reservation: SocketReservation | undefined,
 ): Fault | undefined {
   const { port, protocol, hostname = anyHostname } = listener
-  const competes = (other: Listener): boolean => {
-    if (protocol === 'UDP' || other.protocol === 'UDP') return other.protocol === protocol
-    if (isHttp(listener)) return isHttp(other)
-    return isHttp(other) || isStreamListener(other)
-  }
-  const competitors = siblings.filter((other) => other !== listener && other.port === port && competes(other))
+  const competitors = siblings.filter(
+    (other) => other !== listener && other.port === port && competesWith(listener, other),
+  )
   // If the data plane can tell TLS and HTTPS apart by SNI, they count as one protocol and may share a port.
   const wireProtocol = (name: string): string => (name === 'HTTPS' && options.mixesTlsAndHttps ? 'TLS' : name)
   const conflicting = [reservation, ...competitors].find(
@@ -182,7 +202,8 @@ function portConflict(
   if (conflicting !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${conflicting.protocol}` }
   const holder = reservation?.hostnames.get(hostname)
-  if (holder === undefined && !competitors.some((other) => other.hostname === listener.hostname)) return undefined
+  const isDuplicate = holder !== undefined || competitors.some((other) => other.hostname === listener.hostname)
+  if (!isDuplicate) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
     ? `also uses ${protocol} port ${port}`
     : `has the same hostname (${hostname}) on port ${port}`
@@ -190,6 +211,16 @@ function portConflict(
     reason: 'HostnameConflict',
     message: `${holder === undefined ? 'another listener' : printRef(holder)} ${overlap}`,
   }
+}
+
+/**
+ * Reports whether a sibling with the same port number can cause `listener` to be rejected. This is not symmetric: an
+ * HTTP or HTTPS listener keeps its port against a TLS or TCP listener.
+ */
+function competesWith(listener: Listener, sibling: Listener): boolean {
+  if (listener.protocol === 'UDP' || sibling.protocol === 'UDP') return sibling.protocol === listener.protocol
+  if (isHttp(listener)) return isHttp(sibling)
+  return isHttp(sibling) || isStreamListener(sibling)
 }
 
 /**

@@ -107,27 +107,21 @@ function recordShadowing(entries: readonly ListenerEntry[]): void {
   // `heldSocket` is the address and port on which a listener reserves its hostname, even if it has an error (`fault`).
   const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
   // If two listeners have the same socket and hostname, prefer the valid one. Putting it last makes it win in the map.
-  const validLast = [
-    ...reserving.filter(({ listener }) => listener.fault),
-    ...reserving.filter(({ listener }) => !listener.fault),
-  ]
-  const bySocketAndHostname = new Map(
-    validLast.map((entry) => [`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry]),
-  )
+  const bySocketAndHostname = new Map<string, ListenerEntry>()
+  const invalid = reserving.filter(({ listener }) => listener.fault)
+  const valid = reserving.filter(({ listener }) => !listener.fault)
+  for (const entry of [...invalid, ...valid])
+    bySocketAndHostname.set(`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry)
   // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
-  for (const { gatewayIndex, listener, parentListener, createdMs } of reserving)
-    for (const name of new Set(coveringHostnames(listener.hostname))) {
-      const broader = bySocketAndHostname.get(`${listener.heldSocket} ${name}`)
-      const { id, gateway, hostname } = parentListener
-      if (broader !== undefined && broader.parentListener.gateway.namespace !== gateway.namespace)
-        broader.parentListener.shadowedBy.push({
-          id,
-          gateway,
-          hostname,
-          createdMs,
-          isNewer: gatewayIndex > broader.gatewayIndex,
-        })
+  for (const { gatewayIndex, listener, parentListener, createdMs } of reserving) {
+    const { id, gateway, hostname } = parentListener
+    for (const coveringHostname of new Set(coveringHostnames(hostname))) {
+      const shadowed = bySocketAndHostname.get(`${listener.heldSocket} ${coveringHostname}`)
+      if (shadowed === undefined || shadowed.parentListener.gateway.namespace === gateway.namespace) continue
+      const isNewer = gatewayIndex > shadowed.gatewayIndex
+      shadowed.parentListener.shadowedBy.push({ id, gateway, hostname, createdMs, isNewer })
     }
+  }
 }
 
 /** Returns copies of the Gateways in which each listener has its attached routes. */

@@ -48,23 +48,25 @@ export function isCoreKind(reference: GatewayReference, kind: string): boolean {
  * looking the object up, so that status does not reveal what another namespace contains.
  */
 export function checkReferenceGrant({ grants }: ReferenceContext, from: ObjectRef, to: ObjectRef): Fault | undefined {
-  const permits = ({ spec }: ReferenceGrant): boolean => {
-    if (!spec) return false
-    const listsSource = spec.from.some(
-      ({ group, kind, namespace }) => group === gatewayGroup && kind === from.kind && namespace === from.namespace,
-    )
-    // An entry without a name covers all objects of its kind.
-    return (
-      listsSource &&
-      spec.to.some(({ group, kind, name = to.name }) => group === '' && kind === to.kind && name === to.name)
-    )
-  }
-  if (from.namespace === to.namespace || grants.get(to.namespace)?.some(permits)) return undefined
+  if (from.namespace === to.namespace) return undefined
+  if (grants.get(to.namespace)?.some((grant) => permits(grant, from, to))) return undefined
   return {
     reason: 'RefNotPermitted',
     message: `no ReferenceGrant in namespace ${to.namespace} lets ${printRef(from)} refer to ${printRef(to)}`,
     ungranted: to,
   }
+}
+
+function permits({ spec }: ReferenceGrant, from: ObjectRef, to: ObjectRef): boolean {
+  if (!spec) return false
+  const listsSource = spec.from.some(
+    ({ group, kind, namespace }) => group === gatewayGroup && kind === from.kind && namespace === from.namespace,
+  )
+  if (!listsSource) return false
+  // An entry without a name covers all objects of its kind.
+  return spec.to.some(
+    ({ group, kind, name }) => group === '' && kind === to.kind && (name === undefined || name === to.name),
+  )
 }
 
 /**
@@ -141,10 +143,9 @@ export function resolveCaBundles(
     const to = referent(from, reference, 'ConfigMap')
     if (!isCoreKind(reference, 'ConfigMap'))
       return { reason: wrongKindReason, message: `${printRef(to)} is not a core ConfigMap` }
-    const found =
-      checkReferenceGrant(context, from, to) ??
-      context.snapshot.configMaps.get(to.name, to.namespace) ??
-      missing(reason, to)
+    const grantError = checkReferenceGrant(context, from, to)
+    if (grantError !== undefined) return grantError
+    const found = context.snapshot.configMaps.get(to.name, to.namespace) ?? missing(reason, to)
     if (isFault(found)) return found
     const errorDetail = found.data?.['ca.crt'] ? context.options.checkCaBundle?.(found) : 'it has no ca.crt'
     return errorDetail === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }

@@ -58,6 +58,7 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
   }
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
+    // Steps 1 and 2.
     const firstPass = resolveParents(scope)
     const byParent = listenersByParent(firstPass.gateways)
     const attached = resolveRoutes(scope, (parent) => byParent.get(parent)).map(withPreviousRules)
@@ -70,21 +71,12 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
         ? firstPass
         : resolveParents({ ...scope, taken: (id) => conflictsByListener.get(id) ?? [] })
     // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
-    const allListeners = [...listenersByParent(gateways).values()].flat()
-    const finalListeners = new Map(allListeners.map((listener) => [listener.id, listener]))
     const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
     const byListener = groupBy(attachments, ({ listener }) => listener.id)
     return {
       classes,
       gateways: withRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
-      // `withLostHosts` adds a condition to a route if a Gateway in another namespace receives the requests for its
-      // hosts.
-      routes: attached.map(({ route, listeners }) =>
-        withLostHosts(
-          route,
-          listeners.flatMap(({ id }) => finalListeners.get(id) ?? []),
-        ),
-      ),
+      routes: routesWithLostHosts(attached, gateways),
       policies: resolvePolicies(scope.policies, gateways, attachments),
     }
   }
@@ -101,6 +93,19 @@ function resolveRoutes(
       .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
       .map((object) => resolveRoute(scope, kind, object, listenersOf)),
   )
+}
+
+/** Adds a condition to each route for whose hosts a Gateway in another namespace receives the requests. */
+function routesWithLostHosts(
+  attached: readonly AttachedRoute[],
+  finalGateways: GatewayResolution['gateways'],
+): readonly ResolvedRoute[] {
+  const allListeners = [...listenersByParent(finalGateways).values()].flat()
+  const listenersById = new Map(allListeners.map((listener) => [listener.id, listener]))
+  return attached.map(({ route, listeners }) => {
+    const finalListeners = listeners.flatMap(({ id }) => listenersById.get(id) ?? [])
+    return withLostHosts(route, finalListeners)
+  })
 }
 
 /** Finds the ancestors of each BackendTLSPolicy: the Gateways with a route to one of its target Services. */

@@ -1,7 +1,8 @@
 // Resolves one Gateway API route: the listeners that it attaches to, its rules, and its conditions for each parent.
 // It also lists a route's hostnames and Services. A `Fault` is the reason and message of a failed condition.
 
-import type { GatewayRoute } from '../objects/gateway-route.ts'
+import type { GatewayReference } from '../objects/gateway.ts'
+import type { GatewayRoute, RouteRule } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
 import { attachRoute } from './attach.ts'
 import { resolveBackend, type TlsPolicies } from './backends.ts'
@@ -31,19 +32,23 @@ export function routeHostnames({ spec }: GatewayRoute): readonly string[] {
 
 /** Returns the Services that a well-formed route refers to as backends, mirrors or auth services. */
 export function routeServices(route: GatewayRoute): readonly (ObjectRef & { readonly port: number | undefined })[] {
-  return (route.spec?.rules ?? []).flatMap(({ filters = [], backendRefs = [] }) => {
-    const allFilters = [...filters, ...backendRefs.flatMap((backendRef) => backendRef.filters ?? [])]
-    const filterBackends = allFilters.flatMap(
-      ({ requestMirror, externalAuth }) => (requestMirror ?? externalAuth)?.backendRef ?? [],
-    )
-    return [...backendRefs, ...filterBackends]
-      .filter(({ name }) => name !== undefined)
-      .map((reference) => ({
-        ...referent(refOf(route), reference, 'Service'),
-        port: reference.port,
-      }))
-  })
+  return (route.spec?.rules ?? [])
+    .flatMap(backendRefsOf)
+    .filter(({ name }) => name !== undefined)
+    .map((reference) => ({ ...referent(refOf(route), reference, 'Service'), port: reference.port }))
 }
+
+/** Returns a rule's backendRefs, followed by those in its RequestMirror and ExternalAuth filters. */
+function backendRefsOf({ filters = [], backendRefs = [] }: RouteRule): readonly GatewayReference[] {
+  const allFilters = [...filters, ...backendRefs.flatMap((backendRef) => backendRef.filters ?? [])]
+  const filterBackends = allFilters.flatMap(
+    ({ requestMirror, externalAuth }) => (requestMirror ?? externalAuth)?.backendRef ?? [],
+  )
+  return [...backendRefs, ...filterBackends]
+}
+
+/** For one parentRef: the listeners that accept the route, an error, or `undefined` for another controller's parent. */
+type Attachment = readonly ParentListener[] | Fault | undefined
 
 /**
  * Resolves a route, which the caller must have checked against its schema. `listenersOf` returns the listeners of a
@@ -58,18 +63,13 @@ export function resolveRoute(
   const ref = refOf(object, kind)
   const hostnames = routeHostnames(object)
   const parentRefs = object.spec?.parentRefs ?? []
-  // For each parentRef: the listeners that accept the route, an error, or `undefined` for another controller's parent.
-  const attachments = parentRefs.map((parentRef) => {
+  const attachments = parentRefs.map((parentRef): Attachment => {
     const candidates = listenersOf(parentKey(ref, parentRef))
     return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
   })
   if (attachments.every((attachment) => attachment === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
-  const listeners = [
-    ...new Set(
-      attachments.flatMap((attachment) => (attachment === undefined || isFault(attachment) ? [] : attachment)),
-    ),
-  ]
+  const listeners = distinctListeners(attachments)
   const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } = rulesOf(
     scope,
     kind,
@@ -98,6 +98,15 @@ export function resolveRoute(
     // rule with an auth filter is kept, or its requests would reach another route without authentication.
     listeners: acceptedError === undefined || rules.length > 0 ? listeners : [],
   }
+}
+
+function distinctListeners(attachments: readonly Attachment[]): readonly ParentListener[] {
+  const listeners = new Set<ParentListener>()
+  for (const attachment of attachments) {
+    if (attachment === undefined || isFault(attachment)) continue
+    for (const listener of attachment) listeners.add(listener)
+  }
+  return [...listeners]
 }
 
 /** Resolves a route's rules. If the route exceeds the data plane's size limit, it is rejected and gets none. */

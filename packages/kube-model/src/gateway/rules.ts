@@ -52,7 +52,8 @@ export function resolveRules(
 ): RouteRules {
   const ruleErrors: Fault[] = []
   const referenceErrors: Fault[] = []
-  const rules = specRules.flatMap((rule, index): readonly ResolvedRule[] => {
+  const rules: ResolvedRule[] = []
+  for (const [index, rule] of specRules.entries()) {
     const field = `spec.rules[${index}]`
     // A rule without matches matches every request, as the empty match does.
     const matchResults = (rule.matches?.length ? rule.matches : [{}]).map((match, at) =>
@@ -60,28 +61,23 @@ export function resolveRules(
     )
     const matches = matchResults.filter((result): result is ResolvedMatch => !isFault(result))
     const error = matchResults.find(isFault) ?? validateRule(rule, matches, field, options)
-    if (error !== undefined) {
-      ruleErrors.push(error)
-      // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
-      // that restriction.
-      const mayRestrictAccess = [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
-      if (!mayRestrictAccess) return []
-      const failing = { weight: 1, filters: noFilters, failure: error.message, isUnsupported: true }
-      return [{ index, matches, targets: [failing] }]
-    }
-    const { timeouts, retry } = rule
-    return [
-      {
+    if (error === undefined) {
+      rules.push({
         index,
         matches,
         targets: targetsOf(rule, field, lookups, referenceErrors),
-        // An absent timeout does not parse, and so stays `undefined`.
-        requestTimeoutMs: parseGoDuration(timeouts?.request ?? ''),
-        backendTimeoutMs: parseGoDuration(timeouts?.backendRequest ?? ''),
-        retry: retry && { attempts: retry.attempts ?? 1, codes: [...new Set(retry.codes)].sort() },
-      },
-    ]
-  })
+        ...timeoutsAndRetryOf(rule),
+      })
+      continue
+    }
+    ruleErrors.push(error)
+    // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
+    // that restriction.
+    if (mayRestrictAccess(rule)) {
+      const failingTarget = { weight: 1, filters: noFilters, failure: error.message, isUnsupported: true }
+      rules.push({ index, matches, targets: [failingTarget] })
+    }
+  }
   // `retry.backoff` is not supported, and for this field the Gateway API requires rejecting the whole route.
   const backoffError = ruleErrors.find(({ path }) => path?.endsWith('.retry.backoff'))
   // Report a missing object only if there is no other kind of error.
@@ -98,6 +94,19 @@ export function resolveRules(
     partiallyInvalidError: undefined,
     resolvedRefsError,
   }
+}
+
+function timeoutsAndRetryOf({ timeouts, retry }: RouteRule): Omit<ResolvedRule, 'index' | 'matches' | 'targets'> {
+  return {
+    // An absent timeout does not parse, and so stays `undefined`.
+    requestTimeoutMs: parseGoDuration(timeouts?.request ?? ''),
+    backendTimeoutMs: parseGoDuration(timeouts?.backendRequest ?? ''),
+    retry: retry && { attempts: retry.attempts ?? 1, codes: [...new Set(retry.codes)].sort() },
+  }
+}
+
+function mayRestrictAccess(rule: RouteRule): boolean {
+  return [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
 }
 
 function droppedRulesError(ruleErrors: readonly Fault[]): Fault | undefined {
@@ -165,40 +174,6 @@ function countAuthFilters(filters: readonly RouteFilter[]): number {
   return filters.filter(({ externalAuth }) => externalAuth).length
 }
 
-const unsupportedMirror: Fault = {
-  reason: 'UnsupportedProtocol',
-  message: 'requests can be mirrored only to plain HTTP/1.1 backends',
-}
-
-/**
- * Resolves a list of filters, or returns the error of an unusable ExtensionRef or ExternalAuth filter. An unusable
- * mirror is only dropped, and its error is passed to `onMirrorError`.
- */
-function resolveFilters(
-  specFilters: readonly RouteFilter[],
-  lookups: RuleLookups,
-  onMirrorError: (error: Fault) => void,
-): ResolvedFilters | Fault {
-  const filters = combineFilters(specFilters, (reference) => {
-    const backend = lookups.backend(reference)
-    if (isFault(backend)) onMirrorError(backend)
-    else if (backend.isHttp2 || backend.tls !== undefined) onMirrorError(unsupportedMirror)
-    else return backend
-    return undefined
-  })
-  const extensionError = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
-  if (extensionError !== undefined) return extensionError
-  const authIndex = specFilters.findIndex((filter) => filter.externalAuth)
-  const authFilter = specFilters[authIndex]?.externalAuth
-  if (authFilter === undefined) return filters
-  const externalAuth = resolveAuth(authFilter, lookups.backend)
-  if (isFault(externalAuth)) return externalAuth
-  if (authIndex === 0) return { ...filters, externalAuth }
-  // Filters run in order, so record the effect of those that precede ExternalAuth.
-  const { requestHeaders, redirect, rewrite } = combineFilters(specFilters.slice(0, authIndex), dropMirrors)
-  return { ...filters, externalAuth: { ...externalAuth, before: { requestHeaders, redirect, rewrite } } }
-}
-
 /**
  * Resolves a rule's backendRefs and filters into weighted targets. Appends the errors of unresolved references to
  * `referenceErrors`.
@@ -247,6 +222,42 @@ function targetsOf(
   if (targets.length > 0) return targets
   // The filters still apply without a backend, as in a rule that only redirects.
   return [buildTarget(1, filtersWith([]), { failure: 'the rule has no backendRef with a weight above 0' })]
+}
+
+/**
+ * Resolves a list of filters, or returns the error of an unusable ExtensionRef or ExternalAuth filter. An unusable
+ * mirror is only dropped, and its error is passed to `onMirrorError`.
+ */
+function resolveFilters(
+  specFilters: readonly RouteFilter[],
+  lookups: RuleLookups,
+  onMirrorError: (error: Fault) => void,
+): ResolvedFilters | Fault {
+  const filters = combineFilters(specFilters, (reference) => {
+    const backend = mirrorBackendOf(reference, lookups)
+    if (!isFault(backend)) return backend
+    onMirrorError(backend)
+    return undefined
+  })
+  const extensionError = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
+  if (extensionError !== undefined) return extensionError
+  const authIndex = specFilters.findIndex((filter) => filter.externalAuth)
+  const authFilter = specFilters[authIndex]?.externalAuth
+  if (authFilter === undefined) return filters
+  const externalAuth = resolveAuth(authFilter, lookups.backend)
+  if (isFault(externalAuth)) return externalAuth
+  if (authIndex === 0) return { ...filters, externalAuth }
+  // Filters run in order, so record the effect of those that precede ExternalAuth.
+  const { requestHeaders, redirect, rewrite } = combineFilters(specFilters.slice(0, authIndex), dropMirrors)
+  return { ...filters, externalAuth: { ...externalAuth, before: { requestHeaders, redirect, rewrite } } }
+}
+
+function mirrorBackendOf(reference: GatewayReference, lookups: RuleLookups): ServiceBackend | Fault {
+  const backend = lookups.backend(reference)
+  if (isFault(backend)) return backend
+  if (backend.isHttp2 || backend.tls !== undefined)
+    return { reason: 'UnsupportedProtocol', message: 'requests can be mirrored only to plain HTTP/1.1 backends' }
+  return backend
 }
 
 /**

@@ -306,10 +306,16 @@ function replaceOwn<T>(
   isSame: (a: T, b: T) => boolean,
 ): readonly T[] {
   const unmatched = [...own]
-  const kept = stored.flatMap((item) => {
-    if (!isOwn(item)) return [item]
-    const at = unmatched.findIndex((candidate) => isSame(candidate, item))
-    return at < 0 ? [] : unmatched.splice(at, 1)
-  })
+  const kept: T[] = []
+  for (const item of stored) {
+    if (!isOwn(item)) {
+      kept.push(item)
+      continue
+    }
+    const index = unmatched.findIndex((candidate) => isSame(candidate, item))
+    if (index < 0) continue
+    kept.push(unmatched[index] as T)
+    unmatched.splice(index, 1)
+  }
   return [...kept, ...unmatched]
 }
