@@ -52,22 +52,10 @@ const maxReplicas = 50
  */
 export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod[] {
   const pods: AssumedPod[] = []
-  const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
-  const allocateAddressIndex = (key: string): number => {
-    // `stableNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
-    // other Pods. That is slow once the placeholder range (`addressCount` addresses) is nearly full, so further Pods
-    // get consecutive addresses beyond the range.
-    const isNearlyFull = usedIps.size > addressCount * 0.75
-    const index = isNearlyFull
-      ? addressCount + usedIps.size
-      : stableNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
-    usedIps.add(ipv4Of(index))
-    return index
-  }
   const nodes = new Map(
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
-  const context: PodContext = { allocateAddressIndex, nodes }
+  const context: PodContext = { allocateAddressIndex: createAddressAllocator(objects), nodes }
   const owners = new Set(objects.flatMap(ownersOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
@@ -96,6 +84,21 @@ function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
 // The number of addresses in the placeholder range: the upper half of 10.244.0.0/16, minus its last 256 addresses.
 const addressCount = 0x7f00
 
+function createAddressAllocator(objects: readonly KubeObject[]): PodContext['allocateAddressIndex'] {
+  const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
+  return (key) => {
+    // `stableNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
+    // other Pods. That is slow once the placeholder range (`addressCount` addresses) is nearly full, so further Pods
+    // get consecutive addresses beyond the range.
+    const isNearlyFull = usedIps.size > addressCount * 0.75
+    const index = isNearlyFull
+      ? addressCount + usedIps.size
+      : stableNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
+    usedIps.add(ipv4Of(index))
+    return index
+  }
+}
+
 // The IPv4 addresses start at 10.244.128.0, and larger numbers continue in 10.245.0.0/16 and beyond.
 function ipv4Of(n: number): string {
   const offset = 128 * 256 + n
@@ -114,8 +117,8 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const nodeNames = isDaemonSet ? [...context.nodes.keys()].sort() : []
   const count = isDaemonSet ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
   return Array.from({ length: count }, (_, replica) => {
-    const index = isStatefulSet ? replica + (ordinals?.start ?? 0) : replica
-    const podName = `${name}-${index}`
+    const ordinal = isStatefulSet ? replica + (ordinals?.start ?? 0) : replica
+    const podName = `${name}-${ordinal}`
     const nodeName = nodeNames[replica] ?? hostNetworkNode(template, context.nodes, replica)
     const spec = {
       ...template.spec,
@@ -123,7 +126,7 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
       ...(isStatefulSet && serviceName !== undefined ? { subdomain: serviceName } : {}),
       ...(nodeName === undefined ? {} : { nodeName }),
     }
-    const labels = { ...template.metadata?.labels, ...(isStatefulSet ? statefulSetLabels(podName, index) : {}) }
+    const labels = { ...template.metadata?.labels, ...(isStatefulSet ? statefulSetLabels(podName, ordinal) : {}) }
     const metadata = { ...template.metadata, labels, name: podName, ...(namespace === undefined ? {} : { namespace }) }
     return podOf({ metadata, spec }, workload, podName, context)
   })
@@ -135,20 +138,13 @@ function hostNetworkNode({ spec }: Pod, nodes: PodContext['nodes'], replica: num
 }
 
 // Returns the labels that the StatefulSet controller adds to each Pod, with which a Service can select a single one.
-function statefulSetLabels(podName: string, index: number): { readonly [key: string]: string } {
-  return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(index) }
+function statefulSetLabels(podName: string, ordinal: number): { readonly [key: string]: string } {
+  return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(ordinal) }
 }
 
 /** @param origin - the workload that would create the Pod, or the Pod itself if it is in the input */
 function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
   const { spec = {}, metadata = {} } = pod
-  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
-  // Sidecars keep running, unlike other init containers, so their ports count too.
-  const ports = [...(spec.containers ?? []), ...sidecars].flatMap((container) => container.ports ?? [])
-  const named = ports.flatMap(({ name: portName, containerPort, protocol }): [string, number][] => {
-    if (portName === undefined || containerPort === undefined) return []
-    return [[`${protocol || 'TCP'} ${portName}`, containerPort]]
-  })
   let addresses = knownAddresses(pod, context.nodes)
   const isAddressAssumed = addresses.length === 0
   if (isAddressAssumed) {
@@ -169,10 +165,20 @@ function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext):
     nodeName: spec.nodeName,
     hostname: spec.hostname,
     subdomain: spec.subdomain,
-    // Reversed so that the first container port with a name wins.
-    namedPorts: new Map(named.reverse()),
+    namedPorts: namedPortsOf(pod),
     origin: printRef(refOf(origin)),
   }
+}
+
+function namedPortsOf({ spec = {} }: Pod): AssumedPod['namedPorts'] {
+  // Sidecars keep running, unlike other init containers, so their ports count too.
+  const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  const ports = [...(spec.containers ?? []), ...sidecars].flatMap((container) => container.ports ?? [])
+  const namedPorts = new Map<string, number>()
+  // Reversed so that the first container port with a name wins.
+  for (const { name, containerPort, protocol } of ports.reverse())
+    if (name !== undefined && containerPort !== undefined) namedPorts.set(`${protocol || 'TCP'} ${name}`, containerPort)
+  return namedPorts
 }
 
 /**

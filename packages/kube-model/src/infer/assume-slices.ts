@@ -3,7 +3,7 @@
 // an `AssumedPod`). If it selects none, they come from its v1 Endpoints object, if there is one.
 
 import { groupBy } from '../group-by.ts'
-import { type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
+import { type Endpoint, type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
 import { type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Service, ServicePort } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
@@ -72,7 +72,6 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
     [serviceNameLabel]: name ?? '',
     ...(service.spec?.clusterIP === 'None' ? { 'service.kubernetes.io/headless': '' } : {}),
   }
-  const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
   const slices: EndpointSlice[] = []
   for (const family of familiesOf(service.spec ?? {})) {
     // Pods are grouped by their ports as JSON text, because a map would compare arrays by identity.
@@ -80,7 +79,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
       pods.filter((pod) => addressOf(pod, family) !== undefined),
       (pod) => JSON.stringify(portsOf(service.spec?.ports ?? [], pod)),
     )
-    for (const [ports, members] of groups) {
+    for (const [portsJson, members] of groups) {
       slices.push({
         apiVersion: 'discovery.k8s.io/v1',
         kind: 'EndpointSlice',
@@ -90,31 +89,32 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
           labels,
         },
         addressType: family,
-        ports: JSON.parse(ports) as NonNullable<EndpointSlice['ports']>,
-        endpoints: members.map((pod) => ({
-          addresses: [addressOf(pod, family) ?? ''],
-          conditions: {
-            ready: isAlwaysReady || receivesTraffic(pod),
-            serving: pod.isReady,
-            terminating: pod.isTerminating,
-          },
-          targetRef: { kind: 'Pod', name: pod.name, namespace: pod.namespace },
-          // As in a cluster, an endpoint has a hostname only if the Pod's subdomain is the Service's name.
-          ...(pod.subdomain === name && pod.hostname !== undefined ? { hostname: pod.hostname } : {}),
-          ...(pod.nodeName === undefined ? {} : { nodeName: pod.nodeName }),
-        })),
+        ports: JSON.parse(portsJson) as NonNullable<EndpointSlice['ports']>,
+        endpoints: members.map((pod) => endpointOf(pod, family, service)),
       })
     }
   }
   return slices
 }
 
+function endpointOf(pod: AssumedPod, family: string, service: Service): Endpoint {
+  // As in a cluster, an endpoint has a hostname only if the Pod's subdomain is the Service's name.
+  const hostname = pod.subdomain === service.metadata?.name ? pod.hostname : undefined
+  return {
+    addresses: [addressOf(pod, family) ?? ''],
+    conditions: { ready: isReadyEndpoint(pod, service), serving: pod.isReady, terminating: pod.isTerminating },
+    targetRef: { kind: 'Pod', name: pod.name, namespace: pod.namespace },
+    ...(hostname === undefined ? {} : { hostname }),
+    ...(pod.nodeName === undefined ? {} : { nodeName: pod.nodeName }),
+  }
+}
+
 function addressOf(pod: AssumedPod, family: string): string | undefined {
   return family === 'IPv6' ? pod.ipv6 : pod.ipv4
 }
 
-function receivesTraffic({ isReady, isTerminating }: AssumedPod): boolean {
-  return isReady && !isTerminating
+function isReadyEndpoint({ isReady, isTerminating }: AssumedPod, { spec }: Service): boolean {
+  return spec?.publishNotReadyAddresses === true || (isReady && !isTerminating)
 }
 
 /** Returns the slice ports for one Pod. A named `targetPort` that the Pod does not have is omitted. */
@@ -137,8 +137,7 @@ function noPodsWarning(service: Service, idleWorkloads: readonly string[]): Prob
 
 function podEndpointsWarning(service: Service, pods: readonly AssumedPod[]): Problem {
   const from = [...new Set(pods.map((pod) => pod.origin))].join(', ')
-  const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
-  const readyCount = isAlwaysReady ? pods.length : pods.filter(receivesTraffic).length
+  const readyCount = pods.filter((pod) => isReadyEndpoint(pod, service)).length
   return endpointsAssumed(service, readyCount, pods.length - readyCount, from)
 }
 
