@@ -30,11 +30,10 @@ export async function checkPorts(flags: IngressFlags, probe: PortProbe = tryPort
   const errors: string[] = []
   for (const name of names) {
     const code = await probe(flags[name])
-    if (code === 'EADDRINUSE') errors.push(`port ${flags[name]} is already in use, check the flag --${name}`)
-    // EACCES is ignored: nginx may be allowed to bind the port through a file capability, and reports its own error if
-    // not.
-    else if (code !== undefined && code !== 'EACCES')
-      errors.push(`port ${flags[name]} cannot be listened on (${code}), check the flag --${name}`)
+    // EACCES is ignored: nginx may have a file capability to bind the port, and reports its own error if not.
+    if (code === undefined || code === 'EACCES') continue
+    const problem = code === 'EADDRINUSE' ? 'is already in use' : `cannot be listened on (${code})`
+    errors.push(`port ${flags[name]} ${problem}, check the flag --${name}`)
   }
   return errors
 }
@@ -47,9 +46,8 @@ function tryPort(port: number): Promise<string | undefined> {
   })
 }
 
-// The number of attempts to reach the API server. The delay starts at 1 s and grows by a factor of 1.5, with ±10%
-// jitter.
-const serverTries = 10
+/** The number of attempts to reach the API server. */
+const maxAttempts = 10
 
 interface CheckOptions {
   readonly clock?: Clock
@@ -68,20 +66,9 @@ export async function checkCluster(
   cluster: Cluster,
   flags: IngressFlags,
   log: Log,
-  { clock = systemClock, random = systemRandom, signal }: CheckOptions = {},
+  options: CheckOptions = {},
 ): Promise<void> {
-  let delayMs = 1000
-  for (let triesLeft = serverTries - 1; ; triesLeft--) {
-    const error = await whyUnreachable(cluster)
-    if (signal?.aborted) return
-    if (error === undefined) break
-    if (triesLeft === 0) throw new StartError(`the API server is unreachable: ${error}`)
-    log.warn('the API server is unreachable, retrying', { error, left: triesLeft })
-    const jitter = (random() - 0.5) / 5
-    await clock.sleep(delayMs * (1 + jitter), signal)
-    if (signal?.aborted) return
-    delayMs *= 1.5
-  }
+  if ((await waitForApiServer(cluster, log, options)) === 'aborted') return
   for (const name of ['default-backend-service', 'publish-service'] as const) {
     if (flags[name] === '') continue
     const [namespace = '', service = ''] = flags[name].split('/')
@@ -92,6 +79,26 @@ export async function checkCluster(
   const namespace = flags['watch-namespace']
   if (namespace !== '')
     await mustExist(cluster, resourcePath(Namespaces, { name: namespace }), `Namespace ${namespace}`, 'watch-namespace')
+}
+
+/** The delay between attempts starts at 1 s and grows by a factor of 1.5, with ±10% jitter. */
+async function waitForApiServer(
+  cluster: Cluster,
+  log: Log,
+  { clock = systemClock, random = systemRandom, signal }: CheckOptions,
+): Promise<'reachable' | 'aborted'> {
+  let delayMs = 1000
+  for (let attempt = 1; ; attempt++) {
+    const error = await whyUnreachable(cluster)
+    if (signal?.aborted) return 'aborted'
+    if (error === undefined) return 'reachable'
+    if (attempt === maxAttempts) throw new StartError(`the API server is unreachable: ${error}`)
+    log.warn('the API server is unreachable, retrying', { error, left: maxAttempts - attempt })
+    const jitter = (random() - 0.5) / 5
+    await clock.sleep(delayMs * (1 + jitter), signal)
+    if (signal?.aborted) return 'aborted'
+    delayMs *= 1.5
+  }
 }
 
 /**

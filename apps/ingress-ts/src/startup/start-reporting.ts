@@ -8,7 +8,7 @@
 // The `Pipeline` generates nginx's configuration, and provides the state that is reported.
 
 import { join } from 'node:path'
-import { keyOf } from '@kubewire/kube-model'
+import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline, SyncReport } from '@kubewire/nginx-gen/internal'
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import { requestMetricsOf } from '../config/controller-options.ts'
@@ -92,7 +92,7 @@ async function startRequestMetrics(context: DaemonContext, socket: string): Prom
 
 function startStatus(
   context: DaemonContext,
-  { quarantine, view }: Pipeline,
+  pipeline: Pipeline,
   gateways: GatewayWriter | undefined,
   owners: OwnerWriter,
 ): StatusWriter | undefined {
@@ -101,16 +101,7 @@ function startStatus(
   return createStatusWriter({
     cluster,
     pod,
-    served: (keys) => {
-      // `lastGood` holds the last version of each Ingress that nginx accepted. Its status may be out of date, so return
-      // the current object from the informer cache (`view`) instead.
-      const served = quarantine.lastGood.ingresses
-      const { ingresses } = view.snapshot()
-      return [...(keys ?? served.keys())].flatMap((key) => {
-        const { name = '', namespace } = served.get(key)?.metadata ?? {}
-        return ingresses.get(name, namespace) ?? []
-      })
-    },
+    served: (keys) => servedIngresses(pipeline, keys),
     published: flags['publish-status-address'],
     publishService: flags['publish-service'],
     usesInternalAddresses: flags['report-node-internal-ip-address'],
@@ -127,5 +118,18 @@ function startStatus(
     onAddresses: gateways?.onAddresses,
     onLastReplica: gateways?.release,
     log,
+  })
+}
+
+/**
+ * Returns the Ingresses that nginx serves, limited to `keys` if given. The version that nginx accepted may have an
+ * outdated status, so each Ingress is taken from the informer cache (`view`).
+ */
+function servedIngresses({ quarantine, view }: Pipeline, keys: ReadonlySet<string> | undefined): readonly Ingress[] {
+  const accepted = quarantine.lastGood.ingresses
+  const current = view.snapshot().ingresses
+  return [...(keys ?? accepted.keys())].flatMap((key) => {
+    const { name = '', namespace } = accepted.get(key)?.metadata ?? {}
+    return current.get(name, namespace) ?? []
   })
 }

@@ -38,28 +38,13 @@ const endStuckForMs = 5000
 /** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */
 export async function startSessions(
   context: DaemonContext,
-  { nginx, push, streams, reports$ }: Applying,
+  applying: Applying,
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<Sessions> {
   const { log, shutdown } = context
+  const { nginx, streams, reports$ } = applying
   const report = createSessionReport(context)
-  // The metric sources of the two nginx instances. nginx keeps counting the connections of a crashed worker as open, so
-  // `leak` subtracts them from the gauges.
-  const sources = [
-    { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
-    {
-      status: streams.nginx.status,
-      masterPid: () => streams.nginx.pid,
-      leak: createLeakCorrection(streams.nginx.files.configFile),
-    },
-  ]
-  const noteCrashes = (): void => {
-    const pids = takeCrashedWorkers(files.sessionsDir)
-    if (pids.length === 0) return
-    log.warn('nginx workers have ended with open connections, taking those off the gauges', { pids: pids.join() })
-    for (const { leak } of sources) leak.measureAgain()
-  }
-  registerNginxMetrics(context.metrics, context.labels, sources, noteCrashes)
+  const noteCrashes = registerProcessMetrics(context, applying, files)
 
   const oldWorkers = createOldWorkerCheck(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
   const checkWorkers = (): void => {
@@ -67,10 +52,10 @@ export async function startSessions(
     const settings = pipeline.settings?.model.settings
     const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
     const remainingOldWorkers = oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')
+    if (!settings?.['end-refused-sessions']) return
+    // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
+    // grace period, tell the operator how to kill it.
     for (const { pid, ageMs } of remainingOldWorkers) {
-      // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
-      // grace period, tell the operator how to kill it, unless the ConfigMap disables the ending of revoked sessions.
-      if (!settings?.['end-refused-sessions']) continue
       if (ageMs < graceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
       report.warnNotEnded(text, `sh -c 'kill ${pid}'`)
@@ -103,4 +88,31 @@ export async function startSessions(
       return 'closing the HTTP/2 connections that carry a refused stream whose time is up\n'
     },
   }
+}
+
+/**
+ * Registers the process metrics of both nginx instances, and returns the function that checks for crashed workers.
+ * nginx keeps counting the connections of a crashed worker as open, so `leak` subtracts them from the gauges.
+ */
+function registerProcessMetrics(
+  { metrics, labels, log }: DaemonContext,
+  { nginx, push, streams }: Applying,
+  files: NginxFiles,
+): () => void {
+  const sources = [
+    { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
+    {
+      status: streams.nginx.status,
+      masterPid: () => streams.nginx.pid,
+      leak: createLeakCorrection(streams.nginx.files.configFile),
+    },
+  ]
+  const noteCrashes = (): void => {
+    const pids = takeCrashedWorkers(files.sessionsDir)
+    if (pids.length === 0) return
+    log.warn('nginx workers have ended with open connections, taking those off the gauges', { pids: pids.join() })
+    for (const { leak } of sources) leak.measureAgain()
+  }
+  registerNginxMetrics(metrics, labels, sources, noteCrashes)
+  return noteCrashes
 }

@@ -61,36 +61,40 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
     parts.beforeRestart()
     sync.noteExit()
   }
+  // Called when nginx serves the desired streams.
+  const onAccepted = (served: WantedStreams): void => {
+    // Record the recovery from a failure here, because it may not have taken a reload.
+    if (lastError !== undefined) metrics.accepted('streams')
+    lastError = undefined
+    const before = pipeline.acceptedStreams
+    pipeline.acceptedStreams = served
+    if (before === undefined || portsOf(before) !== portsOf(served)) parts.onPorts()
+  }
+  const onFailed = (cause: unknown): void => {
+    const error = cause instanceof Error ? cause.message : String(cause)
+    log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
+    lastError = error
+    // The arguments are whether the reload succeeded, its causes, and which nginx it concerns.
+    metrics.reloaded(false, [], 'streams')
+    events.record({
+      object: pod,
+      type: 'Warning',
+      reason: 'RELOAD',
+      message: `Error reloading NGINX for streams: ${error}`,
+    })
+  }
+  const onLoaded = (kind: 'started' | 'reloaded'): void => {
+    reloads++
+    log.info(`the nginx for streams ${kind}`)
+    metrics.reloaded(true, ['stream'], 'streams')
+    if (kind === 'started' && pipeline.options.streamNginx?.script === undefined)
+      log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
+  }
   const report = (result: StreamReport): void => {
-    // `accepted` means that nginx now serves the desired streams.
-    if (result.kind === 'accepted') {
-      // Record the recovery from a failure here, because it may not have taken a reload.
-      if (lastError !== undefined) metrics.accepted('streams')
-      lastError = undefined
-      const before = pipeline.acceptedStreams
-      pipeline.acceptedStreams = result.streams
-      if (before === undefined || portsOf(before) !== portsOf(result.streams)) parts.onPorts()
-    } else if (result.kind === 'failed') {
-      const error = result.error instanceof Error ? result.error.message : String(result.error)
-      log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
-      lastError = error
-      // The arguments are whether the reload succeeded, its causes, and which nginx it concerns.
-      metrics.reloaded(false, [], 'streams')
-      events.record({
-        object: pod,
-        type: 'Warning',
-        reason: 'RELOAD',
-        message: `Error reloading NGINX for streams: ${error}`,
-      })
-    } else if (result.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
-    else {
-      // nginx has `started` or `reloaded`.
-      reloads++
-      log.info(`the nginx for streams ${result.kind}`)
-      metrics.reloaded(true, ['stream'], 'streams')
-      if (result.kind === 'started' && pipeline.options.streamNginx?.script === undefined)
-        log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
-    }
+    if (result.kind === 'accepted') onAccepted(result.streams)
+    else if (result.kind === 'failed') onFailed(result.error)
+    else if (result.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
+    else onLoaded(result.kind)
   }
   const files = createStreamFiles(parts.files.runDir)
   const nginx = createStreamNginx({ binary: flags['nginx-binary'], log, onExit }, files, parts.found, parts.busyPorts)

@@ -46,46 +46,45 @@ export interface SyncController {
 /** Creates the controller. It does nothing until the first change is noted. */
 export function createController(parts: ControllerParts): SyncController {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
-  // The values that `/syncz` shows. `versions` has the resource version of each watched kind, and `reasons` says why
-  // nginx was last reloaded.
-  const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
+  // What `/syncz` shows. `versions` has the resource version of each watched kind, and `reasons` says why nginx was
+  // last reloaded. `syncs` and `versions` advance only when both nginx instances are up to date.
+  const shown = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   // The resource versions of the cluster state from which the configuration was last generated.
   let renderedVersions = {}
-  // The number of syncs that the HTTP nginx has accepted. It is copied to `progress.syncs` only when the TCP/UDP nginx
-  // is up to date too (`streams.isSettled`).
+  // The number of syncs that the HTTP nginx has accepted.
   let httpSyncs = 0
   const advanceProgress = (versions: object): void => {
-    progress.syncs = httpSyncs
-    progress.versions = versions
+    shown.syncs = httpSyncs
+    shown.versions = versions
   }
-  let timer: NodeJS.Timeout | undefined
+  let wakeTimer: NodeJS.Timeout | undefined
   const tester = createConfigTester(parts)
-  const onRetry = (error: unknown): void => parts.report({ kind: 'push-failed', error })
+  const reportPushFailure = (error: unknown): void => parts.report({ kind: 'push-failed', error })
   const port: SyncPort = {
     nowMs: systemClock.nowMs,
     wakeAt: (atMs) => {
-      clearTimeout(timer)
-      timer = setTimeout(() => synchronizer.dispatch({ kind: 'elapsed' }), Math.ceil(atMs - systemClock.nowMs()))
+      clearTimeout(wakeTimer)
+      wakeTimer = setTimeout(() => synchronizer.dispatch({ kind: 'elapsed' }), Math.ceil(atMs - systemClock.nowMs()))
     },
     beforeUpdate: () => {
       renderedVersions = state.seenVersions()
     },
     // Called after the configuration is generated, to wait for the Secrets and DNS addresses that it needs. Resolving
-    // to true makes the synchronizer generate it again, with what has arrived. `names` lists the host names of
-    // ExternalName Services, or is `undefined` if they are unchanged. `hasStarted` is true after the first sync.
-    waitForDependencies: async (names, hasStarted) => {
+    // to true makes the synchronizer generate it again, with what has arrived. `changedExternalNames` lists the host
+    // names of all ExternalName Services if that list has changed. `hasStarted` is true after the first sync.
+    waitForDependencies: async (changedExternalNames, hasStarted) => {
       // `streams.note` starts an update of the TCP/UDP nginx, which need not wait for the HTTP sync.
       if (hasStarted) streams.note()
-      const dnsLookups = names && resolver.follow(names)
+      const dnsLookups = changedExternalNames && resolver.follow(changedExternalNames)
       // Wait for DNS only before nginx has started, when the wait delays no other update.
       if (!hasStarted) await dnsLookups
-      const hasWaitedForDns = !hasStarted && names !== undefined
+      const hasWaitedForDns = !hasStarted && changedExternalNames !== undefined
       const hasNewSecrets = await state.settle()
       return hasNewSecrets || hasWaitedForDns
     },
     writeFiles: files.writeFiles,
-    pushChange: (change) => retryPush(parts, () => push.pushChange(change), onRetry),
-    pushAll: (data) => retryPush(parts, () => push.pushAll(data), onRetry),
+    pushChange: (change) => retryPush(parts, () => push.pushChange(change), reportPushFailure),
+    pushAll: (data) => retryPush(parts, () => push.pushAll(data), reportPushFailure),
     // Finds the regular expressions that do not compile.
     refusedPatterns: push.refusedPatterns,
     test: tester.test,
@@ -101,8 +100,8 @@ export function createController(parts: ControllerParts): SyncController {
         streams.note()
         if (streams.isSettled()) advanceProgress(renderedVersions)
       } else if (report.kind === 'reloaded') {
-        progress.reloads++
-        progress.reasons = report.reasons
+        shown.reloads++
+        shown.reasons = report.reasons
       }
       parts.report(report)
     },
@@ -126,11 +125,11 @@ export function createController(parts: ControllerParts): SyncController {
       if (isIdle && streams.isSettled()) advanceProgress(state.seenVersions())
       // The Ingresses that are excluded because `nginx -t` fails with them.
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)
-      return { ...progress, pid: nginx.pid, streams: streams.progress(), quarantined }
+      return { ...shown, pid: nginx.pid, streams: streams.progress(), quarantined }
     },
     close: async () => {
       await Promise.all([synchronizer.close(), streams.close()])
-      clearTimeout(timer)
+      clearTimeout(wakeTimer)
       clearInterval(tickTimer)
     },
   }
