@@ -47,11 +47,12 @@ interface OpenPort {
   /**
    * The errors of the last attempt to listen, or empty if it succeeded. A retry does not report the same ones again.
    */
-  failure?: string
+  lastFailure?: string
 }
 
 /** Creates the set of servers, which is empty until the first `setServices`. */
 export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
+  // Keyed by the Service's `namespace/name`.
   const openPorts = new Map<string, OpenPort>()
   let isComplete = true
   const closePort = async (key: string): Promise<void> => {
@@ -68,12 +69,12 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
         const entry: OpenPort = openPorts.get(key) ?? { port: service.port, servers: new Map(), localEndpoints: 0 }
         openPorts.set(key, entry)
         const errors = await syncListeners(service, entry, addresses, options)
-        const previous = entry.failure
         const failure = errors.join('; ')
-        entry.failure = failure
+        const isRepeated = failure === entry.lastFailure
+        entry.lastFailure = failure
         if (failure === '') continue
         isComplete = false
-        if (failure !== previous) options.onListenFailure(service, failure)
+        if (!isRepeated) options.onListenFailure(service, failure)
       }
     },
     setCounts(counts) {

@@ -86,24 +86,20 @@ export function healthResponse(
   const healthy = isHealthy(health, nowMs, syncPeriodMs)
   const isOk = healthy && isEligible !== false
   const print = (ms: number | undefined): string => (ms === undefined ? zeroTime : printTime(ms + wallClockOffsetMs))
-  const updates = Object.values(health.families).flatMap((family) => family.updatedAtMs ?? [])
-  const latest = updates.length === 0 ? undefined : Math.max(...updates)
-  const status = Object.fromEntries(
-    Object.entries(health.families)
-      .filter(([, family]) => family.updatedAtMs !== undefined)
-      .map(([name, family]) => [
-        name,
-        { lastUpdated: print(family.updatedAtMs), healthy: isFamilyHealthy(family, nowMs, syncPeriodMs) },
-      ]),
-  )
+  const familyStatuses: Record<string, { readonly lastUpdated: string; readonly healthy: boolean }> = {}
+  let latestUpdateMs: number | undefined
+  for (const [name, family] of Object.entries(health.families)) {
+    const { updatedAtMs } = family
+    if (updatedAtMs === undefined) continue
+    familyStatuses[name] = { lastUpdated: print(updatedAtMs), healthy: isFamilyHealthy(family, nowMs, syncPeriodMs) }
+    latestUpdateMs = Math.max(latestUpdateMs ?? updatedAtMs, updatedAtMs)
+  }
   const body = {
-    // While the response is 200, `lastUpdated` is the current time. Otherwise it is the latest `updatedAtMs` of any
-    // family.
-    lastUpdated: print(isOk ? nowMs : latest),
+    lastUpdated: print(isOk ? nowMs : latestUpdateMs),
     currentTime: print(nowMs),
     ...(isEligible === undefined ? {} : { nodeEligible: isEligible }),
     healthy,
-    ...(Object.keys(status).length === 0 ? {} : { status }),
+    ...(Object.keys(familyStatuses).length === 0 ? {} : { status: familyStatuses }),
   }
   const headers = { 'Content-Type': 'application/json', 'X-Content-Type-Options': 'nosniff' }
   return { status: isOk ? 200 : 503, headers, body: JSON.stringify(body) }

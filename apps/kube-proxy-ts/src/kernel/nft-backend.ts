@@ -49,6 +49,23 @@ export interface NftBackendOptions {
   readonly onCleanupFailure: () => void
 }
 
+/** What the backend remembers between syncs and audits. */
+interface State {
+  /** The table in the kernel. It is unknown before the first sync, during a load, and after a failed one. */
+  installed?: BuiltNftTable | undefined
+  /** Whether the last sync failed, in which case the next one replaces the table. */
+  hasFailed: boolean
+  /**
+   * The chains that await deletion, with the time at which each was flushed. Empty if `deletesChainsAtOnce` is true.
+   */
+  flushedAtMs: Map<string, number>
+  nextAuditMs: number
+  /** The descriptions of the differences that the last audit found. */
+  lastDifferences: ReadonlySet<string>
+  /** The differences that a resync did not remove, and that may be only formatting. Audits no longer report them. */
+  readonly ignoredDifferences: Set<string>
+}
+
 // An audit checks whether another process has changed the rules. It lists the whole table, which is slow when that is
 // large. An audit that took 50 ms delays the next one by 100 × 50 ms, so audits take at most about 1% of the time.
 const auditSpacingFactor = 100
@@ -66,23 +83,23 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     lastDifferences: new Set(),
     ignoredDifferences: new Set(),
   }
-  // The output of `nft list table` that `prepare` has requested. It resolves to `undefined` if there is no table.
-  let listing: Promise<string | undefined> | undefined
+  // The listing that `prepare` has requested. It resolves to `undefined` if there is no table.
+  let prefetchedListing: Promise<string | undefined> | undefined
   // Cleared after the first listing.
-  let onListed = options.onFirstListing
+  let onFirstListing = options.onFirstListing
   return {
     prepare(isFull) {
       const needsListing = isFull || state.installed === undefined
-      listing = needsListing && !state.hasFailed ? nft.listTable(family) : undefined
+      prefetchedListing = needsListing && !state.hasFailed ? nft.listTable(family) : undefined
       // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
-      listing?.catch(() => {})
+      prefetchedListing?.catch(() => {})
     },
     async apply(built, generatorOptions, isFull) {
       // `built` is the generated ruleset in iptables form. The builder derives the nftables table from it.
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
       const before = isFull ? undefined : state.installed
-      const prefetchedListing = listing
-      listing = undefined
+      const pendingListing = prefetchedListing
+      prefetchedListing = undefined
       let counterRemoval = ''
       // The kernel's state is unknown until the load succeeds.
       state.installed = undefined
@@ -92,11 +109,11 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
         let changes: NftChanges | undefined
         if (before !== undefined) changes = changesBetween(before, wanted)
         else if (!state.hasFailed) {
-          const text = await (prefetchedListing ?? nft.listTable(family))
-          counterRemoval = printCounterRemoval(text ?? '', family)
-          onListed?.(text ?? '')
-          onListed = undefined
-          changes = text === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(text), wanted)
+          const listing = await (pendingListing ?? nft.listTable(family))
+          counterRemoval = printCounterRemoval(listing ?? '', family)
+          onFirstListing?.(listing ?? '')
+          onFirstListing = undefined
+          changes = listing === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(listing), wanted)
         }
         const plan: NftPlanOptions = {
           family,
@@ -120,11 +137,11 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       const audited = state.installed
       const startMs = clock.nowMs()
       if (audited === undefined || startMs < state.nextAuditMs) return undefined
-      const text = await nft.listTable(family)
+      const listing = await nft.listTable(family)
       state.nextAuditMs = startMs + (clock.nowMs() - startMs) * auditSpacingFactor
       // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
-      const listed = text === undefined ? undefined : withoutFlushedChains(text, state)
+      const listed = listing === undefined ? undefined : withoutFlushedChains(listing, state)
       return reportableDifferences(auditNftListing(listed, audited), state)
     },
   }
@@ -138,49 +155,6 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
   const counters = [...listing.matchAll(/^\tcounter (localhost-nodeport-[\w-]+) \{$/gm)]
   return counters.map(([, name]) => `delete counter ${table} ${name}\n`).join('')
-}
-
-/**
- * Returns a description of the differences that need a resync, or `undefined` if there are none.
- *
- * A difference marked `mayBeSpelling` may be a false alarm, because nft versions print the same rule in different ways.
- * If two audits in a row find it with the same description (`what`), the resync between them did not remove it, so it
- * is ignored from then on.
- *
- * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
- */
-function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
-  const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
-  const recurring = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
-  state.lastDifferences = new Set(found.map(({ what }) => what))
-  for (const { what } of recurring) state.ignoredDifferences.add(what)
-  if (found.length > 0 && recurring.length === found.length)
-    throw new Error(
-      `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
-    )
-  const rest = found.filter((candidate) => !recurring.includes(candidate))
-  return rest.length === 0 ? undefined : describeDifferences(rest)
-}
-
-function describeDifferences(differences: readonly NftFault[]): string {
-  const rest = differences.length - 1
-  return `${differences[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
-}
-
-interface State {
-  /** The table in the kernel. It is unknown before the first sync, during a load, and after a failed one. */
-  installed?: BuiltNftTable | undefined
-  /** Whether the last sync failed, in which case the next one replaces the table. */
-  hasFailed: boolean
-  /**
-   * The chains that await deletion, with the time at which each was flushed. Empty if `deletesChainsAtOnce` is true.
-   */
-  flushedAtMs: Map<string, number>
-  nextAuditMs: number
-  /** The descriptions of the differences that the last audit found. */
-  lastDifferences: ReadonlySet<string>
-  /** The differences that a resync did not remove, and that may be only formatting. Audits no longer report them. */
-  readonly ignoredDifferences: Set<string>
 }
 
 /** Uses the changes that the builder recorded, if it has them for `before`. Otherwise compares the two tables. */
@@ -232,10 +206,37 @@ async function deleteFlushedChains(
 }
 
 /** Parses a listing, and omits the flushed chains that await deletion, so that the audit does not report them. */
-function withoutFlushedChains(text: string, { flushedAtMs }: State) {
-  const listed = parseNftListing(text)
+function withoutFlushedChains(listing: string, { flushedAtMs }: State) {
+  const listed = parseNftListing(listing)
   return {
     ...listed,
     chains: Object.fromEntries(Object.entries(listed.chains).filter(([name]) => !flushedAtMs.has(name))),
   }
+}
+
+/**
+ * Returns a description of the differences that need a resync, or `undefined` if there are none.
+ *
+ * A difference marked `mayBeSpelling` may be a false alarm, because nft versions print the same rule in different ways.
+ * If two audits in a row find it with the same description (`what`), the resync between them did not remove it, so it
+ * is ignored from then on.
+ *
+ * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
+ */
+function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
+  const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
+  const recurring = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
+  state.lastDifferences = new Set(found.map(({ what }) => what))
+  for (const { what } of recurring) state.ignoredDifferences.add(what)
+  if (found.length > 0 && recurring.length === found.length)
+    throw new Error(
+      `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
+    )
+  const reportable = found.filter((candidate) => !recurring.includes(candidate))
+  return reportable.length === 0 ? undefined : describeDifferences(reportable)
+}
+
+function describeDifferences(differences: readonly NftFault[]): string {
+  const rest = differences.length - 1
+  return `${differences[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
 }

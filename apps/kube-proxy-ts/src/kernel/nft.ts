@@ -41,15 +41,17 @@ export interface Nft {
   takesRulesInChains(family: IpFamily): Promise<boolean>
 }
 
+/** A newer nft, which takes over if `nft` crashes. `nftWithFallback` explains why. */
+const fallbackProgram = 'nft-fallback'
+
 /**
  * Creates a wrapper that runs one command at a time. With `hasSession`, small transactions that change only sets and
  * maps go to a "session", a long-lived `nft --interactive` process.
  */
 export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
   let loadInSession = hasSession ? startNftSession('nft') : undefined
-  // If `nft` crashes, the commands and the session switch to a newer nft program.
-  const runNft = nftWithFallback((crash) => {
-    log?.warn(`${crash}; using ${fallbackProgram} from now on`)
+  const runNft = nftWithFallback((crashMessage) => {
+    log?.warn(`${crashMessage}; using ${fallbackProgram} from now on`)
     if (loadInSession !== undefined) loadInSession = startNftSession(fallbackProgram)
   })
   const loadAfter = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
@@ -64,7 +66,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   }
   // Resolves when the last queued command has finished.
   let queueTail: Promise<unknown> = Promise.resolve()
-  const run = (args: readonly string[], input = ''): Promise<CommandResult> => {
+  const runQueued = (args: readonly string[], input = ''): Promise<CommandResult> => {
     const next = queueTail.then(() => runNft(args, { input }))
     queueTail = next.catch(() => undefined)
     return next
@@ -80,21 +82,21 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
     async hasTable(family) {
       // `-t` omits the elements of sets. A temporary failure is rethrown, and any other, such as a missing nft, gives
       // `undefined`.
-      const result = await run(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
+      const result = await runQueued(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
       return result?.exitCode === 0
     },
     async deleteTable(family) {
-      const { exitCode, stderr } = await run(['delete', ...tableArgs(family)])
-      if (exitCode !== 0 && !isMissing(stderr)) throw exitError('nft delete table', exitCode, stderr)
+      const { exitCode, stderr } = await runQueued(['delete', ...tableArgs(family)])
+      if (exitCode !== 0 && !isTableMissing(stderr)) throw exitError('nft delete table', exitCode, stderr)
     },
     async listTable(family) {
-      const { exitCode, stdout, stderr } = await run(['-s', '-y', 'list', ...tableArgs(family)])
+      const { exitCode, stdout, stderr } = await runQueued(['-s', '-y', 'list', ...tableArgs(family)])
       if (exitCode === 0) return stdout
-      if (isMissing(stderr)) return undefined
+      if (isTableMissing(stderr)) return undefined
       throw exitError('nft list table', exitCode, stderr)
     },
     async version() {
-      const { stdout } = await run(['--version'])
+      const { stdout } = await runQueued(['--version'])
       const [, major = '0', minor = '0', patch = '0'] = /v([0-9]+)\.([0-9]+)(?:\.([0-9]+))?/.exec(stdout) ?? []
       return [Number(major), Number(minor), Number(patch)]
     },
@@ -103,7 +105,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       // the rule accepts it.
       const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}-probe`
       const probe = `add table ${table}\nadd chain ${table} probe { jump missing; }\n`
-      const isAccepted = async (text: string) => (await run(['-c', '-f', '-'], text)).exitCode === 0
+      const isAccepted = async (text: string) => (await runQueued(['-c', '-f', '-'], text)).exitCode === 0
       if (await isAccepted(probe)) return false
       // Make sure that the jump was the reason for the failure.
       return isAccepted(probe.replace('jump missing', 'accept'))
@@ -116,11 +118,9 @@ function exitError(command: string, exitCode: number | undefined, stderr: string
   return new NftError('IPT_NFT', `${command} exited with status ${exitCode}: ${output}`, exitCode)
 }
 
-function isMissing(stderr: string): boolean {
+function isTableMissing(stderr: string): boolean {
   return /No such file or directory|does not exist/i.test(stderr)
 }
-
-const fallbackProgram = 'nft-fallback'
 
 /**
  * Returns a function that runs `nft`, and switches to `nft-fallback` for good once `nft` has crashed.
@@ -131,35 +131,35 @@ const fallbackProgram = 'nft-fallback'
  * written, so the command can safely be repeated.
  */
 function nftWithFallback(
-  onFallback: (crash: string) => void,
-): (args: readonly string[], input: CommandOptions) => Promise<CommandResult> {
+  onFallback: (crashMessage: string) => void,
+): (args: readonly string[], options: CommandOptions) => Promise<CommandResult> {
   let program = 'nft'
-  return async (args, input) => {
+  return async (args, options) => {
     const tried = program
-    const result = await runProgram(tried, args, input)
+    const result = await runProgram(tried, args, options)
     if (result.signal === undefined) return result
-    const killed = `${tried} ${args.join(' ')} was killed by ${result.signal}`
+    const killedMessage = `${tried} ${args.join(' ')} was killed by ${result.signal}`
     if (result.signal !== 'SIGSEGV' || tried === fallbackProgram)
-      throw new NftError('IPT_NFT', killed, undefined, result.signal)
-    const crashed = `${killed}, probably on a set written by a newer nft`
-    const repeated = await runProgram(fallbackProgram, args, input).catch((error: NftError) => {
+      throw new NftError('IPT_NFT', killedMessage, undefined, result.signal)
+    const crashMessage = `${killedMessage}, probably on a set written by a newer nft`
+    const repeated = await runProgram(fallbackProgram, args, options).catch((error: NftError) => {
       throw error.code === 'IPT_NFT_MISSING'
-        ? new NftError('IPT_NFT', `${crashed}; upgrade nft to 1.1.2 or later`)
+        ? new NftError('IPT_NFT', `${crashMessage}; upgrade nft to 1.1.2 or later`)
         : error
     })
-    if (program !== fallbackProgram) onFallback(crashed)
+    if (program !== fallbackProgram) onFallback(crashMessage)
     program = fallbackProgram
     return repeated
   }
 }
 
-async function runProgram(program: string, args: readonly string[], input: CommandOptions): Promise<CommandResult> {
+async function runProgram(program: string, args: readonly string[], options: CommandOptions): Promise<CommandResult> {
   try {
-    return await runCommand(program, args, { ...input, timeoutMs: 5 * 60_000, maxOutputBytes: 512 * 1024 * 1024 })
+    return await runCommand(program, args, { ...options, timeoutMs: 5 * 60_000, maxOutputBytes: 512 * 1024 * 1024 })
   } catch (cause) {
-    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
+    const isProgramMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
     throw new NftError(
-      isMissing ? 'IPT_NFT_MISSING' : 'IPT_NFT',
+      isProgramMissing ? 'IPT_NFT_MISSING' : 'IPT_NFT',
       cause instanceof Error ? cause.message : String(cause),
       undefined,
       cause,

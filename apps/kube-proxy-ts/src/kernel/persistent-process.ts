@@ -45,64 +45,6 @@ export interface PersistentProcessOptions {
   readonly maxInputs?: number
 }
 
-/** Creates the wrapper. No process is started before the first input. */
-export function createPersistentProcess(
-  program: string,
-  args: readonly string[],
-  { doneLine, probeLine = doneLine, timeoutMs, maxInputs = 1000 }: PersistentProcessOptions,
-): PersistentProcess {
-  let running: RunningProcess | undefined
-  const feed = (text: string, limitMs: number): Promise<FeedResult> =>
-    new Promise((resolve, reject) => {
-      const current = running ?? start(reject)
-      // If the process could not be started, `start` passes the error to `reject`.
-      if (current === undefined) return
-      running = current
-      current.inputCount += 1
-      const linesBefore = current.lineCount
-      const input = `${text}${probeLine}\n`
-      current.lineCount += countLines(input)
-      current.output = { stdout: '', stderr: '' }
-      setKeepsAlive(current.child, true)
-      let timeout: CommandError | undefined
-      const timer = setTimeout(() => {
-        timeout = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
-        current.child.kill('SIGKILL')
-      }, limitMs)
-      current.settle = (end) => {
-        clearTimeout(timer)
-        current.settle = undefined
-        setKeepsAlive(current.child, false)
-        // Retire the process if it has exited or has handled `maxInputs` inputs. Closing its input makes it exit.
-        if (end !== 'done' || current.inputCount >= maxInputs) running = undefined
-        if (running === undefined) current.child.stdin.end()
-        if (timeout !== undefined) return reject(timeout)
-        const ending = end === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : end
-        resolve({ ...current.output, ...ending, linesBefore })
-      }
-      current.child.stdin.write(input)
-    })
-  return {
-    feed: (text) => feed(text, timeoutMs),
-    printsDoneLine: (limitMs) =>
-      feed('', limitMs).then(
-        ({ isDone }) => isDone === true,
-        () => false,
-      ),
-  }
-
-  function start(onFailure: (error: CommandError) => void): RunningProcess | undefined {
-    const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
-    if (child === undefined) return undefined
-    const current = trackProcess(child, doneLine)
-    // If the process exits while idle, forget it, so that the next input starts a new one.
-    current.child.on('exit', () => {
-      if (running === current && current.settle === undefined) running = undefined
-    })
-    return current
-  }
-}
-
 /** How an input ended: the program printed `doneLine`, or it exited with this status. */
 type InputOutcome = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 
@@ -115,11 +57,68 @@ interface RunningProcess {
   /** The output for the current input. */
   output: { stdout: string; stderr: string }
   /** Settles the pending `feed` call. Undefined while the process is idle. */
-  settle: ((end: InputOutcome) => void) | undefined
+  settle: ((outcome: InputOutcome) => void) | undefined
+}
+
+/** Creates the wrapper. No process is started before the first input. */
+export function createPersistentProcess(
+  program: string,
+  args: readonly string[],
+  { doneLine, probeLine = doneLine, timeoutMs, maxInputs = 1000 }: PersistentProcessOptions,
+): PersistentProcess {
+  let running: RunningProcess | undefined
+  const start = (onFailure: (error: CommandError) => void): RunningProcess | undefined => {
+    const child = startProgram(program, args, { stdio: 'pipe' }, onFailure)
+    if (child === undefined) return undefined
+    const started = trackProcess(child, doneLine)
+    // If the process exits while idle, forget it, so that the next input starts a new one.
+    started.child.on('exit', () => {
+      if (running === started && started.settle === undefined) running = undefined
+    })
+    return started
+  }
+  const feed = (text: string, limitMs: number): Promise<FeedResult> =>
+    new Promise((resolve, reject) => {
+      const current = running ?? start(reject)
+      // If the process could not be started, `start` passes the error to `reject`.
+      if (current === undefined) return
+      running = current
+      current.inputCount += 1
+      const linesBefore = current.lineCount
+      const input = `${text}${probeLine}\n`
+      current.lineCount += countLines(input)
+      current.output = { stdout: '', stderr: '' }
+      setKeepsAlive(current.child, true)
+      let timeoutError: CommandError | undefined
+      const timer = setTimeout(() => {
+        timeoutError = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
+        current.child.kill('SIGKILL')
+      }, limitMs)
+      current.settle = (outcome) => {
+        clearTimeout(timer)
+        current.settle = undefined
+        setKeepsAlive(current.child, false)
+        // Retire the process if it has exited or has handled `maxInputs` inputs. Closing its input makes it exit.
+        if (outcome !== 'done' || current.inputCount >= maxInputs) running = undefined
+        if (running === undefined) current.child.stdin.end()
+        if (timeoutError !== undefined) return reject(timeoutError)
+        const status = outcome === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : outcome
+        resolve({ ...current.output, ...status, linesBefore })
+      }
+      current.child.stdin.write(input)
+    })
+  return {
+    feed: (text) => feed(text, timeoutMs),
+    printsDoneLine: (limitMs) =>
+      feed('', limitMs).then(
+        ({ isDone }) => isDone === true,
+        () => false,
+      ),
+  }
 }
 
 // The number of characters kept per stream: the end of stdout, where `doneLine` appears, and the start of stderr.
-const maxOutput = 65_536
+const maxOutputChars = 65_536
 
 /** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */
 function trackProcess(child: ChildProcessWithoutNullStreams, doneLine: string): RunningProcess {
@@ -132,11 +131,11 @@ function trackProcess(child: ChildProcessWithoutNullStreams, doneLine: string): 
   }
   child.stdout.on('data', (chunk: Buffer) => {
     const { output } = current
-    output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutput)
+    output.stdout = (output.stdout + chunk.toString('latin1')).slice(-maxOutputChars)
     if (`\n${output.stdout}`.endsWith(`\n${doneLine}\n`)) current.settle?.('done')
   })
   child.stderr.on('data', (chunk: Buffer) => {
-    current.output.stderr = (current.output.stderr + chunk.toString('utf8')).slice(0, maxOutput)
+    current.output.stderr = (current.output.stderr + chunk.toString('utf8')).slice(0, maxOutputChars)
   })
   child.on('close', (exitCode, signal) => {
     current.settle?.({ exitCode: exitCode ?? undefined, signal: signal ?? undefined })

@@ -6,7 +6,7 @@ import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
 import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
-import { mayBeActive } from '../kernel/cleanup-table.ts'
+import { type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
 import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
@@ -41,28 +41,30 @@ export function createBackend(
   // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
   // otherwise.
   let mayHaveObsoleteChains = true
-  const removal = createLeftoverRemoval(async () => {
-    const listings: string[] = []
-    const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
-    if (listings.some(hasServiceRules)) {
+  const removeOldRules = async (): Promise<readonly Leftover[]> => {
+    const oldRuleListings: string[] = []
+    const leftovers = await cleanUpOtherModes(usable, (listing) => oldRuleListings.push(listing), mayHaveObsoleteChains)
+    if (oldRuleListings.some(hasServiceRules)) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
       // If the old rules were active until this attempt, they may have sent new UDP flows to endpoints that no longer
       // exist, so request a conntrack cleanup.
       if (areOldRulesActive) {
-        for (const listing of listings) flows.inherit(listing)
+        for (const listing of oldRuleListings) flows.inherit(listing)
         onStaleFlows()
       }
     }
     // Leftover chains are inactive once the jumps to them are gone.
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
-  }, context)
-  // The callback receives the first listing of the kernel's rules, which shows what the previous proxy left.
-  const backend = backendOf(context, usable, parts, (listing) => {
+  }
+  const removal = createLeftoverRemoval(removeOldRules, context)
+  // The first listing of the kernel's rules shows what the previous proxy left.
+  const onFirstListing = (listing: string): void => {
     flows.inherit(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)
-  })
+  }
+  const backend = backendOf(context, usable, parts, onFirstListing)
   return { backend: removingAfterApply(backend, removal), removal }
 }
 

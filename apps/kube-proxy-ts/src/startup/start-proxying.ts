@@ -65,16 +65,7 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  // Leftovers are the rules of an earlier proxy in another mode. Each family removes its own after its first successful
-  // sync. The IPVS state is removed only after that, because the iptables rules of IPVS mode reference its ipsets.
-  const removeRemainingLeftovers = async () => [
-    // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
-    ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
-    ...(await cleanUpIpvs(configuration)),
-  ]
-  void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(
-    createLeftoverRemoval(removeRemainingLeftovers, context).start,
-  )
+  scheduleNodeCleanup(context, running)
   await Promise.all(running.map(({ syncNow }) => syncNow()))
   // Resync when another program changes the rules, or the node's addresses change.
   watchKernel(context, families, running)
@@ -82,6 +73,29 @@ export async function startProxying(
   if (configuration.isModeDefaulted)
     void recordEvent(cluster, context.nodeName, defaultModeEvent(context.nodeName), Date.now(), options.log)
   void recordEvent(cluster, context.nodeName, startingEvent(context.nodeName), Date.now(), options.log)
+}
+
+/**
+ * Removes the leftovers (the state of an earlier proxy in another mode) that no running IP family removes itself. It
+ * waits until each family has removed its own, because the iptables rules of IPVS mode reference that mode's ipsets.
+ */
+function scheduleNodeCleanup(context: ProxyContext, running: readonly RunningFamily[]): void {
+  const servesIpv6 = running.some(({ family }) => family === 6)
+  const removal = createLeftoverRemoval(async () => {
+    // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
+    const nftablesLeftovers = servesIpv6 ? [] : await cleanUpNftables(6)
+    return [...nftablesLeftovers, ...(await cleanUpIpvs(context.options.configuration))]
+  }, context)
+  void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(removal.start)
+}
+
+/** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
+function syncOnZoneChange(context: ProxyContext, running: readonly RunningFamily[]): void {
+  context.nodeInformer.changes$.subscribe((event) => {
+    const before = event.type === 'updated' ? event.previous : undefined
+    if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
+    for (const { request } of running) request()
+  })
 }
 
 // The warning that kube-proxy records since 1.37 when no mode is set, because the default changes to nftables in 1.40.
@@ -103,13 +117,4 @@ function startingEvent(nodeName: string) {
     note: '',
     regarding: { kind: 'Node', name: nodeName },
   } as const
-}
-
-/** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
-function syncOnZoneChange(context: ProxyContext, running: readonly RunningFamily[]): void {
-  context.nodeInformer.changes$.subscribe((event) => {
-    const before = event.type === 'updated' ? event.previous : undefined
-    if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
-    for (const { request } of running) request()
-  })
 }
