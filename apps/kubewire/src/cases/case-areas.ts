@@ -26,8 +26,11 @@ export interface CaseArea {
     CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
   >
   /**
-   * Returns one result per assertion (a "probe"). Only the `connections` area uses the optional arguments. For the
-   * other areas, the caller has already merged them into `file`.
+   * Runs the file's assertions, and returns the results ("probes"). A result need not correspond to one assertion:
+   * assertions that need a running daemon may share one `skipped` result, and the ingress area adds checks of its own.
+   *
+   * Only the `connections` area uses the optional arguments. For the other areas, the caller has already merged them
+   * into `file`.
    *
    * @param manifests - the Kubernetes objects that the scenario refers to
    * @param environment - the environment that the scenario selects, such as `staging`, from the project file
@@ -66,11 +69,10 @@ export const caseAreas: readonly CaseArea[] = [
 async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
   const data = parse(proxySchema, file.data)
   // `restoreContains` and `restoreLacks` assert on the text that a running kube-proxy sends to iptables-restore.
-  const skippedProbes = (data.steps ?? []).flatMap((step, at) =>
-    hasContent([step.restoreContains, step.restoreLacks])
-      ? skipped(`steps[${at}] restoreContains and restoreLacks`, 'need a running kube-proxy')
-      : [],
-  )
+  const skippedProbes: ProbeResult[] = []
+  for (const [index, step] of (data.steps ?? []).entries())
+    if (hasContent([step.restoreContains, step.restoreLacks]))
+      skippedProbes.push(skipped(`steps[${index}] restoreContains and restoreLacks`, 'need a running kube-proxy'))
   // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
   const inMemoryDriver = createLibraryDriver(configureCase)
   return [...(await runProxyCase(inMemoryDriver, data)), ...skippedProbes]
@@ -88,7 +90,7 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
     flagErrors,
     safety,
   } = parse(ingressSchema, file.data)
-  // Return no results for a file without assertions. `runIngressCase` always adds a check that the generated nginx.conf
+  // Return no results for a file without assertions. `runIngressCase` adds a check that the generated nginx.conf
   // parses, and that check alone would let such a file pass.
   const stepAssertions = steps.map((step) => [step.requests, step.reload])
   const assertions = [admission, requests, config, metrics, status, flagErrors, safety, stepAssertions]

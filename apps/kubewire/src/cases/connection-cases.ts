@@ -4,7 +4,7 @@
 // - `requireLogin` expects that a request without credentials is rejected.
 // - `isolated` expects that no network path exists.
 
-import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
+import { explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth, routedServices } from '@kubewire/analysis/internal'
 import { printRef } from '@kubewire/kube-model'
 import type { ProbeResult } from '@kubewire/kube-model/cases'
@@ -33,20 +33,6 @@ export async function runConnections(
       ? manifests
       : [...(manifests?.objects ?? []), ...inlineObjects]
   const results: ProbeResult[] = []
-  const record = (
-    name: string,
-    { from, to }: Question,
-    hasPassed: boolean,
-    wanted: string,
-    found: Diagnosis,
-    foundPrefix = '',
-  ): void => {
-    const detail = `expected ${wanted}, found ${foundPrefix}${printDiagnosis(found).trimEnd()}`
-    results.push({
-      probe: `${name} ${from || 'outside'} → ${to}`,
-      ...(hasPassed ? { outcome: 'passed' } : { outcome: 'failed', detail }),
-    })
-  }
   for (const [index, connection] of connections.entries()) {
     const { verdict, cause, backend } = connection.expect
     const request = { ...requestOf(connection), credentials: connection.credentials }
@@ -56,19 +42,23 @@ export async function runConnections(
       (verdict === undefined || diagnosis.verdict === verdict) &&
       (cause === undefined || foundCause === cause) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
-    const wanted = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    record(`connections[${index}]`, request, hasPassed, wanted, diagnosis)
+    const expected = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
+    results.push(resultOf(`connections[${index}]`, request, { hasPassed, expected, found: printDiagnosis(diagnosis) }))
   }
   for (const [index, request] of requireLogin.map(requestOf).entries()) {
     const { login, diagnosis } = explainAuth(source, request, options)
     // The verdict is about the whole path. Without the prefix, "expected a login, found" followed by an `unknown`
     // verdict would hide that the login is known to be absent.
     const foundPrefix = login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
-    record(`requireLogin[${index}]`, request, login === 'required', 'a login', diagnosis, foundPrefix)
+    const found = foundPrefix + printDiagnosis(diagnosis)
+    const hasPassed = login === 'required'
+    results.push(resultOf(`requireLogin[${index}]`, request, { hasPassed, expected: 'a login', found }))
   }
   for (const [index, request] of isolated.map(requestOf).entries()) {
     const diagnosis = explainAnyPath(source, request, options)
-    record(`isolated[${index}]`, request, diagnosis.verdict === 'fails', 'no way', diagnosis)
+    const found = printDiagnosis(diagnosis)
+    const hasPassed = diagnosis.verdict === 'fails'
+    results.push(resultOf(`isolated[${index}]`, request, { hasPassed, expected: 'no way', found }))
   }
   return results
 }
@@ -81,4 +71,17 @@ function requestOf({
   headers = {},
 }: NonNullable<ConnectionsCase['requireLogin']>[number]): Question {
   return { from, to, method, headers: Object.entries(headers).map((header) => header.join(': ')) }
+}
+
+/** Whether an assertion passed, and the two parts of its failure message. */
+interface Check {
+  readonly hasPassed: boolean
+  readonly expected: string
+  readonly found: string
+}
+
+function resultOf(name: string, { from, to }: Question, { hasPassed, expected, found }: Check): ProbeResult {
+  const probe = `${name} ${from || 'outside'} → ${to}`
+  if (hasPassed) return { probe, outcome: 'passed' }
+  return { probe, outcome: 'failed', detail: `expected ${expected}, found ${found.trimEnd()}` }
 }

@@ -27,16 +27,23 @@ type IgnoredKey =
 type Opaque = 'cluster' | 'apply' | 'object'
 
 /**
- * Every path and value that a type allows, as strings such as `.requests[].scheme: 'https'` and `.requests[].scheme:
- * undefined`.
+ * Every path and value that a type allows, as a union of strings. The parts of a string are:
+ *
+ * - `.key` for a key of an object, and `.*` for any key of a record;
+ * - `[]` for an item of a list, and `[2]` for one of a tuple of two;
+ * - at the end, the type of the value, as in `.requests[].scheme: 'https'` or `.requests[].scheme: undefined`.
  */
 type Allowed<T> = unknown extends T
   ? ': unknown'
   : T extends readonly (infer Item)[]
     ? `[${number extends T['length'] ? '' : T['length']}]${Allowed<Item>}`
     : T extends object
-      ? keyof { [Key in keyof T as AllowedAt<Exclude<Key, IgnoredKey> & string, T[Key]>]: true } & string
+      ? AllowedInObject<T>
       : `: ${ScalarName<T>}`
+
+/** Renames each key to the strings that it allows, and collects the new keys with `keyof`. */
+type AllowedInObject<T> = keyof { [Key in keyof T as AllowedAt<Exclude<Key, IgnoredKey> & string, T[Key]>]: true } &
+  string
 
 type AllowedAt<Key extends string, Value> = Key extends Opaque
   ? `.${Key}`

@@ -35,8 +35,8 @@ export function isBlank(value: unknown): boolean {
 
 /** Returns a scalar, or the only item of a list of one scalar, as a string. */
 function scalarText(value: unknown): string | undefined {
-  const [only] = Array.isArray(value) && value.length === 1 ? value : [value]
-  return isScalar(only) ? String(only) : undefined
+  const unwrapped: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value
+  return isScalar(unwrapped) ? String(unwrapped) : undefined
 }
 
 function asNumber(value: unknown): unknown {
@@ -56,7 +56,10 @@ export const number = normalized(asNumber, v.number())
 export const count = v.pipe(number, v.integer())
 
 /** A boolean that also accepts empty values. `flag: {}` and `flag: []` are true; `flag:` and `flag: ''` are false. */
-export const presenceFlag = normalized((value) => (isEmpty(value) ? value !== null && value !== '' : value), boolean)
+export const presenceFlag = normalized((value) => {
+  if (value === null || value === '') return false
+  return isEmpty(value) ? true : value
+}, boolean)
 
 /** Returns a schema for one of `words`, ignoring case and surrounding white space. */
 export function keyword<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
@@ -123,9 +126,9 @@ export function lenientMapping<const RequiredKeys extends Entries, const Optiona
   optional: Optional,
   { assertions = [] }: { readonly assertions?: readonly string[] } = {},
 ): ReturnType<typeof mapping<RequiredKeys, Optional>> {
-  const schemas = new Map(Object.entries(optional).filter(([key]) => !assertions.includes(key)))
+  const droppableSchemas = new Map(Object.entries(optional).filter(([key]) => !assertions.includes(key)))
   const isKept = ([key, value]: [string, unknown]): boolean => {
-    const schema = schemas.get(key)
+    const schema = droppableSchemas.get(key)
     return schema === undefined || !isBlank(value) || v.is(schema, value)
   }
   return normalized(
