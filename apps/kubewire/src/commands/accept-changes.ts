@@ -39,9 +39,9 @@ export function entriesFor(
     const edits = editedFields(before, after)
     if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
   }
-  // `String` turns a map entry into `NAME,DIGEST`. `outsideChanges` has the edits that belong to no compared
-  // environment, such as those of files that no environment reads.
-  const allEditDigests = [[...digestByEnvironment].map(String).sort(), digestOfEdits(outsideChanges?.edits ?? [])]
+  const environmentDigests = [...digestByEnvironment].map(([name = '', digest]) => `${name},${digest}`).sort()
+  // `outsideChanges` has the edits that belong to no compared environment, such as those of unread files.
+  const allEditDigests = [environmentDigests, digestOfEdits(outsideChanges?.edits ?? [])]
   const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
     // `question` is the example request, and `before` and `after` are its results on the two sides.
     const { environment, subject, question, before, after } = finding

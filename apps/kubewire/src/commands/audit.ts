@@ -46,12 +46,10 @@ export const command: CliCommand = defineCommand({
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
     const targetMode = modeOverrideOf(values) ?? 'nftables'
     // `-f` may name both manifests and kube-proxy configuration files. Read the configuration files first, and remove
-    // them from `-f`. In each result, `object.name` is the path of the file that it came from.
+    // them from `-f`.
     const proxyConfigurations = await readConfigurationFiles(values.filename, output)
-    const manifestValues = {
-      ...values,
-      filename: values.filename.filter((path) => !proxyConfigurations.some(({ object }) => object.name === path)),
-    }
+    const configurationPaths = new Set(proxyConfigurations.map(({ object }) => object.name))
+    const manifestValues = { ...values, filename: values.filename.filter((path) => !configurationPaths.has(path)) }
     const hasOnlyConfigurationFiles =
       proxyConfigurations.length > 0 && pathsOf(manifestValues).length === 0 && !selectsCluster(manifestValues)
     const input = hasOnlyConfigurationFiles ? undefined : await readInput(manifestValues, output)
@@ -86,7 +84,7 @@ export const command: CliCommand = defineCommand({
 
 /**
  * Returns the kube-proxy configurations in those `-f` files that are kube-proxy or kubeadm configuration files. Such
- * files differ from manifests by having no `metadata`.
+ * files differ from manifests by having no `metadata`. In each result, `object.name` is the path of its file.
  */
 async function readConfigurationFiles(
   paths: readonly string[],
@@ -95,9 +93,10 @@ async function readConfigurationFiles(
   // Look only at regular files. A pipe can be read only once, and is needed later for the manifests.
   const files = paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
   const found = await Promise.all(
-    files.map(async (name) => {
-      const text = await readText(name, output)
-      return /^metadata:|"metadata":/m.test(text) ? [] : proxyConfigurationsIn(text, { kind: 'File', name })
+    files.map(async (path) => {
+      const text = await readText(path, output)
+      const isManifest = /^metadata:|"metadata":/m.test(text)
+      return isManifest ? [] : proxyConfigurationsIn(text, { kind: 'File', name: path })
     }),
   )
   return found.flat()

@@ -91,13 +91,10 @@ export const command: CliCommand = defineCommand({
     }
     const prediction = await explain(input, namespacedRequest, options)
     const style = { isVerbose: values.verbose }
-    if (!values.probe)
-      return report(
-        invocation,
-        input,
-        prediction,
-        () => printDiagnosis(prediction, style) + nextStep(prediction, input),
-      )
+    if (!values.probe) {
+      const printPrediction = (): string => printDiagnosis(prediction, style) + nextStep(prediction, input)
+      return report(invocation, input, prediction, printPrediction)
+    }
 
     const kubectlFlags = (['kubeconfig', 'context'] as const)
       .filter((name) => values[name])
@@ -131,9 +128,9 @@ export const command: CliCommand = defineCommand({
  * Returns the connection to explain. It is validated before any input is read, because reading a cluster takes time.
  */
 function validatedRequest({ values, given, args }: Invocation<typeof flags>) {
-  // The arguments are reversed because the optional METHOD comes first.
-  const [to, method = 'GET', ...more] = args.toReversed()
-  if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
+  const to = args.at(-1)
+  const method = args.at(-2) ?? 'GET'
+  if (to === undefined || args.length > 2 || !/^[A-Za-z]+$/.test(method))
     throw new UsageError('expected [METHOD] URL, or HOST:PORT')
   const credentials = given.has('credentials') ? values.credentials : undefined
   const request = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
@@ -194,14 +191,11 @@ async function readObjects(
     }
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
-  const namedNamespaces = clientAndTarget.flatMap(possibleNamespaces)
   // Notes about missing permissions are shown only with `-v`.
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
-  // These namespaces are read one by one if the user may not list objects cluster-wide. The filter drops guesses such
-  // as the numbers of an IP address, or the DNS label `svc`.
-  const fallbackNamespaces = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
-    (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
-  )
+  // These namespaces are read one by one if the user may not list objects cluster-wide.
+  const guesses = [values.namespace, ...clientAndTarget.flatMap(possibleNamespaces), 'kube-system']
+  const fallbackNamespaces = guesses.filter(looksLikeNamespace)
   const input = await readClusterInput({ ...values, namespace: '' }, quiet, {
     fallbackNamespaces,
     readsWorkloads: true,
@@ -218,4 +212,9 @@ function possibleNamespaces(argument: string): readonly string[] {
   const host = /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1] ?? ''
   // The namespace is the second label of a Service's name, and the third of a Pod's.
   return host.split('.').slice(1, 3)
+}
+
+/** Rejects guesses such as the numbers of an IP address, or the DNS label `svc`. */
+function looksLikeNamespace(name: string): boolean {
+  return /^[a-z][\w-]*$/.test(name) && name !== 'svc'
 }

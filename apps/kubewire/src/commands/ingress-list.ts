@@ -76,8 +76,8 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
     const ingress = printRef(route.ingress).replace(/^Ingress /, '')
     // `denied` is set if the location fails closed, and returns 503 to every request.
     if (denied !== undefined) return [{ ...row, match, backend: 'denied', endpoints: 0, ingress }]
-    const name = `${route.ingress.namespace}/${route.serviceName}:${route.servicePort}`
-    const main = { ...row, match, backend: name, endpoints: backend?.endpoints.length ?? 0, ingress }
+    const servicePort = `${route.ingress.namespace}/${route.serviceName}:${route.servicePort}`
+    const main = { ...row, match, backend: servicePort, endpoints: backend?.endpoints.length ?? 0, ingress }
     return [main, ...canaryRows(model, backend, row)]
   })
   // An alias serves the same paths as its host, so it gets a single row that refers to the host.
@@ -87,6 +87,17 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
     ...rows,
     ...aliases.map((alias) => ({ ...aliasColumns, host: alias, match: `as ${host}`, tls: tlsOf(model, alias) })),
   ]
+}
+
+/**
+ * Returns one location per path of an Ingress. A Prefix path can generate two nginx locations, of which the last is
+ * kept. An Exact path with the same text stays separate.
+ */
+function onePerRulePath(locations: readonly Location[]): readonly Location[] {
+  const byRulePath = new Map(
+    locations.map((location) => [`${location.route.pathType} ${location.route.rulePath}`, location]),
+  )
+  return [...byRulePath.values()]
 }
 
 /**
@@ -102,6 +113,18 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
   const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
   const match = ['canary', share, selectors].filter((part) => part !== '').join(' ')
   return [{ ...row, match, backend, endpoints: canaryBackend.endpoints.length, ingress: '-' }]
+}
+
+function redirectRows(model: Model): readonly Row[] {
+  return model.wwwRedirects.map(({ from, to }) => ({
+    host: from,
+    path: '-',
+    match: `redirects to ${to}`,
+    tls: tlsOf(model, from),
+    backend: '-',
+    endpoints: 0,
+    ingress: '-',
+  }))
 }
 
 const pathTypeNames = { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }
@@ -124,27 +147,24 @@ function routeRows(model: Model): readonly Row[] {
   })
 }
 
-function redirectRows(model: Model): readonly Row[] {
-  return model.wwwRedirects.map(({ from, to }) => ({
-    host: from,
-    path: '-',
-    match: `redirects to ${to}`,
-    tls: tlsOf(model, from),
-    backend: '-',
-    endpoints: 0,
-    ingress: '-',
-  }))
-}
-
-/**
- * Returns one location per path of an Ingress. A Prefix path can generate two nginx locations, of which the last is
- * kept. An Exact path with the same text stays separate.
- */
-function onePerRulePath(locations: readonly Location[]): readonly Location[] {
-  const byRulePath = new Map(
-    locations.map((location) => [`${location.route.pathType} ${location.route.rulePath}`, location]),
-  )
-  return [...byRulePath.values()]
+/** Returns the rows of the routes on the TCP, UDP and TLS listeners of Gateways, with one row per backend. */
+function streamRows({ gateway }: Model): readonly Row[] {
+  const rows: Row[] = []
+  for (const { port, protocol, hosts } of [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])])
+    for (const { hostname, route, targets } of hosts) {
+      if (route === undefined) continue
+      for (const { backend } of targets)
+        rows.push({
+          host: hostname,
+          path: '-',
+          match: `${protocol} port ${port}`,
+          tls: protocol === 'TLS' ? 'passthrough' : '-',
+          backend: backend ? `${backend.service.namespace}/${backend.service.name}:${backend.port}` : '-',
+          endpoints: backend?.endpoints?.length ?? 0,
+          ingress: printRef(route),
+        })
+    }
+  return rows
 }
 
 /**
@@ -155,23 +175,4 @@ function tlsOf({ tls }: Model, host: string): string {
   if (id === undefined) return '-'
   const certificate = tls.certificates.find((candidate) => candidate.id === id)
   return certificate === undefined ? 'default' : certificate.secret.name
-}
-
-/** Returns the rows of the routes on the TCP, UDP and TLS listeners of Gateways, with one row per backend. */
-function streamRows({ gateway }: Model): readonly Row[] {
-  return [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])].flatMap(({ port, protocol, hosts }) =>
-    hosts.flatMap(({ hostname, route, targets }) =>
-      route === undefined
-        ? []
-        : targets.map(({ backend }) => ({
-            host: hostname,
-            path: '-',
-            match: `${protocol} port ${port}`,
-            tls: protocol === 'TLS' ? 'passthrough' : '-',
-            backend: backend ? `${backend.service.namespace}/${backend.service.name}:${backend.port}` : '-',
-            endpoints: backend?.endpoints?.length ?? 0,
-            ingress: printRef(route),
-          })),
-    ),
-  )
 }

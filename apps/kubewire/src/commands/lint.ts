@@ -88,15 +88,16 @@ async function runLint(
   const { results, renderErrors } = await lintEnvironments(environments, { values, given, output })
   const allFindings = results.flatMap((result) => result.findings)
   const problems = results.flatMap((result) => result.problems)
-  // Only these findings are matched with the baseline or can fail the run. A finding that an annotation suppresses is
-  // left out. A finding of severity `note` is left out unless the run fails on notes.
-  const relevantFindings = allFindings.filter(
-    ({ suppression, severity }) =>
-      suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
-  )
-  const baselined = knownFindings(values, relevantFindings, new Set(renderErrors.keys()), output)
+  const isRelevant = ({ suppression, severity }: RuleFinding): boolean => {
+    const isSuppressedByAnnotation = suppression !== undefined
+    const isIgnoredNote = severity === 'note' && !failingSeverities.includes('note')
+    return !isSuppressedByAnnotation && !isIgnoredNote
+  }
+  // Only these findings are matched with the baseline or can fail the run.
+  const relevantFindings = allFindings.filter(isRelevant)
+  const baselined = baselinedFindings(values, relevantFindings, new Set(renderErrors.keys()), output)
   // The report shows a finding of the baseline as suppressed, with no expiry date (`until`).
-  const findings = allFindings.map((finding) =>
+  const reportedFindings = allFindings.map((finding) =>
     baselined.has(finding)
       ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } }
       : finding,
@@ -106,11 +107,11 @@ async function runLint(
     ...unreadFindings(problems),
     ...[...renderErrors.values()].map((message) => unreadPath(message)),
   ]
-  output.data(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...findings], format, version))
+  output.data(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...reportedFindings], format, version))
   const code = reportProblems(output, problems)
-  const suppressed = allFindings.filter(({ suppression }) => suppression !== undefined).length
+  const suppressedCount = allFindings.filter(({ suppression }) => suppression !== undefined).length
   noteLines(output, [
-    ...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]),
+    ...(suppressedCount === 0 ? [] : [`findings suppressed by annotations: ${suppressedCount}`]),
     ...results.flatMap((result) => result.notes),
     ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
   ])
@@ -121,6 +122,24 @@ async function runLint(
   // `isRejection` is true for an error, and for an unknown field, for which kubectl would reject the object.
   const fails = problems.some(isRejection) || hasFailingFinding
   return code === exitCode.fine && fails ? exitCode.findings : code
+}
+
+/**
+ * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The rules that the file
+ * skips are added to `--skip`, except those named by `--only`.
+ */
+function withSettings(
+  values: LintInvocation['values'],
+  given: ReadonlySet<string>,
+  config: Config | undefined,
+): LintInvocation['values'] {
+  const { failOn, baseline, skip = [] } = config?.settings.lint ?? {}
+  return {
+    ...values,
+    ...(failOn && !given.has('fail-on') && { 'fail-on': failOn }),
+    ...(config && baseline && !given.has('baseline') && { baseline: join(config.directory, baseline) }),
+    skip: [...values.skip, ...skip.filter((rule) => !values.only.includes(rule))],
+  }
 }
 
 /** Returns the severity of `--fail-on` and all that are more severe. */
@@ -159,24 +178,6 @@ async function lintEnvironments(
   return { results, renderErrors }
 }
 
-/**
- * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The rules that the file
- * skips are added to `--skip`, except those named by `--only`.
- */
-function withSettings(
-  values: LintInvocation['values'],
-  given: ReadonlySet<string>,
-  config: Config | undefined,
-): LintInvocation['values'] {
-  const { failOn, baseline, skip = [] } = config?.settings.lint ?? {}
-  return {
-    ...values,
-    ...(failOn && !given.has('fail-on') && { 'fail-on': failOn }),
-    ...(config && baseline && !given.has('baseline') && { baseline: join(config.directory, baseline) }),
-    skip: [...values.skip, ...skip.filter((rule) => !values.only.includes(rule))],
-  }
-}
-
 async function lintEnvironment(
   { values, given, output }: LintInvocation,
   environment: string | undefined,
@@ -206,7 +207,7 @@ async function lintEnvironment(
 }
 
 /** Returns the findings that the baseline file lists, after rewriting the file if `--update-baseline` is given. */
-function knownFindings(
+function baselinedFindings(
   values: LintInvocation['values'],
   findings: readonly RuleFinding[],
   unreadEnvironments: ReadonlySet<string | undefined>,

@@ -42,6 +42,12 @@ interface DiffInvocation<Values> {
   readonly output: Output
 }
 
+interface EnvironmentResult<Result> {
+  /** The environment's name, or `undefined` without a kubewire.yaml. */
+  readonly name: string | undefined
+  readonly result: Result
+}
+
 /** The merged results of all environments. */
 interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly sides: DiffSides
@@ -80,19 +86,12 @@ export async function compareSides<
     paths: suggestedPatterns = [],
   } = sides.outsideChanges ?? {}
   output.progress?.('comparing', true)
-  const results: { readonly name: string | undefined; readonly result: Result }[] = []
+  const results: EnvironmentResult<Result>[] = []
   for (const { before, after, environment } of pairs)
     results.push({
       name: environment?.name,
       result: await compare(before, after, inEnvironment(values, given, environment)),
     })
-  // Merges identical lines of several environments into one, such as "in dev, prod: …".
-  const linesOf = (select: (result: Result) => readonly string[]): readonly string[] => {
-    const all = results.flatMap(({ name, result }) => select(result).map((line) => ({ name, line })))
-    return [...groupBy(all, ({ line }) => line)].map(([line, occurrences]) =>
-      occurrences[0]?.name === undefined ? line : `in ${occurrences.map(({ name }) => name).join(', ')}: ${line}`,
-    )
-  }
   // A diff's `problems` are about input that could not be read, on either side.
   const problems = results.flatMap(({ result }) => result.problems)
   // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
@@ -116,12 +115,24 @@ export async function compareSides<
       results.flatMap(({ name, result }) =>
         select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
       ),
-    notCompared: [...otherUncomparedChanges, ...linesOf((result) => result.notCompared), ...harmlessEdits],
-    uncomparedChanges: [...otherUncomparedChanges, ...linesOf((result) => result.uncomparedChanges ?? [])],
+    notCompared: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.notCompared), ...harmlessEdits],
+    uncomparedChanges: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.uncomparedChanges ?? [])],
     hasUncomparedChanges:
       otherUncomparedChanges.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
     problems: isNewSideReadable ? [] : problems,
   }
+}
+
+/** Returns the selected lines of all results. Environments with the same line share it, as in "in dev, prod: …". */
+function mergedLines<Result>(
+  results: readonly EnvironmentResult<Result>[],
+  select: (result: Result) => readonly string[],
+): readonly string[] {
+  const all = results.flatMap(({ name, result }) => select(result).map((line) => ({ name, line })))
+  return [...groupBy(all, ({ line }) => line)].map(([line, occurrences]) => {
+    const names = occurrences.map(({ name }) => name)
+    return names[0] === undefined ? line : `in ${names.join(', ')}: ${line}`
+  })
 }
 
 /**

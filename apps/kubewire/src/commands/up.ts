@@ -48,13 +48,13 @@ export const command: CliCommand = defineCommand({
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
     // Each `whyNo…` function returns a message about what this machine lacks, or `undefined` if it lacks nothing.
     const whyNoNamespaces = whyNoDemo()
-    const remedy = whyNoNamespaces ?? whyNoIngress()
+    const missingPrerequisite = whyNoNamespaces ?? whyNoIngress()
     const startVariant = whyNoNamespaces === undefined ? startDemo : startHighPortDemo
     const start: Start = (manifests, signal) =>
       startVariant(planDemo(name), { path: manifests, env: values.env }, (text) => output.note(`${text}\n`), signal)
-    // Without `--once`, `remedy` is printed later, with the "tour": the list of commands for the user to try.
-    if (!values.once) return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, remedy))
-    if (remedy !== undefined) output.note(`${remedy}\n`)
+    if (!values.once)
+      return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, missingPrerequisite))
+    if (missingPrerequisite !== undefined) output.note(`${missingPrerequisite}\n`)
     return reportingDemoErrors(output, () => runOnce(start, path, output))
   },
 })
@@ -94,16 +94,17 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
   }
 }
 
+/** Starts the demo, prints the "tour" (commands for the user to try), and waits for a signal or a crash. */
 async function runUntilSignal(
   start: Start,
   path: string,
   output: Output,
-  remedy: string | undefined,
+  missingPrerequisite: string | undefined,
 ): Promise<ExitCode> {
   const shutdown = untilSignal()
   const demo = await start(path, shutdown.signal)
   try {
-    await printTour(demo, output, remedy)
+    await printTour(demo, output, missingPrerequisite)
     const reason = await Promise.race([demo.crashed, shutdown.signalled])
     output.note(`\n${reason}; cleaning up the demo\n`)
     // A signal is the normal way to stop. Otherwise a daemon has crashed, which gives exit code 1.

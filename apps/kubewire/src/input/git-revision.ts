@@ -9,79 +9,9 @@ import type { Input, Skipped } from '@kubewire/analysis'
 import { isDirectory, isInstalled } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
-function runGit(args: readonly string[], cwd?: string, env: object = {}): SpawnSyncReturns<string> {
-  const options = {
-    encoding: 'utf8',
-    timeout: 300_000,
-    maxBuffer: 2 ** 30,
-    cwd,
-    env: { ...process.env, ...env },
-  } as const
-  return spawnSync('git', args, options)
-}
-
-/** Runs git and returns its output, or `undefined` if it fails. */
-function git(args: readonly string[], cwd?: string): string | undefined {
-  const { status, stdout } = runGit(args, cwd)
-  return status === 0 ? stdout.trim() : undefined
-}
-
 interface Submodule {
   readonly path: string
   readonly commit: string
-}
-
-/** Parses the submodules (mode 160000) from the output of `git ls-files --stage -z`. */
-function submodulesIn(listing = ''): readonly Submodule[] {
-  return listing.split('\0').flatMap((line) => {
-    const [, commit, path = ''] = /^160000 (\w+) \d\t(.*)$/s.exec(line) ?? []
-    return commit === undefined ? [] : { path, commit }
-  })
-}
-
-interface UnpackResult {
-  /** The submodules that are not initialized, or whose commits could not be checked out. */
-  readonly absentSubmodules: readonly Submodule[]
-  /** git's message, if the checkout failed. */
-  readonly failure?: string
-}
-
-/**
- * Checks out a commit or tree, with its submodules, into `target`. It uses the temporary index file `index`, and leaves
- * Git LFS files as pointers. `git archive` is not used because it would omit files marked `export-ignore`.
- */
-function unpack(repository: string, commit: string, target: string, index: string): UnpackResult {
-  const run = (args: readonly string[]): SpawnSyncReturns<string> =>
-    runGit(['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false', ...args], repository, {
-      GIT_INDEX_FILE: index,
-      GIT_LFS_SKIP_SMUDGE: '1',
-    })
-  for (const args of [
-    ['read-tree', '--no-recurse-submodules', commit],
-    ['checkout-index', '--all', `--prefix=${target}/`],
-  ]) {
-    const { status, stderr, error } = run(args)
-    if (status !== 0) return { absentSubmodules: [], failure: error?.message ?? stderr.trim().split('\n')[0] ?? '' }
-  }
-  const absentSubmodules = submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((submodule) => {
-    const submoduleRepository = join(repository, submodule.path)
-    const path = join(target, submodule.path)
-    if (!existsSync(join(submoduleRepository, '.git'))) return [{ ...submodule, path }]
-    const result = unpack(submoduleRepository, submodule.commit, path, index)
-    return result.failure === undefined ? result.absentSubmodules : [{ ...submodule, path }]
-  })
-  return { absentSubmodules }
-}
-
-/**
- * Adds the absent submodules below `directory` to `input.skipped`, the list of what was not read. A submodule's commit
- * serves as the digest of its content.
- */
-function withSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
-  const skipped = absentSubmodules.map(
-    ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
-  )
-  return { ...input, skipped: [...(input.skipped ?? []), ...skipped.filter(({ id }) => !id?.startsWith('..'))] }
 }
 
 /** The old or the new side of a diff, as files on disk. */
@@ -109,9 +39,21 @@ export interface DiffSide {
   close(): void
 }
 
+/**
+ * Opens a path, `REVISION` or `REVISION:PATH`. An existing path takes precedence over a revision of the same name. PATH
+ * is relative to the current directory.
+ *
+ * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
+ */
+export function openSide(argument: string): DiffSide {
+  // An argument that starts with `-` is never passed to git, which would read it as an option.
+  const isPath = argument.startsWith('-') || existsSync(argument)
+  return isPath ? openPath(argument) : openRevision(argument)
+}
+
 /** Opens a side that is already on disk. A submodule is absent if its directory is missing or empty. */
 function openPath(argument: string): DiffSide {
-  const absentSubmodules = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
+  const absentSubmodules = submodulesIn(isDirectory(argument) ? gitOutput(['ls-files', '--stage', '-z'], argument) : '')
     .map(({ path, commit }) => ({ path: join(argument, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
   return {
@@ -125,42 +67,36 @@ function openPath(argument: string): DiffSide {
   }
 }
 
-/**
- * Opens a path, `REVISION` or `REVISION:PATH`. An existing path takes precedence over a revision of the same name. PATH
- * is relative to the current directory.
- *
- * @throws InputError when the revision is not found, cannot be unpacked or lacks the path
- */
-export function openSide(argument: string): DiffSide {
-  // An argument that starts with `-` is never passed to git, which would read it as an option.
-  if (argument.startsWith('-') || existsSync(argument)) return openPath(argument)
+/** Checks out `REVISION` or `REVISION:PATH` into a temporary directory. */
+function openRevision(argument: string): DiffSide {
   const [, revision = '', path = ''] = /^([^:]*)(?::(.*))?$/s.exec(argument) ?? []
-  const tree = git(['rev-parse', '--verify', '--quiet', `${revision}^{tree}`])
+  const tree = gitOutput(['rev-parse', '--verify', '--quiet', `${revision}^{tree}`])
   if (tree === undefined) {
     const why = isInstalled('git') ? 'git has no such revision here (a shallow clone lacks most)' : 'git is not on PATH'
     throw new InputError(`expected a path or a git revision at ${argument}: it does not exist as a path, and ${why}`)
   }
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
-  const root = join(scratch, 'tree')
+  const checkout = join(scratch, 'tree')
   const close = (): void => rmSync(scratch, { recursive: true, force: true })
-  const displayPaths = (text: string): string => text.replaceAll(`${root}/`, `${revision}:`).replaceAll(root, revision)
+  const displayPaths = (text: string): string =>
+    text.replaceAll(`${checkout}/`, `${revision}:`).replaceAll(checkout, revision)
   try {
     // Check out the whole tree, because a kustomization may refer to any part of it. The empty `.git` marks the
     // repository root, which Flux and Argo CD paths are relative to.
-    mkdirSync(join(root, '.git'), { recursive: true })
-    const repositoryRoot = git(['rev-parse', '--show-toplevel']) ?? '.'
-    const { absentSubmodules, failure } = unpack(repositoryRoot, tree, root, join(scratch, 'index'))
+    mkdirSync(join(checkout, '.git'), { recursive: true })
+    const repositoryRoot = gitOutput(['rev-parse', '--show-toplevel']) ?? '.'
+    const { absentSubmodules, failure } = unpack(repositoryRoot, tree, checkout, join(scratch, 'index'))
     if (failure !== undefined)
-      throw new InputError(`git cannot unpack revision ${revision}: ${failure.replaceAll(`${root}/`, '')}`)
-    const sidePath = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
+      throw new InputError(`git cannot unpack revision ${revision}: ${failure.replaceAll(`${checkout}/`, '')}`)
+    const sidePath = join(checkout, gitOutput(['rev-parse', '--show-prefix']) ?? '', path)
     if (!existsSync(sidePath))
       throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
     const versionOf = (file: string): string | undefined => {
       const name = relative(repositoryRoot, file)
       // A file outside the repository, or a URL, is the same for both sides.
       if (name.startsWith('../') || file.includes('://')) return file
-      if (existsSync(join(root, name))) return join(root, name)
-      const isUntracked = existsSync(file) && git(['ls-files', '--error-unmatch', '--', file]) === undefined
+      if (existsSync(join(checkout, name))) return join(checkout, name)
+      const isUntracked = existsSync(file) && gitOutput(['ls-files', '--error-unmatch', '--', file]) === undefined
       return isUntracked ? file : undefined
     }
     return {
@@ -185,13 +121,13 @@ export function openSide(argument: string): DiffSide {
  * @throws InputError when there is no merge base, or git cannot write the tree
  */
 export function pullRequestSides(target: string): readonly [string, string] {
-  const base = target.startsWith('-') ? undefined : git(['merge-base', target, 'HEAD'])
+  const base = target.startsWith('-') ? undefined : gitOutput(['merge-base', target, 'HEAD'])
   if (base === undefined)
     throw new InputError(`expected a directory, or a git revision that shares history with HEAD, at ${target}`)
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   try {
     const env = { GIT_INDEX_FILE: join(scratch, 'index') }
-    const index = resolve(git(['rev-parse', '--git-path', 'index']) ?? '')
+    const index = resolve(gitOutput(['rev-parse', '--git-path', 'index']) ?? '')
     // The copy must keep the index's modification time. git rereads any file that is not older than the index, so a
     // copy with a later time could make it miss an edit.
     if (existsSync(index)) cpSync(index, env.GIT_INDEX_FILE, { preserveTimestamps: true })
@@ -220,4 +156,77 @@ function withDisplayPaths(input: Input, displayPaths: DiffSide['displayPaths']):
     // A path can appear in several fields of a problem, so replace it in the JSON text.
     problems: JSON.parse(displayPaths(JSON.stringify(input.problems))) as Input['problems'],
   }
+}
+
+function runGit(args: readonly string[], cwd?: string, env: object = {}): SpawnSyncReturns<string> {
+  const options = {
+    encoding: 'utf8',
+    timeout: 300_000,
+    maxBuffer: 2 ** 30,
+    cwd,
+    env: { ...process.env, ...env },
+  } as const
+  return spawnSync('git', args, options)
+}
+
+/** Runs git and returns its output, or `undefined` if it fails. */
+function gitOutput(args: readonly string[], cwd?: string): string | undefined {
+  const { status, stdout } = runGit(args, cwd)
+  return status === 0 ? stdout.trim() : undefined
+}
+
+/** Parses the submodules (mode 160000) from the output of `git ls-files --stage -z`. */
+function submodulesIn(listing = ''): readonly Submodule[] {
+  return listing.split('\0').flatMap((line) => {
+    const [, commit, path = ''] = /^160000 (\w+) \d\t(.*)$/s.exec(line) ?? []
+    return commit === undefined ? [] : { path, commit }
+  })
+}
+
+interface UnpackResult {
+  /** The submodules that are not initialized, or whose commits could not be checked out. */
+  readonly absentSubmodules: readonly Submodule[]
+  /** git's message, if the checkout failed. */
+  readonly failure?: string
+}
+
+/**
+ * Checks out a commit or tree, with its submodules, into `target`. It uses the temporary index `indexFile`, and leaves
+ * Git LFS files as pointers. `git archive` is not used because it would omit files marked `export-ignore`.
+ */
+function unpack(repository: string, commit: string, target: string, indexFile: string): UnpackResult {
+  const run = (args: readonly string[]): SpawnSyncReturns<string> =>
+    runGit(['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false', ...args], repository, {
+      GIT_INDEX_FILE: indexFile,
+      GIT_LFS_SKIP_SMUDGE: '1',
+    })
+  for (const args of [
+    ['read-tree', '--no-recurse-submodules', commit],
+    ['checkout-index', '--all', `--prefix=${target}/`],
+  ]) {
+    const { status, stderr, error } = run(args)
+    if (status !== 0) return { absentSubmodules: [], failure: error?.message ?? stderr.trim().split('\n')[0] ?? '' }
+  }
+  const absentSubmodules: Submodule[] = []
+  for (const submodule of submodulesIn(run(['ls-files', '--stage', '-z']).stdout)) {
+    const submoduleRepository = join(repository, submodule.path)
+    const submoduleTarget = join(target, submodule.path)
+    const isInitialized = existsSync(join(submoduleRepository, '.git'))
+    const nested = isInitialized ? unpack(submoduleRepository, submodule.commit, submoduleTarget, indexFile) : undefined
+    if (nested === undefined || nested.failure !== undefined)
+      absentSubmodules.push({ ...submodule, path: submoduleTarget })
+    else absentSubmodules.push(...nested.absentSubmodules)
+  }
+  return { absentSubmodules }
+}
+
+/**
+ * Adds the absent submodules below `directory` to `input.skipped`, the list of what was not read. A submodule's commit
+ * serves as the digest of its content.
+ */
+function withSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
+  const skipped = absentSubmodules.map(
+    ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
+  )
+  return { ...input, skipped: [...(input.skipped ?? []), ...skipped.filter(({ id }) => !id?.startsWith('..'))] }
 }

@@ -80,13 +80,13 @@ export function maskedChanges(
   const candidates = findCandidates(sides, pairs)
   if (candidates.length === 0) return []
   // Object names differ between environments, so edits are matched only by field path and values.
-  const keyOf = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
-  const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
+  const keyOfEdit = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
+  const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOfEdit))
   const maskedEditsOf = (candidate: Candidate): readonly EditedField[] => {
     const [before, after] = candidate.environments.map((environment) => tryRender(render, environment))
     if (before === undefined || after === undefined)
-      return overriddenValues(sides, candidate, { hasNoEffect: effectiveEdits.size === 0 })
-    const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOf(edit)))
+      return maskedValueEdits(sides, candidate, { hasNoEffect: effectiveEdits.size === 0 })
+    const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOfEdit(edit)))
     return edits.length > 0 && affectsAccess(before, after, candidate.layering.environment) ? edits : []
   }
   return candidates
@@ -107,8 +107,8 @@ function findCandidates(
     const [layering] = sameLayerings
     if (layering === undefined || isDeployedAsIs(layering, config)) return []
     if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
-    const before = environmentOf(layering, oldSide.config)
-    const after = environmentOf(layering, newSide.config)
+    const before = environmentDeploying(layering, oldSide.config)
+    const after = environmentDeploying(layering, newSide.config)
     if (oldSide.index.digestOf(before) === newSide.index.digestOf(after)) return []
     return [{ layering, sameLayerings, environments: [before, after] }]
   })
@@ -134,7 +134,8 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   const declared = environment.sources.flatMap(({ chart, values = [] }) => {
     if (chart === undefined) return []
     // The values files [a, b] give the layerings [] and [a]. A chart without values files gives only [].
-    return Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
+    const layeringCount = Math.max(values.length, 1)
+    return Array.from({ length: layeringCount }, (_, count) => ({
       environment,
       // `join` normalizes the path, so that `./web/` equals `web`.
       chart: join(chart, '.'),
@@ -161,7 +162,7 @@ function isDeployedAsIs({ chart, values }: Layering, config: Config): boolean {
 /** Returns the layering's values file with the highest precedence. */
 const lastValuesFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
 
-function environmentOf({ environment, chart, values }: Layering, config: Config): Environment {
+function environmentDeploying({ environment, chart, values }: Layering, config: Config): Environment {
   return { ...environment, config, sources: [{ chart, values: [...values] }] }
 }
 
@@ -179,7 +180,7 @@ function tryRender(render: (environment: Environment) => Input, environment: Env
  * the edited values that are masked and whose names suggest that they affect access. A value counts as masked if every
  * environment with this layering overrides it, or if the output of no environment changed (`hasNoEffect`).
  */
-function overriddenValues(
+function maskedValueEdits(
   [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
   { layering, sameLayerings }: Candidate,
   { hasNoEffect }: { readonly hasNoEffect: boolean },
@@ -189,13 +190,14 @@ function overriddenValues(
     const path = join(config.directory, file)
     return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
   }
-  // Helm replaces a list as a whole, so all items of a list share one key.
-  const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
-  // For each environment, the keys that its later values files set.
-  const overridden = sameLayerings.map(
+  // Helm replaces a list as a whole, so all its items share one key: `ingress.hosts[0].host` gives `ingress.hosts`.
+  const overrideKeyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
+  const overriddenKeysByEnvironment = sameLayerings.map(
     ({ overrides }) =>
-      new Set(overrides.flatMap((overrideFile) => Object.keys(valuesIn(newSide, overrideFile))).map(keyOf)),
+      new Set(overrides.flatMap((overrideFile) => Object.keys(valuesIn(newSide, overrideFile))).map(overrideKeyOf)),
   )
+  const isOverriddenEverywhere = (path: string): boolean =>
+    overriddenKeysByEnvironment.every((keys) => keys.has(overrideKeyOf(path)))
   const file = lastValuesFile(layering)
   return editedValues(
     [[file, valuesIn(oldSide, file)]],
@@ -203,5 +205,5 @@ function overriddenValues(
     oldSide.config.settings.diff?.harmlessValues,
   )
     .filter(({ path }) => !mayBeHarmless(path))
-    .filter(({ path }) => hasNoEffect || overridden.every((keys) => keys.has(keyOf(path))))
+    .filter(({ path }) => hasNoEffect || isOverriddenEverywhere(path))
 }

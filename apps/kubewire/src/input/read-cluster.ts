@@ -52,9 +52,43 @@ interface ReadContext {
   readonly values: ClusterValues
   readonly output: Output
   readonly fallbackNamespaces: readonly string[]
-  /** For each kind that was not listed cluster-wide, the namespaces in which it was listed. Filled while reading. */
+  /**
+   * For each kind that was not listed cluster-wide, the namespaces in which it was listed, as in `{ Pod: ['shop'] }`.
+   * The key of a third-party kind is `KIND.GROUP`. Filled while reading.
+   */
   readonly partial: { [kind: string]: string[] }
 }
+
+const namespacedResource = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
+  group,
+  version: 'v1',
+  kind,
+  plural,
+  isNamespaced: true,
+})
+
+/** The built-in kinds that are always listed. */
+const baseKinds: readonly Resource<KubeObject>[] = [
+  Namespaces,
+  Nodes,
+  Services,
+  EndpointSlices,
+  Pods,
+  ConfigMaps,
+  IngressClasses,
+  Ingresses,
+  Secrets,
+  namespacedResource('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
+]
+
+const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
+  namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
+)
+
+/** The custom resources, other than Gateway API, that define network policies or routes. */
+const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
+
+const allNamespaces = ''
 
 /**
  * Lists the kinds that kubewire analyses. A forbidden list is not an error: the user gets a note, and the result's
@@ -71,16 +105,15 @@ export async function readClusterInput(
   const { planned = [], fallbackNamespaces = [], readsWorkloads = false } = options
   let cluster: Cluster | undefined
   try {
-    const context = values.context === '' ? {} : { context: values.context }
+    const contextOption = values.context === '' ? {} : { context: values.context }
     cluster = await connectCluster({
       ...clientIdentity('kubewire', version, { warn: (text) => output.note(`${text}\n`) }),
       ...(values.kubeconfig === '' ? {} : { kubeconfig: values.kubeconfig }),
-      ...context,
+      ...contextOption,
     })
     // Inside a Pod there is no kubeconfig, so a failure to read it is not an error.
-    const { namespace = 'default' } = await readKubeconfig({ path: values.kubeconfig, ...context }).catch(() => ({
-      namespace: undefined,
-    }))
+    const kubeconfig = await readKubeconfig({ path: values.kubeconfig, ...contextOption }).catch(() => undefined)
+    const namespace = kubeconfig?.namespace ?? 'default'
     const readContext: ReadContext = {
       cluster,
       values,
@@ -89,7 +122,7 @@ export async function readClusterInput(
       partial: {},
     }
     const objects: KubeObject[] = []
-    const builtIn = [...resources, ...(readsWorkloads ? workloads : [])]
+    const builtIn = [...baseKinds, ...(readsWorkloads ? workloadKinds : [])]
     for (const resource of [...builtIn, ...(await servedThirdPartyKinds(cluster))])
       for (const object of await listAllowed(readContext, resource)) objects.push(object)
     for (const object of await listGatewayApi(readContext)) objects.push(object)
@@ -110,6 +143,15 @@ export async function readClusterInput(
   } finally {
     await cluster?.close()
   }
+}
+
+/** Like `readClusterInput`, but returns only the objects. */
+export async function readCluster(
+  values: ClusterValues,
+  output: Output,
+  planned: readonly KubeObject[] = [],
+): Promise<readonly KubeObject[]> {
+  return (await readClusterInput(values, output, { planned })).objects
 }
 
 /** Reports whether the list requests covered the object's kind and namespace. */
@@ -136,29 +178,6 @@ function partialKey(group: string, kind: string): string {
   return thirdPartyKinds.some((resource) => resource.group === group) ? `${kind}.${group}` : kind
 }
 
-/** Like `readClusterInput`, but returns only the objects. */
-export async function readCluster(
-  values: ClusterValues,
-  output: Output,
-  planned: readonly KubeObject[] = [],
-): Promise<readonly KubeObject[]> {
-  return (await readClusterInput(values, output, { planned })).objects
-}
-
-const namespacedResource = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
-  group,
-  version: 'v1',
-  kind,
-  plural,
-  isNamespaced: true,
-})
-const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
-  namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
-)
-
-/** The custom resources, other than Gateway API, that define network policies or routes. */
-const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
-
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
 async function servedThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
   type Groups = {
@@ -182,19 +201,6 @@ async function servedThirdPartyKinds(cluster: Cluster): Promise<readonly Resourc
   }
   return found
 }
-
-const resources: readonly Resource<KubeObject>[] = [
-  Namespaces,
-  Nodes,
-  Services,
-  EndpointSlices,
-  Pods,
-  ConfigMaps,
-  IngressClasses,
-  Ingresses,
-  Secrets,
-  namespacedResource('networking.k8s.io', 'NetworkPolicy', 'networkpolicies'),
-]
 
 /**
  * Lists the Gateway API objects. With `-n`, routes and ListenerSets may refer to other namespaces. In those, it also
@@ -244,14 +250,15 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
   const { values, fallbackNamespaces, partial, output } = readContext
   const { kind, group, plural, isNamespaced } = resource
   const key = partialKey(group, kind)
-  if (values.namespace === '' || !isNamespaced) {
+  const hasNamespaceFlag = values.namespace !== ''
+  if (!hasNamespaceFlag || !isNamespaced) {
     const clusterWide = await listAll(readContext, resource, allNamespaces)
     if (clusterWide !== undefined) return clusterWide
   }
   const lists: (readonly KubeObject[])[] = []
   const listedNamespaces = partial[key] ?? []
   partial[key] = listedNamespaces
-  const namespaces = values.namespace === '' ? fallbackNamespaces : [values.namespace]
+  const namespaces = hasNamespaceFlag ? [values.namespace] : fallbackNamespaces
   for (const namespace of isNamespaced ? namespaces : []) {
     const objects = await listAll(readContext, resource, namespace)
     if (objects !== undefined) listedNamespaces.push(namespace)
@@ -265,8 +272,6 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
   }
   return lists.flat()
 }
-
-const allNamespaces = ''
 
 /** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
 async function listAll(

@@ -50,28 +50,31 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
       accepted: accepted?.name ?? '',
       exclude: [...(flagValues.exclude ?? []), ...(accepted?.patterns ?? [])],
     }
-    const configs = values.kustomize || ownConfigs.some(Boolean) ? ownConfigs : configsOfWorkTree(sides, output)
+    const triesWorkTree = !values.kustomize && !ownConfigs.some(Boolean)
+    const configs = triesWorkTree ? configsOfWorkTree(sides, output) : ownConfigs
     // The old side's kubewire.yaml, or else the new side's.
-    const config = configs.find(Boolean)
+    const firstConfig = configs.find(Boolean)
     // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
-    checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
-    if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
+    checkChartValues(values, firstConfig || values.kustomize ? [] : sides.map(({ path }) => path))
+    if (firstConfig === undefined && values.env !== '')
+      throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
     const [oldSide, newSide] = sides
     // There is a single pair without a kubewire.yaml, and with `--live`, where `sides` has only NEW.
-    if (config === undefined || oldSide === undefined || newSide === undefined) {
-      const environment = config && chooseEnvironment(config, values.env)
-      return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
-    }
-    const withConfig = (side: DiffSide): ConfiguredSide => {
-      const index = sides.indexOf(side)
+    if (firstConfig === undefined || oldSide === undefined || newSide === undefined) {
+      const environment = firstConfig && chooseEnvironment(firstConfig, values.env)
       return {
-        side,
-        config: configs[index] ?? borrowedConfig(config, side.path),
-        ownSettings: ownConfigs[index]?.settings,
-        isBorrowed: configs[index] === undefined,
+        ...(await readOnePair(sides, values, environment, output)),
+        settings: firstConfig?.settings.diff,
+        accepted,
       }
     }
-    return { ...(await readEnvironments(withConfig(oldSide), withConfig(newSide), values, output)), accepted }
+    const withConfig = (side: DiffSide, index: number): ConfiguredSide => ({
+      side,
+      config: configs[index] ?? borrowedConfig(firstConfig, side.path),
+      ownSettings: ownConfigs[index]?.settings,
+      isBorrowed: configs[index] === undefined,
+    })
+    return { ...(await readEnvironments(withConfig(oldSide, 0), withConfig(newSide, 1), values, output)), accepted }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     const message = sides.reduce((text, side) => side.displayPaths(text), error.message)
@@ -148,6 +151,7 @@ async function readOnePair(
       inputs.unshift(await read(() => readFiles(source, output)))
     } catch (error) {
       const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
+      // This is `undefined` if the new side is the one that failed.
       const [newInput] = inputs
       const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadable)
       if (!needsRendering || !isNewSideReadable) throw error

@@ -60,22 +60,24 @@ export function unreadChanges(
   )
   // Compare content hashes, not the two `unread` lists. An unchanged file is on only one of those lists if an
   // environment started or stopped reading it.
-  const differs = ({ id }: { readonly id: string }): boolean =>
+  const isEdited = ({ id }: { readonly id: string }): boolean =>
     oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !harmlessRemovals.has(id)
   // A changed Helm values file is compared value by value. Every other unread file is compared like a template that has
   // no output.
-  const valuesFiles = new Set(
-    [...oldSide.unread, ...newSide.unread].filter((file) => differs(file) && file.isValues()).map(({ id }) => id),
+  const editedValuesFiles = new Set(
+    [...oldSide.unread, ...newSide.unread].filter((file) => isEdited(file) && file.isValues()).map(({ id }) => id),
   )
-  const templatesOf = ({ templates, unread }: SideFiles): Input['templates'] =>
-    [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))]
-      .filter((file) => differs(file) || file.includes?.some(differs))
-      .filter((file) => !valuesFiles.has(file.id))
+  const editedTemplatesOf = ({ templates, unread }: SideFiles): Input['templates'] => {
+    const unreadAsTemplates = unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))
+    return [...templates, ...unreadAsTemplates]
+      .filter((file) => isEdited(file) || file.includes?.some(isEdited))
+      .filter((file) => !editedValuesFiles.has(file.id))
+  }
   // Pairs each values file with a hash of each of its values, keyed by a path such as `ingress.hosts[0]`.
-  const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
-    unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
-  const [oldTemplates, newTemplates] = [templatesOf(oldSide), templatesOf(newSide)]
-  const [oldValues, newValues] = [valuesOf(oldSide), valuesOf(newSide)]
+  const valueDigestsOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
+    unread.filter(({ id }) => editedValuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
+  const [oldTemplates, newTemplates] = [editedTemplatesOf(oldSide), editedTemplatesOf(newSide)]
+  const [oldValues, newValues] = [valueDigestsOf(oldSide), valueDigestsOf(newSide)]
   const templateChanges = unrenderedChanges([oldTemplates, newTemplates])
   const valueChanges = changedValues(oldValues, newValues, settings?.harmlessValues)
   const title = 'changed values files that no environment reads'

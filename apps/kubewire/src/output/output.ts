@@ -100,13 +100,17 @@ const assumedValuesByCode: { readonly [code: string]: string } = {
 // Up to this many assumptions are listed individually.
 const maxListedAssumptions = 2
 
+function isAssumption({ code }: Problem): boolean {
+  return code in assumedValuesByCode
+}
+
 function splitAssumptions(
   problems: readonly Problem[],
   relatedObjects: ReadonlySet<string>,
   isVerbose: boolean,
 ): { readonly listed: readonly Problem[]; readonly summarized: readonly Problem[] } {
-  const isSummarized = ({ code, object }: Problem): boolean =>
-    code in assumedValuesByCode && !relatedObjects.has(printRef(object))
+  const isSummarized = (problem: Problem): boolean =>
+    isAssumption(problem) && !relatedObjects.has(printRef(problem.object))
   const summarized = problems.filter(isSummarized)
   if (isVerbose || summarized.length <= maxListedAssumptions) return { listed: problems, summarized: [] }
   return { listed: problems.filter((problem) => !isSummarized(problem)), summarized }
@@ -122,8 +126,8 @@ function summarizeAssumptions(summarized: readonly Problem[]): string {
 
 /**
  * Prints the trace that an `explain` command produced, such as the path of a packet, and then the problems. Problems of
- * objects that the trace does not mention are only counted, unless `-v` is given. Errors in objects do not give exit
- * code 1, because the trace was still produced.
+ * objects that the trace does not mention are only counted, unless `-v` is given, or they are assumptions or can affect
+ * any trace. Errors in objects do not give exit code 1, because the trace was still produced.
  */
 export function reportExplained(
   output: Output,
@@ -139,20 +143,15 @@ export function reportExplained(
     ),
   )
   const relatedObjects = new Set(originsOf(explanation))
-  // Two kinds of problem are exempt: assumptions, which `reportProblems` summarizes, and those that affect any trace.
-  const unrelated = problems.filter(
-    (problem) =>
-      !relatedObjects.has(printRef(problem.object)) &&
-      !(problem.code in assumedValuesByCode) &&
-      !affectsEveryTrace(problem),
-  )
-  const hidden = new Set(output.isVerbose === true ? [] : unrelated)
-  const code = reportProblems(
-    output,
-    problems.filter((problem) => !hidden.has(problem)),
-    relatedObjects,
-  )
-  if (hidden.size > 0) output.note(hiddenProblemsNote(unrelated.length))
+  const isShown = (problem: Problem): boolean =>
+    output.isVerbose === true ||
+    relatedObjects.has(printRef(problem.object)) ||
+    isAssumption(problem) ||
+    affectsEveryTrace(problem)
+  const shown = problems.filter(isShown)
+  const code = reportProblems(output, shown, relatedObjects)
+  const hiddenCount = problems.length - shown.length
+  if (hiddenCount > 0) output.note(hiddenProblemsNote(hiddenCount))
   return code === exitCode.findings ? exitCode.fine : code
 }
 
