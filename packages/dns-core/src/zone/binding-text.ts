@@ -59,10 +59,11 @@ export function parseBindingText(
 /** Rejoins a parameter such as `alpn="h2,h3"`, which the lexer splits before the quote. */
 function joinQuoted(tokens: readonly string[]): string[] {
   const joined: string[] = []
-  for (const token of tokens) {
-    const previous = joined.at(-1)
-    if (previous?.endsWith('=')) joined[joined.length - 1] = previous + token
-    else joined.push(token)
+  for (let i = 0; i < tokens.length; i++) {
+    const token = tokens[i] ?? ''
+    // A value may end with `=` too, as base64 does, so only a bare `key=` takes the next token.
+    const lacksValue = /^[^=]+=$/.test(token)
+    joined.push(lacksValue ? token + (tokens[++i] ?? '') : token)
   }
   return joined
 }

@@ -26,6 +26,8 @@ const kept: readonly string[] = [
   'a.example. 60 IN CAA 0 issue "ca.example; policy=ev"',
   'a.example. 60 IN CAA 128 iodef "mailto:\\"me\\"@example.org"',
   'a.example. 60 IN HTTPS 1 . alpn="h2,h3" port="8443" ipv4hint="192.0.2.1,192.0.2.2" ipv6hint="2001:db8::1"',
+  'a.example. 60 IN HTTPS 1 . ech="AA==" ipv6hint="2001:db8::1"',
+  'a.example. 60 IN SVCB 1 . key667="" key668="x"',
   'a.example. 60 IN HTTPS 0 b.example.',
   'a.example. 60 IN SVCB 16 b.example. mandatory="alpn" alpn="dot" no-default-alpn dohpath="/q{?dns}" key667="x\\"y"',
   'a.example. 60 IN LOC 52 22 23.000 N 04 53 32.000 E -2m 0m 10000m 10m',
