@@ -100,9 +100,7 @@ function answersWith(received: SeenReply | undefined, expectedAddresses: readonl
 }
 
 function hasSameAddresses(a: readonly string[], b: readonly string[]): boolean {
-  // Two lists without duplicates have the same items if their union is no larger than the shorter one.
-  const union = new Set([...a, ...b])
-  return union.size === Math.min(a.length, b.length)
+  return a.every((address) => b.includes(address)) && b.every((address) => a.includes(address))
 }
 
 function toExpectedReply(expected: Expected): ExpectedReply {

@@ -18,6 +18,17 @@ describe('toAnswer', () => {
     await expect(dns).toAnswer('tee.shop.svc.cluster.local. A', { rcode: 'NXDOMAIN', aa: true, answer: [] })
   })
 
+  it('passes for an object whose only address is answered twice, and fails if it has a second address', async () => {
+    const ask = async (question) => {
+      const reply = await dns.ask(question)
+      return { ...reply, answer: [...reply.answer, ...reply.answer] }
+    }
+    const withAddresses = (...addresses) => ({ ask, addressesOf: () => addresses })
+    const question = 'tea.shop.svc.cluster.local. A'
+    await expect(withAddresses('10.96.4.4')).toAnswer(question, 'svc/shop/tea')
+    await expect(withAddresses('10.96.4.4', '10.96.4.5')).not.toAnswer(question, 'svc/shop/tea')
+  })
+
   it('fails with the expected and the actual records', async () => {
     const wrong = expect(dns).toAnswer('tea.shop.svc.cluster.local. A', [
       'tea.shop.svc.cluster.local. 5 IN A 10.96.4.5',
