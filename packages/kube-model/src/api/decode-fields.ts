@@ -144,8 +144,8 @@ function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: str
 
 /** Reports whether a value is an integer from 0 to 255, or null, which Go reads as 0. */
 function isByte(value: Json): boolean {
-  // Only such an integer equals its own lowest eight bits.
-  return (value ?? 0) === (Number(value) & 0xff)
+  if (typeof value !== 'number') return value === null
+  return Number.isInteger(value) && value >= 0 && value <= 255
 }
 
 /**

@@ -48,7 +48,8 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
   const binary = objectAt(object, 'binaryData')
   const errors = [...dataKeyErrors(data, 'data'), ...dataKeyErrors(binary, 'binaryData')]
   for (const key of Object.keys(binary)) {
-    if (key in data) errors.push(invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData'))
+    if (Object.hasOwn(data, key))
+      errors.push(invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData'))
   }
   const textBytes = Object.values(data).reduce<number>(
     (sum, value) => sum + new TextEncoder().encode(String(value)).length,
@@ -60,12 +61,12 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
 }
 
 /** The keys that `data` must have, by Secret type. */
-const requiredKeys: { readonly [type: string]: readonly string[] } = {
-  'kubernetes.io/tls': ['tls.crt', 'tls.key'],
-  'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
-  'kubernetes.io/dockercfg': ['.dockercfg'],
-  'kubernetes.io/ssh-auth': ['ssh-privatekey'],
-}
+const requiredKeys: ReadonlyMap<string, readonly string[]> = new Map([
+  ['kubernetes.io/tls', ['tls.crt', 'tls.key']],
+  ['kubernetes.io/dockerconfigjson', ['.dockerconfigjson']],
+  ['kubernetes.io/dockercfg', ['.dockercfg']],
+  ['kubernetes.io/ssh-auth', ['ssh-privatekey']],
+])
 
 /** Validates a Secret whose `stringData` has been merged into `data`. `old` is the stored version, for an update. */
 export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
@@ -73,7 +74,7 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   const type = textAt(secret, 'type')
   const errors = dataKeyErrors(data, 'data')
   if (decodedSize(data) > maxDataBytes) errors.push(tooLong('data', maxDataBytes))
-  for (const key of requiredKeys[type] ?? []) if (data[key] === undefined) errors.push(required(`data[${key}]`))
+  for (const key of requiredKeys.get(type) ?? []) if (data[key] === undefined) errors.push(required(`data[${key}]`))
   if (type === 'kubernetes.io/basic-auth' && data['username'] === undefined && data['password'] === undefined) {
     errors.push(required('data[username]'), required('data[password]'))
   }
