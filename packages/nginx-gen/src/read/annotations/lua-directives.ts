@@ -1,6 +1,6 @@
 // Builds the nginx directives that load and call Kubewire's Lua code, with one function for each hook. No user text is
-// ever written into Lua source: data reaches Lua only through nginx variables and shared dictionaries, which rules out
-// code injection.
+// ever written into Lua source, which rules out code injection. Such text reaches Lua through nginx variables, shared
+// dictionaries and the control socket.
 //
 // The *routing table* is the shared dictionary in which Lua looks up a request's host and path. The *run directory* is
 // where the controller keeps the files that it shares with nginx.
