@@ -32,7 +32,8 @@ export async function readTable(iptables: Pick<Iptables, 'save'>, table: string)
 
 /**
  * Reports whether an iptables-legacy table is missing, by reading /proc. Any iptables-legacy command would create the
- * table, and iptables-nft prints a warning once a legacy table exists. Always false for iptables-nft.
+ * table, and iptables-nft prints a warning once a legacy table exists. Always false for iptables-nft. A table also
+ * counts as missing if the process may not read the list in /proc.
  */
 export async function isMissingLegacyTable(
   family: IpFamily,
