@@ -25,7 +25,7 @@ import type { Input } from './input.ts'
 
 /** One ingress controller, with its translation of the input. */
 export interface InferredController {
-  /** The input's snapshot, with an assumed IngressClass for the controller if the files have none. */
+  /** The input's snapshot. The controller's IngressClass is assumed if the files lack it or it could not be listed. */
   readonly snapshot: ClusterSnapshot
   readonly translation: Translation
   /** The options that were used for the translation. */
@@ -121,7 +121,7 @@ export function controllersOf(
 ): readonly [InferredController, ...InferredController[]] {
   const main = findController(input, userOptions)
   const classes = userOptions.ingressClass === undefined ? nginxClasses(main) : []
-  // Only the main controller takes the Ingresses without a class.
+  // The user's `watchWithoutClass` applies only to the main controller.
   const { watchWithoutClass: _takenByMain, ...rest } = userOptions
   return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
 }
@@ -136,7 +136,8 @@ export function nginxClasses({ ignoredIngresses, snapshot }: InferredController)
     const controller = snapshot.ingressClasses.get(name)?.spec?.controller
     const isAnnotated = Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.startsWith('nginx.ingress.'))
     const looksLikeNginx = name.includes('nginx') || (isAnnotated && !otherProduct.test(name))
-    // The IngressClass decides if there is one. The controller name of ingress-nginx is `k8s.io/ingress-nginx`.
+    // The IngressClass decides if there is one. Any controller name under `k8s.io/` counts as ingress-nginx, whose
+    // default is `k8s.io/ingress-nginx`.
     const isNginx = controller === undefined ? looksLikeNginx : controller.startsWith('k8s.io/')
     return isNginx && name !== '' ? [name] : []
   })

@@ -21,8 +21,8 @@ export function isVendorNetworking(object: KubeObject): boolean {
   )
 }
 
-// The API groups and kinds that are known not to affect networking. Any other custom resource may make an operator
-// create Services, routes or policies.
+// The API groups and kinds that are known not to affect networking. The networking groups under `k8s.io` match too, so
+// test for those first. Any other custom resource may make an operator create Services, routes or policies.
 const harmlessGroups =
   /(?:^|\.)k8s\.io$|cert-manager\.io$|external-secrets\.io$|^(?:image|notification)\.toolkit\.fluxcd\.io$|^keda\.sh$|^monitoring\.googleapis\.com$|^volsync\.|^velero\.io$|^bitnami\.com$|^secrets\.|^k8s\.bitwarden\.com$|^onepassword\.com$|^kustomize\.config\./
 const harmlessKinds =
@@ -53,8 +53,8 @@ export function hostsIn(text: string): readonly string[] {
 }
 
 /**
- * Matches the annotation keys that do not change how a request is served: `kubernetes.io/ingress.class`, and those of
- * deployment tools, dashboards and the like.
+ * Matches the annotation keys that configure nothing in a controller: `kubernetes.io/ingress.class`, which only selects
+ * one, and those of deployment tools, dashboards and the like.
  */
 const bookkeeping =
   /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/

@@ -29,7 +29,7 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     // `policyIndex` also expects the problems and file positions of the input, which a lint rule does not receive.
     const policies = policyIndex({ objects, snapshot, problems: [], positions: new Map() })
     if (policies.all.length === 0) return []
-    // Each policy is reported once, for the first Pod that it affects.
+    // A Pod's finding names only its first policy with egress rules, and each policy is reported at most once.
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
