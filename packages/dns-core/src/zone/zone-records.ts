@@ -92,7 +92,7 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
     const parsed = parseRecordLine(tokens, isIndented, { origin, owner, ttlSeconds })
     if ('error' in parsed) return { error: `${fileName}: dns: ${parsed.error} at line: ${parsed.place}` }
     owner = parsed.record.name
-    // Without a `$TTL` directive, a record's TTL becomes the default for later records.
+    // Without a `$TTL` directive in the same file, a record's TTL becomes the default for later records.
     if (!hasTtlDirective) ttlSeconds = parsed.record.ttlSeconds
     records.push(parsed.record)
   }
