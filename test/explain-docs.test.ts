@@ -30,10 +30,10 @@ async function run(command: string): Promise<string> {
     .slice(1)
     .map((word) => (word.startsWith('examples/') ? join(root, word) : word))
   const code = await runCli(words, {
-    data: (text) => {
+    writeStdout: (text) => {
       data += text
     },
-    note: (text) => {
+    writeStderr: (text) => {
       notes += text
     },
     readStdin: async () => '',

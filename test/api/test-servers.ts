@@ -73,10 +73,10 @@ export async function startServer(which: string) {
 export async function kubewire(line: string) {
   const said = { data: '', notes: '' }
   const code = await runCli(line.split(' '), {
-    data: (text) => {
+    writeStdout: (text) => {
       said.data += text
     },
-    note: (text) => {
+    writeStderr: (text) => {
       said.notes += text
     },
     readStdin: async () => '',

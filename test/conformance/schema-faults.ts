@@ -5,5 +5,5 @@ import { decodeValue } from '@kubewire/manifests/internal'
 /** The paths of unknown keys, and of values that do not fit. */
 export function schemaFaults(schema: Parameters<typeof decodeValue>[0], { data }: CaseFile): readonly string[] {
   const decoded = decodeValue(schema, data)
-  return 'misfits' in decoded ? decoded.misfits.map(({ path }) => printCasePath(path)) : []
+  return 'errors' in decoded ? decoded.errors.map(({ path }) => printCasePath(path)) : []
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { freePort } from '../../apps/coredns-ts/src/server/free-port.ts'
+import { findFreePort } from '../../apps/coredns-ts/src/server/free-port.ts'
 import { runCli } from '../../apps/kubewire/src/run-cli.ts'
 import { createMiniCluster } from '../conformance/dns/case-cluster.ts'
 import { randomCluster } from '../differential/dns-cluster.ts'
@@ -32,7 +32,7 @@ it.skipIf(whyNoOriginals('coredns') !== undefined).each(seeds)(
     const [kubeconfig, corefile] = [join(directory, 'kubeconfig'), join(directory, 'Corefile')]
     const api = await createMiniCluster(kubeconfig)
     await api.apply([...randomCluster(seeded(seed)).objects, ...large])
-    const port = await freePort()
+    const port = await findFreePort()
     const writeCorefile = (pods) =>
       writeFileSync(
         corefile,
@@ -51,7 +51,7 @@ it.skipIf(whyNoOriginals('coredns') !== undefined).each(seeds)(
       const printed = []
       const print = (text) => printed.push(text)
       const line = `dns compare --server 127.0.0.1:${port} --kubeconfig ${kubeconfig} --corefile ${corefile} --rate 5000`
-      const code = await runCli([...line.split(' '), ...words], { data: print, note: print })
+      const code = await runCli([...line.split(' '), ...words], { writeStdout: print, writeStderr: print })
       return `${printed.join('')}exit ${code}`
     }
     expect(await compare()).toMatch(/^\d{3,} queries: \d+ same, 0 different, 0 not compared\n.*exit 0$/ms)

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer, rootCertificates } from 'node:tls'
-import { checkName } from '@kubewire/informer/internal'
+import { verifyHostname } from '@kubewire/informer/internal'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { startDaemonWorld } from './daemon-world.ts'
 import { frame } from './frames.ts'
@@ -71,7 +71,7 @@ it.each([
   ['wild', 'test', false],
   ['wild', 'dot.part.example', false],
 ])('checks names as Go does: the certificate %s for %s', (file, host, isValid) => {
-  expect(checkName(host, read(`${file}.pem`)) === undefined).toBe(isValid)
+  expect(verifyHostname(host, read(`${file}.pem`)) === undefined).toBe(isValid)
 })
 
 it('reads a CA bundle once, and resumes sessions', async () => {

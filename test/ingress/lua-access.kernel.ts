@@ -2,7 +2,7 @@
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
-import { checkAddress } from '@kubewire/nginx-gen/internal'
+import { evaluateAddressLists } from '@kubewire/nginx-gen/internal'
 import { describe, expect, it } from 'vitest'
 import { gateway, gatewayApi, ingress, route, service, times } from './lab/objects.ts'
 import { luaRequests, luaValue, routeInLua } from './lua-router.ts'
@@ -94,7 +94,7 @@ describe.skipIf(!hasLua)('source ranges', () => {
       end`)
     const lines = output.split('\n')
     for (const [at, { clients, ...lists }] of cases.entries()) {
-      const barred = clients.filter((client) => checkAddress({ ...lists, blocked: [] }, client) === 'denied')
+      const barred = clients.filter((client) => evaluateAddressLists({ ...lists, blocked: [] }, client) === 'denied')
       expect(
         clients.filter((_, i) => lines[at][i] !== '+'),
         JSON.stringify(lists),

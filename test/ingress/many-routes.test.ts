@@ -3,7 +3,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { renderRouted, translateIngresses } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
-import { Pipeline, wholeData } from '@kubewire/nginx-gen/internal'
+import { allDynamicData, Pipeline } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { manyHost, manyRouteSteps } from './lab/many-routes.ts'
 import { route } from './lab/objects.ts'
@@ -19,18 +19,23 @@ it('the pipeline has the table of a whole translation, and the simulator follows
     [Symbol.iterator]: () => snapshot.httpRoutes[Symbol.iterator](),
   }
   const live = { ...snapshot, httpRoutes }
-  const view = { snapshot: () => live, slicesOf: () => [], unreadSecrets: () => new Set(), resolve: () => [] }
+  const view = {
+    snapshot: () => live,
+    endpointSlicesOf: () => [],
+    unfetchedSecrets: () => new Set(),
+    resolve: () => [],
+  }
   const pipeline = new Pipeline(view, { options, paths, routes: 'data', ...paths, fallbackCertificate: '' })
   for (const { matchesOf, requests } of manyRouteSteps()) {
     const routes = Array.from(matchesOf, ([name, matches]) =>
       route('ingress', name, { hostnames: [manyHost], rules: [{ matches, backendRefs: [{ name: 'web', port: 80 }] }] }),
     )
     for (const { metadata } of [...snapshot.httpRoutes, ...routes])
-      pipeline.note({ kind: 'httpRoutes', key: `ingress/${metadata.name}` })
+      pipeline.markChanged({ kind: 'httpRoutes', key: `ingress/${metadata.name}` })
     snapshot = snapshotOf([...around, ...routes])
     pipeline.update()
     const { value: model } = translateIngresses(snapshot, options)
-    expect(wholeData(pipeline.outputs).routes).toEqual(renderRouted(model, paths).table)
+    expect(allDynamicData(pipeline.outputs).routes).toEqual(renderRouted(model, paths).table)
     for (const { uri, headers, name } of requests)
       expect(simulateGateway(model, { host: manyHost, path: uri, headers }).rules[0]?.route.name, uri).toBe(name)
   }

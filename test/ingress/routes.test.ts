@@ -13,7 +13,7 @@ import {
   type Trace,
   translateIngresses,
 } from '@kubewire/nginx-gen'
-import { type Decision, decideRequest, simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { type Decision, decideRequest, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { createRandom, randomObjects, randomRequests } from './random-world.ts'
 
@@ -36,23 +36,23 @@ it('the router answers what servers answer, for random clusters and requests', (
       const request: SimulatedRequest = { ...drawn, clientAddress: random(2) === 0 ? '127.0.0.1' : '192.0.2.99' }
       const label = `seed ${seed}: ${JSON.stringify(request)} to ${cluster}`
       const asServers = simulateSource(servers, request, { lua: modelLua(model) })
-      const { trace, decision } = simulateIngresses(model, request)
+      const { trace, decision } = simulateIngressesOnly(model, request)
       if ('route_host' in trace.variables) routedRequests++
       expect(said(trace), label).toEqual(said(asServers))
       expect(place(trace), label).toEqual(place(asServers))
       expect(decided(decision), label).toEqual(decided(decideRequest(model, request, asServers)))
-      expect(decided(simulateIngresses(ofTools, request).decision), label).toEqual(decided(decision))
+      expect(decided(simulateIngressesOnly(ofTools, request).decision), label).toEqual(decided(decision))
     }
   }
   expect(routedRequests).toBeGreaterThan(30 * seeds.length)
 }, 240_000)
 
-function decided({ server, location, targets: _targets, backends, ...outcome }: Decision): unknown {
+function decided({ server, location, ruleBackends: _targets, receivingBackends, ...outcome }: Decision): unknown {
   return {
     ...outcome,
     host: server?.host,
     path: location?.route.rulePath,
-    backends: backends.map(({ backend }) => backend.name),
+    backends: receivingBackends.map(({ backend }) => backend.name),
   }
 }
 

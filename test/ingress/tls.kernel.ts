@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import type { KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { nginxVersionOf } from '../../apps/ingress-ts/src/nginx/nginx-process.ts'
+import { detectNginxVersion } from '../../apps/ingress-ts/src/nginx/nginx-process.ts'
 import { whyNoNetns } from '../harness/netns.ts'
 import { startWorld, type World } from './world.ts'
 
@@ -152,7 +152,7 @@ describe.skipIf(missing !== undefined).each(['static', 'data'])('TLS with routes
 
   it('only the default server and those two have a certificate in the file, unless nginx needs one in each', async () => {
     const text = readFileSync(join(world.dir, 'run/nginx.conf'), 'utf8')
-    const needsEach = (await nginxVersionOf('nginx')).localeCompare('1.29.2', 'en', { numeric: true }) >= 0
+    const needsEach = (await detectNginxVersion('nginx')).localeCompare('1.29.2', 'en', { numeric: true }) >= 0
     const servers = routes === 'static' ? 7 : 5
     expect(text.match(/^ *ssl_certificate /gm)).toHaveLength(needsEach ? servers : 3)
   })

@@ -61,7 +61,7 @@ async function startProxy(slices) {
     nodes: scriptedSource([node('edge', ['192.0.2.1'])]),
   }
   const informers = Object.fromEntries(Object.entries(sources).map(([name, source]) => [name, createInformer(source)]))
-  const [state, metrics] = [{ health: initialHealth }, createProxyMetrics(['IPv4', 'IPv6'])]
+  const [healthState, metrics] = [{ health: initialHealth }, createProxyMetrics(['IPv4', 'IPv6'])]
   const proxy = {
     clock,
     failing: undefined,
@@ -71,7 +71,7 @@ async function startProxy(slices) {
         .flatMap((chains) => [...chains.values()].flat())
         .sort()
         .join('\n'),
-    isHealthy: () => isHealthy(state.health, clock.nowMs(), 30_000),
+    isHealthy: () => isHealthy(healthState.health, clock.nowMs(), 30_000),
     failures: async () =>
       metricSum(await metrics.registry.text(), 'kubeproxy_sync_proxy_rules_iptables_restore_failures_total'),
     close() {
@@ -98,7 +98,7 @@ async function startProxy(slices) {
   const shutdown = { signal: stop.signal, defer: (_, close) => closers.push(close) }
   const options = { configuration: withDefaults(new Map()), log: createDaemonLog(false, () => {}), shutdown }
   const edge = { nodeName: 'edge', nodeIps: detectNodeIps([], '192.0.2.1'), nodeInformer: informers.nodes }
-  const shared = { ...edge, clock, state, metrics, options, cluster: { request: async () => {} } }
+  const shared = { ...edge, clock, healthState, metrics, options, cluster: { request: async () => {} } }
   const ipv6 = { ...createMemoryIptables(), restore: async () => {} }
   await startProxying(shared, [usable(4, memory), usable(6, ipv6)], informers, false)
   return proxy
@@ -206,9 +206,9 @@ it('holds for coredns-ts', async () => {
     const serving = await serve({
       conf: at('Corefile'),
       defaultPort: port,
-      extension: '',
-      udpBackend: 'dgram',
-      workers: 1,
+      extensionPath: '',
+      udpBackendName: 'dgram',
+      workerCount: 1,
       log,
     })
     try {

@@ -2,7 +2,7 @@
 // addresses is asked on both sides. No daemon of Kubewire enforces policies, so the engine's policy hop is the referee.
 
 import { diff, printDiff, readManifests } from '@kubewire/analysis'
-import { podIndex, policyIndex } from '@kubewire/analysis/internal'
+import { buildPolicyIndex, podIndex } from '@kubewire/analysis/internal'
 import { parseIp } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
 import { forSeeds } from './for-seeds.ts'
@@ -94,7 +94,7 @@ function inputOf(cluster, policies) {
 
 /** Each connection that the policies of both ends allow, as `FROM TO PROTOCOL PORT`. */
 function allowedIn(input) {
-  const policies = policyIndex(input, true)
+  const policies = buildPolicyIndex(input, true)
   const pods = podIndex(input.objects).all.map((pod) => [
     `${pod.namespace}/${pod.name}`,
     { kind: 'pod', pod, ip: pod.addresses[0] },
@@ -104,7 +104,7 @@ function allowedIn(input) {
   for (const [source, from] of ends)
     for (const [destination, to] of ends)
       for (const [protocol, port] of from === to ? [] : ports) {
-        const allows = (direction) => policies.decide({ from, to, protocol, port }, direction).isAllowed === true
+        const allows = (direction) => policies.decide({ from, to, protocol, port }, direction).verdict === true
         if (allows('egress') && allows('ingress')) allowed.add(`${source} ${destination} ${protocol} ${port}`)
       }
   return allowed

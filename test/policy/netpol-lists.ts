@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readManifests } from '@kubewire/analysis'
-import { podIndex, policyIndex } from '@kubewire/analysis/internal'
+import { buildPolicyIndex, podIndex } from '@kubewire/analysis/internal'
 import { compareIp, type Ip, parseIp } from '@kubewire/kube-model'
 
 const [checkout = '.'] = process.argv.slice(2)
@@ -32,7 +32,7 @@ function compare(list: string, input: ReturnType<typeof readManifests>, text: st
   const recorded = new Map(
     [...text.matchAll(/^(\S+ => \S+) : (.*)$/gm)].map(([, pair = '', ports = '']) => [pair, ports]),
   )
-  const policies = policyIndex(input, true)
+  const policies = buildPolicyIndex(input, true)
   const workloads = new Map(
     podIndex(input.objects).all.map((pod) => {
       const owner =
@@ -80,17 +80,21 @@ function compare(list: string, input: ReturnType<typeof readManifests>, text: st
       )
       const decide = (port: number, protocol: string) =>
         (['egress', 'ingress'] as const).map((direction) => policies.decide({ from, to, port, protocol }, direction))
-      const unrestricted = [decide(1, 'TCP')].find((sides) => sides.every(({ isolating }) => isolating.length === 0))
+      const unrestricted = [decide(1, 'TCP')].find((sides) =>
+        sides.every(({ isolatingPolicies }) => isolatingPolicies.length === 0),
+      )
       const results = ['TCP', 'UDP', 'SCTP'].flatMap((protocol) =>
         ports.map((port) => {
           const sides = unrestricted ?? decide(port, protocol)
-          const doubt = sides.find(({ isAllowed }) => typeof isAllowed === 'string')?.isAllowed
-          const isAllowed = !sides.some((side) => side.isAllowed === false)
+          const doubt = sides.find(({ verdict }) => typeof verdict === 'string')?.verdict
+          const isAllowed = !sides.some((side) => side.verdict === false)
           if (isAllowed && doubt !== undefined)
             return /host network/.test(String(doubt)) ? 'unknown: host network' : 'unknown: Pod address'
           if (isAllowed === listed.some((one) => covers(one, protocol, port))) return 'agree'
-          const byBlock = sides.some(({ rules }) =>
-            rules.some(({ rule, peers }) => peers === true && rule.peers.some(({ ipBlock }) => ipBlock)),
+          const byBlock = sides.some(({ ruleResults }) =>
+            ruleResults.some(
+              ({ rule, peersMatch }) => peersMatch === true && rule.peers.some(({ ipBlock }) => ipBlock),
+            ),
           )
           return isAllowed && byBlock && from.kind === 'pod' && to.kind === 'pod'
             ? 'allowed: an ipBlock contains the Pod'

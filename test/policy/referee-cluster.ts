@@ -35,7 +35,7 @@ export const object = (
 
 /** Each namespace has Services, Ingresses with canaries, and routes; the first has the client Pod. */
 export function seededCluster(random: Seeded): readonly KubeObject[] {
-  const client = pod('tea', 'toolbox', demoNetwork.client[0], 'node-1', 8080, true)
+  const client = pod('tea', 'toolbox', demoNetwork.clientPodIps[0], 'node-1', 8080, true)
   const listeners = [
     {
       name: 'http',
@@ -247,7 +247,7 @@ function routes(random: Seeded, namespace: string): readonly KubeObject[] {
 /** A request to a host, or a connection to a Service from the client Pod or from outside. */
 export function seededAttempt(random: Seeded, objects: readonly KubeObject[]): Attempt {
   const namespace = random.pick(namespaces)
-  const from = demoNetwork.outside[0].replace(/\/.*/, '')
+  const from = demoNetwork.externalClientAddresses[0].replace(/\/.*/, '')
   const direct = (client: Attempt['client'], host: string, port: number): Attempt => ({
     question: { from: client === 'client' ? 'pod/tea/toolbox' : from, to: `http://${host}:${port}/` },
     client,
@@ -275,11 +275,11 @@ export function seededAttempt(random: Seeded, objects: readonly KubeObject[]): A
   const lines = Object.entries(headers).map((header) => header.join(': '))
   const question = random.chance(0.5)
     ? { from, to: `http://${host}${path}`, headers: lines }
-    : { from, to: `http://${demoNetwork.ingressAddress}${path}`, headers: [...lines, `Host: ${host}`] }
+    : { from, to: `http://${demoNetwork.ingressLoadBalancerIp}${path}`, headers: [...lines, `Host: ${host}`] }
   return {
     question,
     client: 'outside',
-    host: demoNetwork.ingressAddress,
+    host: demoNetwork.ingressLoadBalancerIp,
     port: 80,
     path,
     headers: { ...headers, host },

@@ -4,7 +4,7 @@ import { printRef } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { ingressOf } from '@kubewire/nginx-gen/testing'
 import { expect, it } from 'vitest'
-import { readCase } from '../../apps/kubewire/src/cases/read-case.ts'
+import { parseCase } from '../../apps/kubewire/src/cases/read-case.ts'
 import { runCase } from '../../apps/kubewire/src/cases/run-case.ts'
 import { forSeeds } from './for-seeds.ts'
 import { object, policy, seededCluster, withAges } from './referee-cluster.ts'
@@ -12,9 +12,10 @@ import { object, policy, seededCluster, withAges } from './referee-cluster.ts'
 const timeout = 180_000 + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
 
 async function passes(data) {
-  const read = readCase('a.yaml', JSON.stringify(data))
+  const read = parseCase('a.yaml', JSON.stringify(data))
   return (
-    !('errors' in read) && (await runCase(read, { note: () => {} })).probes.every(({ outcome }) => outcome === 'passed')
+    !('errors' in read) &&
+    (await runCase(read, { writeStderr: () => {} })).probes.every(({ outcome }) => outcome === 'passed')
   )
 }
 

@@ -52,8 +52,8 @@ async function run(command: string, files: string) {
     .split('\n')
   const chunks: string[] = []
   await runCli([...words.slice(1), '-f', '-', '-o', 'json'], {
-    data: (text) => chunks.push(text),
-    note: () => {},
+    writeStdout: (text) => chunks.push(text),
+    writeStderr: () => {},
     readStdin: async () => files,
     hasColour: false,
   })

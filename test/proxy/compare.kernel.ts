@@ -26,7 +26,7 @@ it.skipIf((whyNoNetns() ?? whyNoOriginals('kube-proxy')) !== undefined).each(['i
       const printed = []
       const print = (text) => printed.push(text)
       const line = `proxy compare --rules - --config ${config} -f ${config}.json --node ${random.config.nodeName ?? 'node-a'}`
-      await runCli(line.split(' '), { data: print, note: print, readStdin: async () => rules })
+      await runCli(line.split(' '), { writeStdout: print, writeStderr: print, readStdin: async () => rules })
       expect.soft(printed.join(''), `seed ${seed}`).toMatch(/^\d+ packets: \d+ same, 0 different, 0 not compared$/m)
     }
   },

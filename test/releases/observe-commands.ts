@@ -55,8 +55,8 @@ function editsOf(documents: readonly Document[]): ReadonlyMap<string, readonly D
 async function run(product: Product, words: readonly string[]): Promise<{ result: Result; data: string }> {
   const chunks: string[] = []
   const output = {
-    data: (text: string) => chunks.push(text),
-    note: () => {},
+    writeStdout: (text: string) => chunks.push(text),
+    writeStderr: () => {},
     readStdin: async () => '',
     hasColour: false,
   }

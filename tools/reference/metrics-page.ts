@@ -1,15 +1,15 @@
 // The daemons' metrics, from the code that registers them.
 
 import { createLog, createMetrics, type Metrics } from '@kubewire/daemon-kit'
-import { createContactMetric } from '@kubewire/daemon-kit/internal'
+import { createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
 import { metricDefinitions } from '@kubewire/dns-core'
 import { createControllerMetrics } from '../../apps/ingress-ts/src/metrics/metrics.ts'
 import { registerNginxMetrics } from '../../apps/ingress-ts/src/metrics/nginx-metrics.ts'
 import { createRequestMetrics } from '../../apps/ingress-ts/src/metrics/request-metrics.ts'
 import { registerPackageInfo } from '../../apps/ingress-ts/src/nginx/report-package.ts'
-import { createSessionReport } from '../../apps/ingress-ts/src/sessions/session-report.ts'
+import { createSessionReporter } from '../../apps/ingress-ts/src/sessions/session-report.ts'
 import { createSpanQueue } from '../../apps/ingress-ts/src/tracing/span-queue.ts'
-import { collectCounters, createProxyMetrics } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
+import { createProxyMetrics, registerPacketCounters } from '../../apps/kube-proxy-ts/src/metrics/metrics.ts'
 import { createRestClientMetrics } from '../../apps/kube-proxy-ts/src/metrics/rest-client-metrics.ts'
 import { page, table } from './registry-pages.ts'
 
@@ -49,13 +49,13 @@ function rowsOf({ registry }: Metrics): readonly Row[] {
 function proxyMetrics(mode: string): Metrics {
   const metrics = createProxyMetrics([], mode, daemonMetrics())
   createRestClientMetrics(metrics.registry)
-  collectCounters(metrics, { ensure: async () => true, packets: async () => undefined })
+  registerPacketCounters(metrics, { ensureCounters: async () => true, readPacketCount: async () => undefined })
   return metrics.registry
 }
 
 function daemonMetrics(): Metrics {
   const metrics = createMetrics()
-  createContactMetric(metrics)
+  createApiSilenceMetric(metrics)
   return metrics
 }
 
@@ -64,15 +64,15 @@ function ingressMetrics(): Metrics {
   const labels = { controller_namespace: '', controller_class: '', controller_pod: '' }
   createControllerMetrics(metrics, labels, '', '')
   registerPackageInfo(metrics)
-  createSessionReport({ metrics, labels, events: { record: () => {} }, pod: { namespace: '', name: '' } })
-  registerNginxMetrics(metrics, labels, [{ status: () => Promise.resolve(''), masterPid: () => undefined }])
+  createSessionReporter({ metrics, labels, events: { record: () => {} }, pod: { namespace: '', name: '' } })
+  registerNginxMetrics(metrics, labels, [{ fetchStubStatus: () => Promise.resolve(''), masterPid: () => undefined }])
   createSpanQueue({ metrics, labels, log: createLog({ format: 'json' }) }, () => undefined)
   createRequestMetrics(metrics, {
     labels,
     perHost: true,
     perUndefinedHost: false,
-    statusClasses: false,
-    excluded: [],
+    reportsStatusClasses: false,
+    excludedMetrics: [],
     timeBuckets: [],
     lengthBuckets: [],
     sizeBuckets: [],

@@ -6,7 +6,7 @@ describe('the flags of CoreDNS', () => {
     [['-conf', 'x', '-dns.port', '1053'], { conf: 'x', defaultPort: 1053 }, 'single dashes with separate values'],
     [['--conf=x', '-p=54'], { conf: 'x', defaultPort: 54 }, 'two dashes, and -p as the short name of -dns.port'],
     [['-quiet', '-pidfile', 'p'], { isQuiet: true, pidFile: 'p' }, 'quiet start with a pid file'],
-    [['-version'], { isVersion: true }, 'the version'],
+    [['-version'], { printsVersion: true }, 'the version'],
     [['-plugins'], { listsPlugins: true }, 'the list of plugins'],
     [['-log-format', 'json'], { isJsonLog: true }, 'JSON log lines'],
     [[], { conf: '', defaultPort: 53, isQuiet: false }, 'the defaults'],

@@ -36,13 +36,13 @@ export interface CorednsFlags {
   readonly pidFile: string
   readonly listsPlugins: boolean
   readonly isQuiet: boolean
-  readonly isVersion: boolean
+  readonly printsVersion: boolean
   readonly isJsonLog: boolean
   /** The raw value of `-udp-backend`. `chooseUdpBackend` validates it. */
-  readonly udpBackend: string
-  readonly workers: number
+  readonly udpBackendName: string
+  readonly workerCount: number
   /** The path of `-extension`, or an empty string. */
-  readonly extension: string
+  readonly extensionPath: string
 }
 
 /** Parses the command line. `parsed` contains the parse errors and the positional arguments. */
@@ -55,11 +55,11 @@ export function readFlags(argv: readonly string[]): { flags: CorednsFlags; parse
     pidFile: values.pidfile,
     listsPlugins: values.plugins,
     isQuiet: values.quiet,
-    isVersion: values.version,
+    printsVersion: values.version,
     isJsonLog: values['log-format'] === 'json',
-    udpBackend: values['udp-backend'],
-    workers: values.workers,
-    extension: values.extension,
+    udpBackendName: values['udp-backend'],
+    workerCount: values.workers,
+    extensionPath: values.extension,
   }
   return { flags, parsed }
 }

@@ -2,9 +2,9 @@
 // types are written inline, so that they depend on no other package.
 
 import { createDaemonLog } from './process/daemon-log.ts'
-import { type Serving, serve } from './serve.ts'
+import { type RunningDaemon, serve } from './serve.ts'
 import type { DnsServeOptions } from './serve-options.ts'
-import { freePort } from './server/free-port.ts'
+import { findFreePort } from './server/free-port.ts'
 
 /**
  * Starts the DNS server that the coredns-ts daemon runs. Resolves once the server is listening. If the Corefile uses a
@@ -42,16 +42,16 @@ export async function startDnsServer(options: {
     closing ??= started.then((serving) => serving.shutDown()).finally(() => log.flush())
     return closing
   }
-  const started: Promise<Serving> = serve({
+  const started: Promise<RunningDaemon> = serve({
     conf: { text: corefile, fileName: 'Corefile' },
-    defaultPort: port === 0 ? await freePort() : port,
+    defaultPort: port === 0 ? await findFreePort() : port,
     plugins: plugins as NonNullable<DnsServeOptions['plugins']>,
-    ...(cluster && { cluster: accessOf(cluster) }),
-    extension: '',
-    udpBackend: 'auto',
-    workers: 1,
+    ...(cluster && { cluster: toClusterAccess(cluster) }),
+    extensionPath: '',
+    udpBackendName: 'auto',
+    workerCount: 1,
     // Fail if a port is in use, instead of sharing it through SO_REUSEPORT.
-    isExclusive: true,
+    requiresUnusedPorts: true,
     isQuiet: true,
     log,
     fatal(message) {
@@ -68,7 +68,7 @@ export async function startDnsServer(options: {
   return { addresses, isReady: () => closing === undefined && serving.server().notReady().length === 0, close }
 }
 
-function accessOf(
+function toClusterAccess(
   cluster: NonNullable<Parameters<typeof startDnsServer>[0]['cluster']>,
 ): NonNullable<DnsServeOptions['cluster']> {
   const { server, kubeconfig, context } = cluster as Partial<Record<'server' | 'kubeconfig' | 'context', string>>

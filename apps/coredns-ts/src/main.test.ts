@@ -106,7 +106,7 @@ it('as a worker, is ready only if the others are, reports the result of a reload
     send.mockImplementationOnce(({ id }) => events.emit('message', { kind: 'gathered', id, values: [[], others] }))
     expect(await page('/ready')).toBe(body)
   }
-  expect(await ask({ kind: 'tell', fact: 'waiting' })).toEqual({ kind: 'told', id: 7, value: [] })
+  expect(await ask({ kind: 'tell', reportKind: 'waiting' })).toEqual({ kind: 'told', id: 7, value: [] })
   for (const [lines, value] of [
     ['nonsense', false],
     ['whoami', true],
@@ -129,7 +129,7 @@ it.each([
       isConnected: () => true,
       send: vi.fn(() => worker.emit('exit', 0)),
     })
-    setImmediate(() => worker.emit('message', { kind: 'serving', startText: '' }))
+    setImmediate(() => worker.emit('message', { kind: 'serving', startupText: '' }))
     return worker
   })
   await run('-workers', '2')

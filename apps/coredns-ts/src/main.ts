@@ -6,19 +6,19 @@ import './signals.ts'
 import { rmSync, writeFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
 import { printFlags } from '@kubewire/daemon-kit'
-import { readText } from '@kubewire/daemon-kit/internal'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { pluginRegistry } from '@kubewire/dns-core'
 import { loadExtension } from './config/extension-file.ts'
 import { type CorednsFlags, flagTable, readFlags } from './flags.ts'
-import { cpuLimitMillicores, throttledPeriods } from './process/cpu-cgroup.ts'
+import { readCpuLimitMillicores, readThrottledPeriods } from './process/cpu-cgroup.ts'
 import { watchThrottling } from './process/cpu-throttling.ts'
 import { createDaemonLog, type DaemonLog } from './process/daemon-log.ts'
-import { handleSignals, type Running } from './process/handle-signals.ts'
+import { type DaemonControl, handleSignals } from './process/handle-signals.ts'
 import { chooseV8Flags } from './process/v8-flags.ts'
-import { type Serving, serve } from './serve.ts'
+import { type RunningDaemon, serve } from './serve.ts'
 import { describeStartError } from './startup/start-error.ts'
 import { versionText } from './version.ts'
-import { type Group, joinGroup } from './workers/join-group.ts'
+import { joinWorkerGroup, type WorkerGroup } from './workers/join-group.ts'
 import { runWorkers, workerNumberVariable } from './workers/run-workers.ts'
 
 await main(process.argv.slice(2))
@@ -31,16 +31,16 @@ async function main(argv: readonly string[]): Promise<void> {
     process.stderr.write(`Usage of coredns-ts:\n${printFlags(flagTable)}`)
     process.exit(isHelp ? 0 : 2)
   }
-  if (args.length > 0) fail(`extra command line arguments: ${args.join(' ')}`)
-  if (flags.isVersion) {
+  if (args.length > 0) exitWithError(`extra command line arguments: ${args.join(' ')}`)
+  if (flags.printsVersion) {
     process.stdout.write(`${versionText}\n`)
     return
   }
   if (flags.listsPlugins) {
-    process.stdout.write(`Server types:\n  dns\n\nOther plugins:\n${await pluginNames(flags.extension)}`)
+    process.stdout.write(`Server types:\n  dns\n\nOther plugins:\n${await printPluginList(flags.extensionPath)}`)
     return
   }
-  if (flags.workers < 1) fail(`invalid value "${flags.workers}" for flag -workers: expected 1 or more`)
+  if (flags.workerCount < 1) exitWithError(`invalid value "${flags.workerCount}" for flag -workers: expected 1 or more`)
   const log = createDaemonLog(flags.isJsonLog)
   // The primary process of `-workers` sets this variable in its children. 0 means that this process is not a worker.
   const workerNumber = Number(process.env[workerNumberVariable] ?? 0)
@@ -55,19 +55,20 @@ async function runAsPrimary(flags: CorednsFlags, log: DaemonLog): Promise<void> 
   }
   // `handleSignals` returns the function to call once the server has started.
   const onRunning = handleSignals(process, log, afterShutdown)
-  const running = flags.workers === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workers, log)
+  const running =
+    flags.workerCount === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workerCount, log)
   if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
   onRunning(running)
   // Warn if the container's CPU limit keeps delaying responses.
-  watchThrottling(() => throttledPeriods(readText), log)
+  watchThrottling(() => readThrottledPeriods(readTextOrEmpty), log)
   // Print the startup lines last, because a supervisor may send a signal as soon as it reads them.
-  log.announce(running.startText)
+  log.writeStartupLines(running.startupText)
 }
 
 /**
- * Runs the server in this process, either as the only process or as a worker of `group`. Exits if the startup fails.
+ * Runs the server in this process, either as the only process or as a worker of `workerGroup`. Exits if the startup fails.
  */
-async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group): Promise<Running> {
+async function serveInProcess(flags: CorednsFlags, log: DaemonLog, workerGroup?: WorkerGroup): Promise<DaemonControl> {
   const fatal = (message: string): void => {
     log.fatal(message)
     process.exit(1)
@@ -77,21 +78,21 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group
       ...flags,
       log,
       fatal,
-      onLoaded: tuneV8,
-      ...(group === undefined ? {} : { group }),
+      onPluginsStarted: tuneV8,
+      ...(workerGroup === undefined ? {} : { workerGroup }),
     })
-    const { startText, reload, boundary } = serving
-    // An exception during startup exits the process. From here on, uncaught exceptions and rejections go to `boundary`,
+    const { startupText, reload, errorBoundary } = serving
+    // An exception during startup exits the process. From here on, uncaught exceptions and rejections go to `errorBoundary`,
     // which only logs and counts them.
-    process.on('uncaughtException', (cause) => boundary.report('callback', cause))
-    process.on('unhandledRejection', (cause) => boundary.report('promise', cause))
-    return { startText, reload, shutDown: () => shutDownWithExitCode(serving) }
+    process.on('uncaughtException', (cause) => errorBoundary.report('callback', cause))
+    process.on('unhandledRejection', (cause) => errorBoundary.report('promise', cause))
+    return { startupText, reload, shutDown: () => shutDownWithExitCode(serving) }
   } catch (error) {
     const message = describeStartError(error)
     // Both paths exit with status 1: a JSON log gets the error as a record, and otherwise it is printed as plain text.
     if (log.isJson) fatal(message)
     log.flush()
-    fail(message)
+    exitWithError(message)
   }
 }
 
@@ -99,7 +100,7 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group
 function tuneV8(): void {
   const flags = chooseV8Flags({
     nodeMajor: Number.parseInt(process.versions.node, 10),
-    cpuLimitMillicores: cpuLimitMillicores(readText),
+    cpuLimitMillicores: readCpuLimitMillicores(readTextOrEmpty),
     // A flag that the user has set is not overridden. NODE_OPTIONS need not be checked, because Node rejects these
     // flags there.
     userFlags: process.execArgv,
@@ -108,7 +109,7 @@ function tuneV8(): void {
 }
 
 /** Shuts the server down and returns the exit code: 0, or 3 if the shutdown failed, as in CoreDNS. */
-async function shutDownWithExitCode(serving: Serving): Promise<number> {
+async function shutDownWithExitCode(serving: RunningDaemon): Promise<number> {
   try {
     await serving.shutDown()
     return 0
@@ -118,7 +119,7 @@ async function shutDownWithExitCode(serving: Serving): Promise<number> {
   }
 }
 
-async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
+async function startWorkers(count: number, log: DaemonLog): Promise<DaemonControl> {
   const onWorkerLost = (workerNumber: number, exitCode: number): void => {
     log.error(`worker ${workerNumber} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
@@ -138,7 +139,7 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
  */
 async function runAsWorker(workerNumber: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => {})
-  let running: Running | undefined
+  let running: DaemonControl | undefined
   const shutDownAndExit = (): void => {
     void (running?.shutDown() ?? Promise.resolve(0)).then((exitCode) => {
       log.flush()
@@ -147,20 +148,20 @@ async function runAsWorker(workerNumber: number, flags: CorednsFlags, log: Daemo
   }
   // The first worker tries the startup and each reload before the others.
   const isFirstWorker = workerNumber === 1
-  const group = joinGroup(isFirstWorker, shutDownAndExit)
-  running = await serveInProcess(flags, log, group)
-  group.reportServing(running.startText)
+  const workerGroup = joinWorkerGroup(isFirstWorker, shutDownAndExit)
+  running = await serveInProcess(flags, log, workerGroup)
+  workerGroup.reportServing(running.startupText)
 }
 
 /** Lists the built-in plugins and the custom ones that `file`, the value of `-extension`, defines. */
-async function pluginNames(file: string): Promise<string> {
-  const { plugins, close } = await loadExtension(file).catch((error: Error) => fail(error.message))
+async function printPluginList(file: string): Promise<string> {
+  const { plugins, close } = await loadExtension(file).catch((error: Error) => exitWithError(error.message))
   close()
   const names = new Set([...pluginRegistry, ...plugins].map(({ name }) => `  dns.${name}\n`))
   return [...names].sort().join('')
 }
 
-function fail(message: string): never {
+function exitWithError(message: string): never {
   process.stderr.write(`${message}\n`)
   process.exit(1)
 }

@@ -39,12 +39,20 @@ async function silentPort() {
 }
 const unsynced = (port) => `kubernetes cluster.local {\nendpoint http://127.0.0.1:${port}\nstartup_timeout 1ms\n}`
 
-describe.each(['auto', 'dgram'])('with the backend %s', (udpBackend) => {
+describe.each(['auto', 'dgram'])('with the backend %s', (udpBackendName) => {
   async function start(lines, plugins = []) {
     const own = (more) => block('.', `ready 127.0.0.1:${http}\n${more.replace('HTTP', `127.0.0.1:${http}`)}`)
     const conf = { text: own(lines), fileName: 'Corefile' }
     const log = createDaemonLog(false, () => {})
-    const serving = await serve({ conf, defaultPort: port, extension: '', udpBackend, workers: 1, log, plugins })
+    const serving = await serve({
+      conf,
+      defaultPort: port,
+      extensionPath: '',
+      udpBackendName,
+      workerCount: 1,
+      log,
+      plugins,
+    })
     onTestFinished(serving.shutDown)
     const reload = (text) => Object.assign(conf, { text }) && serving.reload()
     return { conf, own, reload, shutDown: serving.shutDown }
@@ -148,7 +156,15 @@ it("divides a worker's cache memory equally among the cache plugins", async () =
   const plugins = [{ ...definePlugin({ name: 'own', create }), create }]
   const conf = { text: block('a.test', 'cache\nown') + block('b.test', 'cache'), fileName: 'Corefile' }
   const log = createDaemonLog(false, () => {})
-  const serving = await serve({ conf, defaultPort: port, extension: '', udpBackend: 'dgram', workers: 2, log, plugins })
+  const serving = await serve({
+    conf,
+    defaultPort: port,
+    extensionPath: '',
+    udpBackendName: 'dgram',
+    workerCount: 2,
+    log,
+    plugins,
+  })
   onTestFinished(serving.shutDown)
   expect(create.mock.lastCall[1].cacheBytes).toBe(1e6)
 })

@@ -1,8 +1,8 @@
 // Installs the early signal handlers. main.ts imports this file first, so that signals are handled while the other
 // modules load.
 
-import { guardSignals } from '@kubewire/daemon-kit/internal'
+import { installDefaultSignalHandlers } from '@kubewire/daemon-kit/internal'
 
-guardSignals()
+installDefaultSignalHandlers()
 // CoreDNS also ignores SIGHUP.
 process.on('SIGHUP', () => {})

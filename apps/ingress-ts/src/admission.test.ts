@@ -13,7 +13,7 @@ import { createFakeCertificate } from './certificates/fake-certificate.ts'
 
 describe('the admission webhook', () => {
   const dir = mkdtempSync(join(tmpdir(), 'kwtest-admission-'))
-  const [snapshot, settle, warn] = [vi.fn(() => emptySnapshot), vi.fn(async () => false), vi.fn()]
+  const [snapshot, waitForNewSecrets, warn] = [vi.fn(() => emptySnapshot), vi.fn(async () => false), vi.fn()]
   const answered: string[] = []
   let open: Awaited<ReturnType<typeof serveAdmission>>
   /** Writes a new certificate and key, and returns the certificate's fingerprint. */
@@ -28,13 +28,13 @@ describe('the admission webhook', () => {
   beforeAll(async () => {
     await renew()
     open = await serveAdmission({
-      listen: '127.0.0.1:0',
+      listenAddress: '127.0.0.1:0',
       certificateFile: join(dir, 'cert.pem'),
       keyFile: join(dir, 'key.pem'),
       snapshot,
-      settle,
-      options: { watchWithoutClass: true },
-      onAnswer: (outcome, namespace, name) => void answered.push(`${outcome} ${namespace}/${name}`),
+      waitForNewSecrets,
+      controllerOptions: { watchWithoutClass: true },
+      onIngressChecked: (outcome, namespace, name) => void answered.push(`${outcome} ${namespace}/${name}`),
       log: { ...createLog({ format: 'json', write: () => {} }), warn },
     })
   })
@@ -115,7 +115,7 @@ describe('the admission webhook', () => {
     const backend = { service: { name: 'tea', port: { number: 80 } } }
     object.spec.rules[0].http = { paths: [{ path: '/', pathType: 'Prefix', backend }] }
     const rival = { ...object, metadata: { namespace: 'shop', name: 'earlier' } }
-    settle.mockImplementationOnce(async () => Boolean(snapshot.mockReturnValueOnce(snapshotOf([rival]))))
+    waitForNewSecrets.mockImplementationOnce(async () => Boolean(snapshot.mockReturnValueOnce(snapshotOf([rival]))))
     const isAllowed = async () => JSON.parse((await ask(JSON.stringify(asked))).text).response.allowed
     expect([await isAllowed(), await isAllowed()]).toEqual([false, true])
     expect(answered.slice(-2)).toEqual(['error shop/front', 'success shop/front'])

@@ -15,15 +15,15 @@ import {
 import type { ClusterSnapshot, Ingress } from '@kubewire/kube-model'
 import { type GatewayRoute, gatewayGroup, withoutGatewayKinds } from '@kubewire/kube-model/gateway'
 import type { Admission, ControllerOptions } from '@kubewire/nginx-gen'
-import { admitAmong, admitRoute, type Claimant } from '@kubewire/nginx-gen/internal'
+import { admitRoute, admitWithOwnershipCheck, type HostClaimant } from '@kubewire/nginx-gen/internal'
 import { merge } from 'rxjs'
-import { checkPair } from './certificates/trust.ts'
+import { checkKeyMatchesCertificate } from './certificates/trust.ts'
 import type { AdmissionCost } from './metrics/metrics.ts'
 
 /** The settings and dependencies of the webhook. */
-export interface AdmissionParts {
+export interface AdmissionWebhookOptions {
   /** The listen address, as `address:port` or `:port`. */
-  readonly listen: string
+  readonly listenAddress: string
   readonly certificateFile: string
   readonly keyFile: string
   /** Returns the cluster state to check the Ingress against. It may omit the Ingresses that cannot conflict with it. */
@@ -32,15 +32,20 @@ export interface AdmissionParts {
    * Returns the reason why `--host-ownership` rejects `claimant`, an Ingress or route with the host names that it asks
    * for. For example, another namespace may own one of them. Returns `undefined` if the object may use them all.
    */
-  readonly ownershipError: (claimant: Claimant) => string | undefined
+  readonly ownershipError: (claimant: HostClaimant) => string | undefined
   /**
    * Secrets are fetched on demand, so a check may refer to some that are not cached yet. This waits for them, and
    * resolves to true if there were any, in which case the check must be repeated.
    */
-  readonly settle: () => Promise<boolean>
-  readonly options: Partial<ControllerOptions>
+  readonly waitForNewSecrets: () => Promise<boolean>
+  readonly controllerOptions: Partial<ControllerOptions>
   /** Called after each check of an Ingress, to update the metrics. */
-  readonly onAnswer: (outcome: 'success' | 'error', namespace: string, name: string, cost: AdmissionCost) => void
+  readonly onIngressChecked: (
+    outcome: 'success' | 'error',
+    namespace: string,
+    name: string,
+    cost: AdmissionCost,
+  ) => void
   readonly log: Log
 }
 
@@ -48,37 +53,37 @@ export interface AdmissionParts {
 const maxReviewBytes = 9 * 1024 * 1024 - 1
 
 /** Starts the HTTPS server. The certificate and key are reloaded when either file changes. */
-export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> {
-  const { address, port } = splitListen(parts.listen)
+export async function serveAdmission(webhook: AdmissionWebhookOptions): Promise<Endpoints> {
+  const { address, port } = splitListenAddress(webhook.listenAddress)
   const endpoints = await serveEndpoints({
     address,
     port,
-    tls: await readPair(parts),
+    tls: await readKeyPair(webhook),
     maxBodyBytes: maxReviewBytes,
-    log: parts.log,
-    routes: { '/': ({ body }) => answerReview(body, parts) },
+    log: webhook.log,
+    routes: { '/': ({ body }) => answerReview(body, webhook) },
   })
-  const reload = merge(watchFile(parts.certificateFile), watchFile(parts.keyFile)).subscribe(() => {
-    readPair(parts)
+  const certificateWatch = merge(watchFile(webhook.certificateFile), watchFile(webhook.keyFile)).subscribe(() => {
+    readKeyPair(webhook)
       .then((pair) => {
-        checkPair(pair)
+        checkKeyMatchesCertificate(pair)
         endpoints.setTls(pair)
       })
       .catch((error: unknown) =>
-        parts.log.warn('failed to load the webhook certificate, keeping the previous one', { error: String(error) }),
+        webhook.log.warn('failed to load the webhook certificate, keeping the previous one', { error: String(error) }),
       )
   })
   return {
     ...endpoints,
     close: () => {
-      reload.unsubscribe()
+      certificateWatch.unsubscribe()
       return endpoints.close()
     },
   }
 }
 
 /** The fields of an AdmissionReview that the webhook reads. */
-interface Review {
+interface AdmissionReview {
   readonly apiVersion?: string
   readonly kind?: string
   readonly request?: {
@@ -88,7 +93,7 @@ interface Review {
   }
 }
 
-async function answerReview(body: string, parts: AdmissionParts): Promise<EndpointReply> {
+async function answerReview(body: string, webhook: AdmissionWebhookOptions): Promise<EndpointReply> {
   const review = parseReview(body)
   const { uid, kind, object } = review?.request ?? {}
   const hasRequest = uid !== undefined && object !== undefined && object !== null
@@ -99,57 +104,70 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   if (isRoute && kind.group === gatewayGroup) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
     // The argument of `snapshot` only selects which Ingresses to include. There is none here, so pass an empty one.
-    return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options, parts.ownershipError))
+    return buildReviewResponse(
+      review,
+      uid,
+      admitRoute(webhook.snapshot({}), route, webhook.controllerOptions, webhook.ownershipError),
+    )
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {
-    return reply(review, uid, {
+    return buildReviewResponse(review, uid, {
       isAllowed: false,
       message: `expected an Ingress, got ${kind?.group}/${kind?.kind}`,
       warnings: [],
       configBytes: 0,
     })
   }
-  return reply(review, uid, await checkIngress(object, parts))
+  return buildReviewResponse(review, uid, await checkIngress(object, webhook))
 }
 
 /** Checks an Ingress against the other Ingresses of the cluster, updates the metrics, and logs a rejection. */
-async function checkIngress(object: Ingress, parts: AdmissionParts): Promise<Admission> {
+async function checkIngress(object: Ingress, webhook: AdmissionWebhookOptions): Promise<Admission> {
   const admit = (): Admission =>
-    admitAmong(withoutGatewayKinds(parts.snapshot(object)), object, parts.options, parts.ownershipError)
+    admitWithOwnershipCheck(
+      withoutGatewayKinds(webhook.snapshot(object)),
+      object,
+      webhook.controllerOptions,
+      webhook.ownershipError,
+    )
   const startMs = systemClock.nowMs()
   let lastCheckStartMs = startMs
   let admission = admit()
   // The first check may have looked up Secrets that were not cached yet. If so, check again now that they are.
-  if (await parts.settle()) {
+  if (await webhook.waitForNewSecrets()) {
     lastCheckStartMs = systemClock.nowMs()
     admission = admit()
   }
   const endMs = systemClock.nowMs()
   const { namespace = '', name = '' } = object.metadata ?? {}
-  parts.onAnswer(admission.isAllowed ? 'success' : 'error', namespace, name, {
-    ingresses: parts.snapshot(object).ingresses.size,
+  webhook.onIngressChecked(admission.isAllowed ? 'success' : 'error', namespace, name, {
+    ingressCount: webhook.snapshot(object).ingresses.size,
     checkSeconds: (endMs - lastCheckStartMs) / 1000,
     totalSeconds: (endMs - startMs) / 1000,
     configBytes: admission.configBytes,
   })
   if (!admission.isAllowed)
-    parts.log.warn('the admission webhook rejected an Ingress', {
+    webhook.log.warn('the admission webhook rejected an Ingress', {
       ingress: `${namespace}/${name}`,
       reason: admission.message,
     })
   return admission
 }
 
-function parseReview(body: string): Review | undefined {
+function parseReview(body: string): AdmissionReview | undefined {
   try {
     const review = JSON.parse(body) as unknown
-    return typeof review === 'object' && review !== null ? (review as Review) : undefined
+    return typeof review === 'object' && review !== null ? (review as AdmissionReview) : undefined
   } catch {
     return undefined
   }
 }
 
-function reply(review: Review, uid: string, { isAllowed, message, warnings }: Admission): EndpointReply {
+function buildReviewResponse(
+  review: AdmissionReview,
+  uid: string,
+  { isAllowed, message, warnings }: Admission,
+): EndpointReply {
   const status = { status: 'Failure', message, reason: 'BadRequest', code: 400 }
   const response = {
     uid,
@@ -165,16 +183,16 @@ function reply(review: Review, uid: string, { isAllowed, message, warnings }: Ad
   return { contentType: 'application/json', body }
 }
 
-async function readPair({
+async function readKeyPair({
   certificateFile,
   keyFile,
-}: AdmissionParts): Promise<{ readonly cert: string; readonly key: string }> {
+}: AdmissionWebhookOptions): Promise<{ readonly cert: string; readonly key: string }> {
   const [cert, key] = await Promise.all([readFile(certificateFile, 'utf8'), readFile(keyFile, 'utf8')])
   return { cert, key }
 }
 
 /** Splits `address:port`, and removes the brackets of an IPv6 address. */
-function splitListen(listen: string): { readonly address: string; readonly port: number } {
+function splitListenAddress(listen: string): { readonly address: string; readonly port: number } {
   const colon = listen.lastIndexOf(':')
   return { address: listen.slice(0, colon).replaceAll(/[[\]]/g, ''), port: Number(listen.slice(colon + 1)) }
 }

@@ -9,7 +9,7 @@ import {
   type Metrics,
   type Shutdown,
 } from '@kubewire/daemon-kit'
-import { clientIdentity, createContactMetric } from '@kubewire/daemon-kit/internal'
+import { apiClientOptions, createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
 import type { Cluster } from '@kubewire/informer'
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { type ControllerLabels, type ControllerMetrics, createControllerMetrics } from './metrics/metrics.ts'
@@ -43,9 +43,9 @@ export async function createDaemonContext(
   const shutdown = createShutdown({ log, limitMs: 300_000 })
   const metrics = createMetrics()
   // `trackContact` wraps the cluster so that its watches update the gauge `kubewire_apiserver_silence_seconds`.
-  const trackContact = createContactMetric(metrics)
+  const trackContact = createApiSilenceMetric(metrics)
   const cluster = trackContact(
-    await connectCluster({ ...clusterOptions(flags), ...clientIdentity('ingress-ts', version, log) }),
+    await connectCluster({ ...clusterOptions(flags), ...apiClientOptions('ingress-ts', version, log) }),
   )
   shutdown.defer('connection to the cluster', () => cluster.close())
   const labels = {

@@ -20,14 +20,14 @@ beforeAll(async () => {
   const metrics = createMetrics()
   const controller = createControllerMetrics(metrics, labels, '1.0.0', 'nginx')
   const page = 'Active connections: 3 \nserver accepts handled requests\n 10 9 25 \nReading: 0 Writing: 1 Waiting: 2 \n'
-  registerNginxMetrics(metrics, labels, [{ status: async () => page, masterPid: () => process.pid }])
+  registerNginxMetrics(metrics, labels, [{ fetchStubStatus: async () => page, masterPid: () => process.pid }])
   const requests = createRequestMetrics(metrics, {
-    ...{ labels, perHost: true, perUndefinedHost: false, statusClasses: false, excluded: [] },
+    ...{ labels, perHost: true, perUndefinedHost: false, reportsStatusClasses: false, excludedMetrics: [] },
     ...{ timeBuckets: [0.1, 1], lengthBuckets: [100], sizeBuckets: [1000] },
   })
-  controller.reloaded(true, ['start'])
-  controller.configHash(7)
-  controller.certificates([
+  controller.recordReload(true, ['start'])
+  controller.setConfigHash(7)
+  controller.setCertificates([
     {
       ...{ host: 'tea.example.org', namespace: 'shop', secretName: 'tea', identifier: 'shop-tea' },
       ...{ issuerCommonName: 'ca', issuerOrganization: '', serialNumber: '1', publicKeyAlgorithm: 'ECDSA' },
@@ -37,7 +37,7 @@ beforeAll(async () => {
   requests.setKnownHosts(new Set(['tea.example.org']))
   const row = (status: string) => ['tea.example.org', 'shop', 'front', 'tea', '', '/cups', 'GET', status]
   const numbers = [80, 0.05, 0.001, 0.01, 0.02, 200, 300]
-  requests.take([
+  requests.consumeBatch([
     [...row('200'), ...numbers],
     [...row('502'), ...numbers],
   ])

@@ -17,7 +17,7 @@ const usage =
 const success = '0'
 const failure = '1'
 
-const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
+const dbgSocketPath = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
 /** The controller's state and actions that the commands use. */
 export interface DbgParts {
@@ -25,7 +25,7 @@ export interface DbgParts {
    * Returns what the commands print: the served hosts and backends, the data pushed to nginx at run time (such as
    * endpoints and certificates), and nginx.conf. Returns `undefined` before nginx has started.
    */
-  readonly running: () => Parameters<typeof inspectState>[0] | undefined
+  readonly runningState: () => Parameters<typeof inspectState>[0] | undefined
   /**
    * Carries out `end-sessions`, and returns its output. A configuration change can deny a request that is still open.
    * If it shares an HTTP/2 connection with other requests, it stays open; this command closes such connections.
@@ -37,8 +37,8 @@ export interface DbgParts {
  * Listens for `dbg` commands. A request is one line; the response is the exit status (`0` or `1`) followed by the
  * output.
  */
-export async function serveDbg(runDir: string, { running, endSessions }: DbgParts): Promise<Server> {
-  const path = socketIn(runDir)
+export async function serveDbg(runDir: string, { runningState, endSessions }: DbgParts): Promise<Server> {
+  const path = dbgSocketPath(runDir)
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   rmSync(path, { force: true })
   // The protocol is deliberately not HTTP: in a Pod, nginx runs as the same user, and must not be able to proxy a
@@ -48,7 +48,7 @@ export async function serveDbg(runDir: string, { running, endSessions }: DbgPart
     socket.once('data', (command) => {
       const line = String(command).trim()
       if (line === 'end-sessions') return void socket.end(`${success}${endSessions()}`)
-      const state = running()
+      const state = runningState()
       if (state === undefined) return void socket.end(`${failure}nginx has not started yet\n`)
       // `inspectState` runs all other commands. If it has no output for the line, the response is the usage text.
       const output = inspectState(state, line.split(' '))
@@ -67,12 +67,12 @@ export async function runDbg(argv: readonly string[]): Promise<number> {
     // `--status-port` is ignored. It is declared so that its value is not taken for a word of the command.
     options: { 'run-directory': { type: 'string' }, 'status-port': { type: 'string' } },
   })
-  const socketPath = socketIn(String(values['run-directory'] ?? ingressFlags['run-directory'].default))
+  const socketPath = dbgSocketPath(String(values['run-directory'] ?? ingressFlags['run-directory'].default))
   try {
-    const answer = await text(connect(socketPath).end(`${positionals.join(' ')}\n`))
-    const isOk = answer.startsWith(success)
-    const output = isOk ? process.stdout : process.stderr
-    output.write(answer.slice(1))
+    const response = await text(connect(socketPath).end(`${positionals.join(' ')}\n`))
+    const isOk = response.startsWith(success)
+    const outputStream = isOk ? process.stdout : process.stderr
+    outputStream.write(response.slice(1))
     return isOk ? 0 : 1
   } catch (error) {
     process.stderr.write(`failed to reach the controller at ${socketPath}: ${error}\n`)

@@ -8,15 +8,19 @@ import { ReplaySubject, Subject } from 'rxjs'
  * The channels. `losses$` and `ingressClasses$` can emit before the controller subscribes, so they replay their latest
  * value.
  */
-export interface Feedback {
+export interface SyncEventChannels {
   /** Emits when the addresses of a DNS name change, or a TCP or UDP port becomes free or busy. */
-  readonly changes$: Subject<PipelineChange>
+  readonly dnsAndPortChanges$: Subject<PipelineChange>
   /** Emits when nginx has exited, or has rejected an update of its dynamic data. */
-  readonly losses$: Subject<'exited' | 'data-lost'>
+  readonly nginxFailures$: Subject<'exited' | 'data-lost'>
   /** Emits when RBAC starts to allow listing IngressClasses. */
-  readonly ingressClasses$: Subject<void>
+  readonly ingressClassesReadable$: Subject<void>
 }
 
-export function createFeedback(): Feedback {
-  return { changes$: new Subject(), losses$: new ReplaySubject(1), ingressClasses$: new ReplaySubject(1) }
+export function createSyncEventChannels(): SyncEventChannels {
+  return {
+    dnsAndPortChanges$: new Subject(),
+    nginxFailures$: new ReplaySubject(1),
+    ingressClassesReadable$: new ReplaySubject(1),
+  }
 }

@@ -40,7 +40,7 @@ import { ingressFlags } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
 import { withoutConfigId } from './nginx/config-id.ts'
-import { findRunningNginx, killGroup, waitForExit } from './nginx/running-nginx.ts'
+import { findRunningNginx, killProcessGroup, waitForExit } from './nginx/running-nginx.ts'
 import { serve } from './serve.ts'
 
 // These ports are below the ephemeral range.
@@ -186,7 +186,7 @@ async function createWorld() {
         ({ code }) => code,
       )
     const progress = async () => JSON.parse((await page('/syncz')).slice(4))
-    return { ended, stop, page, progress, log, health: () => page('/healthz') }
+    return { ended, stop, page, syncProgress: progress, log, health: () => page('/healthz') }
   }
 
   async function start(more) {
@@ -227,7 +227,7 @@ it('does not start nginx before the caches are synced, and reads only the watche
 
 it('pushes endpoint changes, recovers from an nginx crash and a rejected push, and is healthy only while nginx can serve', async () => {
   const { api, worker, start, at, read, warnings } = await createWorld()
-  const { health, page, progress } = await start()
+  const { health, page, syncProgress: progress } = await start()
   expect([worker.pushed, await page('/healthz', '127.0.0.2')]).toEqual([
     expect.stringContaining('10.244.1.5'),
     'ECONNREFUSED',
@@ -251,7 +251,7 @@ it('pushes endpoint changes, recovers from an nginx crash and a rejected push, a
   rmSync(at('run/logs/stdout'))
   worker.pushed = ''
   const crashed = read('run/nginx.pid')
-  killGroup(Number(crashed))
+  killProcessGroup(Number(crashed))
   await eventually(() => worker.pushed).toContain('10.244.1.6')
   expect(read('run/nginx.pid')).not.toBe(crashed)
   expect(lstatSync(at('run/logs/stdout')).isSymbolicLink()).toBe(true)
@@ -269,7 +269,7 @@ it('pushes endpoint changes, recovers from an nginx crash and a rejected push, a
 
 it('quarantines an Ingress that nginx rejects, and serves it once it is fixed', async () => {
   const { api, start, read, warnings } = await createWorld()
-  const { page, progress } = await start({ dynamic: false })
+  const { page, syncProgress: progress } = await start({ dynamic: false })
   api.put(front('lab/new', 'rejected.test'))
   await eventually(warnings).toEqual(expect.arrayContaining(['RELOAD', 'Quarantined']))
   expect([(await progress()).quarantined, read('run/nginx.conf').includes('rejected.test')]).toEqual([
@@ -355,7 +355,7 @@ it('kills a leftover nginx that is shutting down, and starts a new one', async (
   const script = `(exec -a 'nginx: worker process is shutting down' sleep 300) & exec -a "nginx: master process $0" sleep 300`
   const earlier = spawn('bash', ['-c', script, at('run')], { detached: true, stdio: 'ignore' })
   const exited = once(earlier, 'exit')
-  onTestFinished(() => killGroup(earlier.pid))
+  onTestFinished(() => killProcessGroup(earlier.pid))
   mkdirSync(at('run'))
   writeFileSync(at('run/nginx.pid'), String(earlier.pid))
   await eventually(() => findRunningNginx(at('run'))).toMatchObject({ isQuitting: true })
@@ -398,12 +398,12 @@ it('restarts a crashed TCP/UDP nginx, and reports a stream that nginx rejects', 
   const { api, start, at, read, lines, warnings } = await createWorld()
   writeFileSync(at('ngx_stream_js_module.so'), '')
   api.put(configMap('tcp', { 5432: 'shop/tea:80' }))
-  const { health, page, progress } = await start({ 'tcp-services-configmap': 'edge/tcp' })
+  const { health, page, syncProgress: progress } = await start({ 'tcp-services-configmap': 'edge/tcp' })
   const modeOf = (name) => statSync(at(`run/streams/${name}`)).mode & 0o777
   expect(['.', 'control', 'tables', 'tables/tcp-5432'].map(modeOf)).toEqual([0o755, 0o700, 0o755, 0o644])
   const crashed = Number(read('run/streams/nginx.pid'))
   rmSync(at('run/logs/stdout'))
-  killGroup(crashed)
+  killProcessGroup(crashed)
   await waitForExit(crashed)
   await eventually(async () => [lines('masters').length, await health()]).toEqual([3, '200 ok'])
   expect(lstatSync(at('run/logs/stdout')).isSymbolicLink()).toBe(true)
@@ -448,7 +448,7 @@ const gatewayObjects = [
 it('writes statuses, finalizers and the port and host owner ConfigMaps as the leader, and cleans up as the last replica', async () => {
   const { api, start } = await createWorld()
   api.put(...gatewayObjects)
-  const { page, stop, progress } = await start(gatewayFlags)
+  const { page, stop, syncProgress: progress } = await start(gatewayFlags)
   for (const path of [/front\/status/, /route\/status/, /edge\/status/, /PATCH .*kubewire$/])
     await eventually(() => api.written(path)).not.toEqual([])
   await eventually(() => api.written(/edge\/configmaps/).map(({ metadata }) => metadata.name)).toEqual(

@@ -13,15 +13,15 @@ import {
   type ProxyConfiguration,
   printConfiguration,
 } from '@kubewire/iptables-gen/config'
-import { needsRouteLocalnet, whyUnsupported } from '@kubewire/iptables-gen/internal'
+import { needsRouteLocalnet, unsupportedModeError } from '@kubewire/iptables-gen/internal'
 import { printProblem } from '@kubewire/kube-model'
 import { type ProxyConfigFile, readConfigFile } from './config/watch-config.ts'
 import { type DaemonFlags, readFlags } from './flags.ts'
 import { cleanUpEverything } from './kernel/cleanup.ts'
-import { failedRemoval } from './kernel/cleanup-table.ts'
+import { toCleanupFailures } from './kernel/cleanup-table.ts'
 import { cleanUpIpvs } from './kernel/ipvs-cleanup.ts'
 import { writeSysctls } from './kernel/platform.ts'
-import { routeLocalnet, writeSysctl } from './kernel/sysctls.ts'
+import { routeLocalnetSysctl, writeSysctl } from './kernel/sysctls.ts'
 import { kubernetesVersion } from './kubernetes-version.ts'
 import { suggestFix } from './report/suggest-fix.ts'
 import { serve } from './serve.ts'
@@ -63,9 +63,9 @@ async function main(argv: readonly string[]): Promise<number> {
     return 0
   }
   if (flags.cleanup) return cleanUp(configuration, log)
-  const unsupported = whyUnsupported(configuration)
-  if (unsupported !== undefined) {
-    log.error(`${unsupported}; exiting`)
+  const unsupportedReason = unsupportedModeError(configuration)
+  if (unsupportedReason !== undefined) {
+    log.error(`${unsupportedReason}; exiting`)
     return 1
   }
   if (flags.initOnly) {
@@ -73,7 +73,7 @@ async function main(argv: readonly string[]): Promise<number> {
     // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so assume
     // an IPv4 node with an arbitrary address. Without one, `nodePortAddresses: [primary]` would select all addresses.
     const assumedNodeIps = detectNodeIps([], '192.0.2.1')
-    if (needsRouteLocalnet(configuration, assumedNodeIps, [4])) await writeSysctl(routeLocalnet, 1)
+    if (needsRouteLocalnet(configuration, assumedNodeIps, [4])) await writeSysctl(routeLocalnetSysctl, 1)
     return 0
   }
   log.info('Starting kube-proxy-ts', { version, kubeProxy: kubernetesVersion, nodejs: process.version })
@@ -87,8 +87,8 @@ async function main(argv: readonly string[]): Promise<number> {
 }
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
-  // Whatever could not be removed, with the reason. `failedRemoval` turns an exception into such an entry.
-  const leftovers = [...(await cleanUpEverything().catch(failedRemoval)), ...(await cleanUpIpvs(configuration))]
+  // Whatever could not be removed, with the reason. `toCleanupFailures` turns an exception into such an entry.
+  const leftovers = [...(await cleanUpEverything().catch(toCleanupFailures)), ...(await cleanUpIpvs(configuration))]
   for (const { reason } of leftovers)
     log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: reason })
   return leftovers.length === 0 ? 0 : 1
@@ -103,7 +103,7 @@ async function run(
   const shutdown = createShutdown({ log })
   // The first fatal error, with a suggested remedy (`fix`). It is logged after the shutdown has finished.
   let failure: LogFields | undefined
-  const fail = (err: string, fix?: string): void => {
+  const exitWithError = (err: string, fix?: string): void => {
     failure ??= { err, fix }
     shutdown.begin('failure')
   }
@@ -111,22 +111,23 @@ async function run(
     await serve({
       configuration,
       configFile,
-      loadText: (text) => loadConfiguration(flags, async () => text),
+      loadConfigFromText: (text) => loadConfiguration(flags, async () => text),
       master: flags.master,
       nftablesLayout: flags.nftablesLayout ?? 'kube-proxy',
       // The data for the `/flagz` and `/statusz` pages.
-      process: {
-        flags: flags.texts,
+      processInfo: {
+        flags: flags.flagzValues,
         startMs: performance.timeOrigin,
         version: kubernetesVersion,
         runtime: `node ${process.version}`,
       },
       log,
       shutdown,
-      fail,
+      exitWithError,
     })
   } catch (error) {
-    if (!shutdown.signal.aborted) fail(error instanceof Error ? error.message : String(error), suggestFix(error))
+    if (!shutdown.signal.aborted)
+      exitWithError(error instanceof Error ? error.message : String(error), suggestFix(error))
   }
   await shutdown.done
   if (failure !== undefined) log.error('Exiting with an error', failure)

@@ -17,17 +17,17 @@ export interface ProxyServeOptions {
   /** Undefined without `--config`. */
   readonly configFile: ProxyConfigFile | undefined
   /** Returns the configuration that a restart with the same flags would load from a file with this text. */
-  readonly loadText: (text: string) => Promise<LoadedConfiguration>
+  readonly loadConfigFromText: (text: string) => Promise<LoadedConfiguration>
   /** The value of `--master`, the API server's URL, or an empty string. */
   readonly master: string
   /** In nftables mode, whether each Service port has its own chains (`kube-proxy`) or only map elements (`flat`). */
   readonly nftablesLayout: NftLayout
   /** The process information for `/flagz` and `/statusz`. */
-  readonly process: ProcessInfo
+  readonly processInfo: ProcessInfo
   readonly log: Log
   readonly shutdown: Shutdown
   /** Shuts the process down with exit status 1, so that its supervisor restarts it. */
-  readonly fail: (reason: string) => void
+  readonly exitWithError: (reason: string) => void
 }
 
 /** The dependencies and state that both IP families and the HTTP servers share. */
@@ -40,7 +40,7 @@ export interface ProxyContext {
   readonly nodeInformer: Informer<Node>
   readonly metrics: ProxyMetrics
   /** What `/healthz` reports. `hasSynced` is true once every IP family with Services has had its rules installed. */
-  readonly state: { health: ProxyHealth; hasSynced: boolean }
+  readonly healthState: { health: ProxyHealth; hasSynced: boolean }
 }
 
 /** Returns the API client options for a configuration and the `--master` flag. */

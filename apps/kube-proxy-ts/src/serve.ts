@@ -3,8 +3,8 @@
 
 import { hostname } from 'node:os'
 import { connectCluster, createMetrics, systemClock } from '@kubewire/daemon-kit'
-import { apiServerHost, clientIdentity, createContactMetric } from '@kubewire/daemon-kit/internal'
-import { nodeBaseline } from '@kubewire/iptables-gen/internal'
+import { apiClientOptions, apiServerHost, createApiSilenceMetric } from '@kubewire/daemon-kit/internal'
+import { captureNodeState } from '@kubewire/iptables-gen/internal'
 import { awaitNode, watchNode } from './cluster/node.ts'
 import { watchObjects } from './cluster/watch-objects.ts'
 import { initialHealth } from './health/proxy-health.ts'
@@ -13,7 +13,7 @@ import { createProxyMetrics } from './metrics/metrics.ts'
 import { createRestClientMetrics } from './metrics/rest-client-metrics.ts'
 import { clusterOptions, type ProxyContext, type ProxyServeOptions } from './proxy-context.ts'
 import { prepareNode } from './startup/prepare-node.ts'
-import { exitOnNodeChange, followConfigFile } from './startup/restart-triggers.ts'
+import { exitOnConfigFileChange, exitOnNodeChange } from './startup/restart-triggers.ts'
 import { startProxying } from './startup/start-proxying.ts'
 import { startServers } from './startup/start-servers.ts'
 import { version } from './version.ts'
@@ -26,14 +26,17 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   await setOomScore(configuration.oomScoreAdj, log)
 
   // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.
-  const connectOptions = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
+  const connectOptions = {
+    ...clusterOptions(configuration, master),
+    ...apiClientOptions('kube-proxy-ts', version, log),
+  }
   const [connection, server] = await Promise.all([connectCluster(connectOptions), apiServerHost(connectOptions)])
   // Wrap the API client, so that metrics record its requests and the time since the API server was last heard from.
-  const withLastContactMetric = createContactMetric(registry)
+  const withLastContactMetric = createApiSilenceMetric(registry)
   const withRequestMetrics = createRestClientMetrics(registry)
   const cluster = withLastContactMetric(withRequestMetrics(connection, server))
   shutdown.defer('cluster', () => cluster.close())
-  const watched = watchObjects(cluster, options)
+  const informers = watchObjects(cluster, options)
   const nodeName = configuration.hostnameOverride || hostname().trim().toLowerCase()
   const nodeInformer = watchNode(cluster, nodeName, log)
   shutdown.defer('node', () => nodeInformer.close())
@@ -49,12 +52,12 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   // last, so that if the Node is deleted during startup, the proxy exits before it reports healthy.
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
-  const state = { health: initialHealth, hasSynced: false }
-  const context: ProxyContext = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, state }
-  exitOnNodeChange(context, nodeBaseline(node))
-  followConfigFile(context)
+  const healthState = { health: initialHealth, hasSynced: false }
+  const context: ProxyContext = { options, cluster, clock, nodeName, nodeIps, nodeInformer, metrics, healthState }
+  exitOnNodeChange(context, captureNodeState(node))
+  exitOnConfigFileChange(context)
   await startServers(context)
 
   // Generate and apply the rules of each IP family, now and after every change.
-  await startProxying(context, families, watched, isTcpLiberal)
+  await startProxying(context, families, informers, isTcpLiberal)
 }

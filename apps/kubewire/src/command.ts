@@ -9,7 +9,7 @@ import type { Output } from './output/output.ts'
 export interface Invocation<T extends FlagTable> {
   readonly values: FlagValues<T>
   /** The names of the flags that appear on the command line, as opposed to those left at their defaults. */
-  readonly given: ReadonlySet<string>
+  readonly explicitFlags: ReadonlySet<string>
   /** The positional arguments. */
   readonly args: readonly string[]
   readonly output: Output
@@ -25,7 +25,7 @@ export interface CliCommand {
    * Whether the command interprets `--env` itself. That flag names an environment: a set of manifests declared in the
    * project's kubewire.yaml. For any other command with the flag, run-cli.ts resolves it before calling `run`.
    */
-  readonly choosesEnvironments?: boolean
+  readonly handlesEnvFlag?: boolean
   readonly flags: FlagTable
   /** `never` stands for the erased flag types. The caller must pass values that were parsed with `flags`. */
   readonly run: (invocation: Invocation<never>) => Promise<ExitCode>
@@ -35,7 +35,7 @@ export interface CliCommand {
 export function defineCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesArguments?: boolean
-  readonly choosesEnvironments?: boolean
+  readonly handlesEnvFlag?: boolean
   readonly flags: T
   readonly run: (invocation: Invocation<T>) => Promise<ExitCode>
 }): CliCommand {

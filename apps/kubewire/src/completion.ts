@@ -12,8 +12,8 @@ import { UsageError } from './exit-code.ts'
  */
 export async function printCompletion(shell: string | undefined, entries: readonly CommandEntry[]): Promise<string> {
   if (shell !== 'bash' && shell !== 'zsh') throw new UsageError('expected bash or zsh')
-  const flags = new Map<string, string>()
-  for (const { name, load } of entries) flags.set(name, flagNames((await load()).command.flags))
+  const flagNamesByCommand = new Map<string, string>()
+  for (const { name, load } of entries) flagNamesByCommand.set(name, flagNames((await load()).command.flags))
   const subcommandsByCommand = new Map<string, string[]>()
   for (const { name } of entries) {
     const [first = '', second] = name.split(' ')
@@ -32,7 +32,9 @@ export async function printCompletion(shell: string | undefined, entries: readon
     '    case "${COMP_WORDS[1]} ${COMP_WORDS[2]}" in',
     // One pattern per command: `"dns diff"*` for two words, or `"lint "*` for one. The space keeps a single word from
     // matching a longer one.
-    ...[...flags].map(([name, words]) => `      "${name}${name.includes(' ') ? '' : ' '}"*) words="${words}" ;;`),
+    ...[...flagNamesByCommand].map(
+      ([name, words]) => `      "${name}${name.includes(' ') ? '' : ' '}"*) words="${words}" ;;`,
+    ),
     '    esac',
     '  elif [[ $COMP_CWORD -eq 1 ]]; then',
     `    words="${[...subcommandsByCommand.keys(), 'completion', 'help', 'version'].join(' ')}"`,

@@ -6,7 +6,7 @@ import { escapeLine } from '@kubewire/kube-model'
 /** Exit codes, the same for every command. */
 export const exitCode = {
   /** The command succeeded and found nothing to report. */
-  fine: 0,
+  ok: 0,
   /** The command ran and found something that needs attention. */
   findings: 1,
   /** The command line is invalid. */

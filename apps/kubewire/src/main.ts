@@ -2,11 +2,11 @@
 // instead of a command.
 
 import { exitCode, printInternalError } from './exit-code.ts'
-import { watchStreams } from './output/broken-streams.ts'
-import { processOutput } from './output/output.ts'
+import { handleStdioErrors } from './output/broken-streams.ts'
+import { createProcessOutput } from './output/output.ts'
 import { runCli } from './run-cli.ts'
 
-watchStreams()
+handleStdioErrors()
 // Node.js would exit with 1 on an uncaught exception, but for kubewire 1 means that there are findings.
 process.on('uncaughtException', (error) => {
   process.stderr.write(printInternalError(error))
@@ -18,5 +18,5 @@ if (args[0]?.startsWith('__')) {
   const { runHelperProcess } = await import('./up/helper-process.ts')
   await runHelperProcess(args)
 } else {
-  process.exitCode = await runCli(args, processOutput())
+  process.exitCode = await runCli(args, createProcessOutput())
 }

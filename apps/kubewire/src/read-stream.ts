@@ -1,7 +1,7 @@
 // Reads standard input or a pipe, whose size is not known in advance, while enforcing the input size limit.
 
 import { decodeText } from '@kubewire/kube-model/manifest'
-import { checkSize } from '@kubewire/manifests/internal'
+import { checkManifestSize } from '@kubewire/manifests/internal'
 
 /** Returns the whole stream as text. `name` identifies the stream in the error for oversized input. */
 export async function readStream(stream: AsyncIterable<Buffer>, name: string): Promise<string> {
@@ -9,7 +9,7 @@ export async function readStream(stream: AsyncIterable<Buffer>, name: string): P
   let bytes = 0
   for await (const chunk of stream) {
     bytes += chunk.length
-    checkSize(bytes, name)
+    checkManifestSize(bytes, name)
     chunks.push(chunk)
   }
   return decodeText(Buffer.concat(chunks))

@@ -15,10 +15,10 @@ async function run(words: readonly string[], stdin = ''): Promise<Written> {
   let data = ''
   let notes = ''
   const output: Output = {
-    data: (text) => {
+    writeStdout: (text) => {
       data += text
     },
-    note: (text) => {
+    writeStderr: (text) => {
       notes += text
     },
     readStdin: async () => stdin,

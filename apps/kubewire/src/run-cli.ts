@@ -8,24 +8,24 @@ import { LimitError } from '@kubewire/kube-model/internal'
 import type { CliCommand } from './command.ts'
 import { type CommandEntry, commands } from './commands/registry.ts'
 import { ClusterError, type ExitCode, exitCode, InputError, printInternalError, UsageError } from './exit-code.ts'
-import type { OriginValues } from './input/environment-values.ts'
+import type { InputSourceFlagValues } from './input/environment-values.ts'
 import type { Output } from './output/output.ts'
 import { version } from './version.ts'
 
 // Flags follow the syntax of pflag, the flag library of kubectl.
-const pflag = { dialect: 'pflag' } as const
+const pflagSyntax = { dialect: 'pflag' } as const
 
 /** Runs one command line. `argv` does not include the program name. */
 export async function runCli(argv: readonly string[], output: Output): Promise<ExitCode> {
   const [first = '', second = ''] = argv
   if (first === '--version' || first === 'version') {
-    output.data(`kubewire ${version}\n`)
-    return exitCode.fine
+    output.writeStdout(`kubewire ${version}\n`)
+    return exitCode.ok
   }
   if (first === 'help' && second !== '') return runCli([...argv.slice(1), '--help'], output)
   if (argv.length === 0 || first === '--help' || first === '-h' || first === 'help') {
-    output.data(printOverview(commands))
-    return exitCode.fine
+    output.writeStdout(printOverview(commands))
+    return exitCode.ok
   }
   if (first === 'completion') return runCompletion(second, output)
   const entry = commands.find(({ name }) => name === first || name === `${first} ${second}`)
@@ -37,11 +37,11 @@ export async function runCli(argv: readonly string[], output: Output): Promise<E
 async function runCompletion(shell: string, output: Output): Promise<ExitCode> {
   const { printCompletion } = await import('./completion.ts')
   try {
-    output.data(await printCompletion(shell, commands))
-    return exitCode.fine
+    output.writeStdout(await printCompletion(shell, commands))
+    return exitCode.ok
   } catch (error) {
     if (!(error instanceof ArgumentError)) throw error
-    output.note(`kubewire completion: ${escapeLine(error.message)}\n`)
+    output.writeStderr(`kubewire completion: ${escapeLine(error.message)}\n`)
     return exitCode.usage
   }
 }
@@ -52,10 +52,10 @@ async function runCommandLine(
   argv: readonly string[],
   output: Output,
 ): Promise<ExitCode> {
-  const parsed = parseFlags(command.flags, argv, pflag)
+  const parsed = parseFlags(command.flags, argv, pflagSyntax)
   if (parsed.isHelp) {
-    output.data(await printCommandHelp(entry, command))
-    return exitCode.fine
+    output.writeStdout(await printCommandHelp(entry, command))
+    return exitCode.ok
   }
   try {
     const [problem] = parsed.problems
@@ -68,8 +68,8 @@ async function runCommandLine(
     const isVerbose = parsed.given.has('verbose')
     return await command.run({
       // `CliCommand` erases the type of each command's flag values to `never`.
-      values: (await valuesFor(command, parsed.values, parsed.given)) as never,
-      given: parsed.given,
+      values: (await resolveFlagValues(command, parsed.values, parsed.given)) as never,
+      explicitFlags: parsed.given,
       args: parsed.args,
       output: isVerbose ? { ...output, isVerbose } : output,
     })
@@ -82,18 +82,18 @@ async function runCommandLine(
 function reportError(error: unknown, entry: CommandEntry, output: Output): ExitCode {
   // A `UsageError` is an `ArgumentError`.
   if (error instanceof ArgumentError) {
-    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
+    output.writeStderr(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
     return exitCode.usage
   }
   if (error instanceof InputError || error instanceof LimitError) {
-    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
+    output.writeStderr(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
     return exitCode.unreadable
   }
   if (error instanceof ClusterError) {
-    output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
+    output.writeStderr(`kubewire ${entry.name}: ${escapeLine(error.message)}\n`)
     return exitCode.unreachable
   }
-  output.note(printInternalError(error))
+  output.writeStderr(printInternalError(error))
   return exitCode.internal
 }
 
@@ -101,13 +101,17 @@ function reportError(error: unknown, entry: CommandEntry, output: Output): ExitC
  * Returns the flag values for a command. kubewire.yaml can define environments: named sets of manifests, such as
  * `staging`. If the command has `--env` and does not select environments itself, this selects one as its input.
  */
-async function valuesFor(command: CliCommand, parsed: object, given: ReadonlySet<string>): Promise<object> {
+async function resolveFlagValues(
+  command: CliCommand,
+  parsedValues: object,
+  givenFlagNames: ReadonlySet<string>,
+): Promise<object> {
   // An absent `--allow-downloads` must differ from an explicit `false`, because only the latter forbids the downloads
   // of a kustomization (`-k`).
-  const values = { ...parsed, ...(!given.has('allow-downloads') && { 'allow-downloads': undefined }) }
-  if (!('env' in command.flags) || command.choosesEnvironments) return values
-  const { chosenEnvironments, inEnvironment } = await import('./input/environment-values.ts')
-  return inEnvironment(values, given, chosenEnvironments(values as OriginValues)[0])
+  const values = { ...parsedValues, ...(!givenFlagNames.has('allow-downloads') && { 'allow-downloads': undefined }) }
+  if (!('env' in command.flags) || command.handlesEnvFlag) return values
+  const { selectEnvironments, withEnvironmentFlags } = await import('./input/environment-values.ts')
+  return withEnvironmentFlags(values, givenFlagNames, selectEnvironments(values as InputSourceFlagValues)[0])
 }
 
 /** Handles a command line that matches no command. For a command group such as `dns`, it lists the subcommands. */
@@ -115,16 +119,18 @@ function handleUnknownCommand(argv: readonly string[], output: Output): ExitCode
   const [first = ''] = argv
   const subcommands = commands.filter(({ name }) => name.startsWith(`${first} `))
   if (subcommands.length === 0) {
-    output.note(`kubewire: unknown command ${quoteFound(first)}${suggestCommands(first)}\nSee 'kubewire --help'.\n`)
+    output.writeStderr(
+      `kubewire: unknown command ${quoteFound(first)}${suggestCommands(first)}\nSee 'kubewire --help'.\n`,
+    )
     return exitCode.usage
   }
   if (argv.includes('--help') || argv.includes('-h')) {
-    output.data(printOverview(subcommands))
-    return exitCode.fine
+    output.writeStdout(printOverview(subcommands))
+    return exitCode.ok
   }
   const expected = subcommands.map(({ name }) => name.split(' ')[1]).join(' or ')
   const found = argv[1] === undefined ? '' : `, found ${quoteFound(argv[1])}`
-  output.note(`kubewire ${first}: expected ${expected}${found}\n`)
+  output.writeStderr(`kubewire ${first}: expected ${expected}${found}\n`)
   return exitCode.usage
 }
 
@@ -169,7 +175,7 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
     Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0]
   const groups = groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))
   const list = (title: string, daemon?: string): readonly string[] =>
-    groups.has(daemon) ? [title, printFlags(Object.fromEntries(groups.get(daemon) ?? []), pflag)] : []
+    groups.has(daemon) ? [title, printFlags(Object.fromEntries(groups.get(daemon) ?? []), pflagSyntax)] : []
   return [
     `${entry.summary.charAt(0).toUpperCase()}${entry.summary.slice(1)}.`,
     '',

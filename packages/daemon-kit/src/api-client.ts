@@ -11,12 +11,12 @@ import type { Log } from './log.ts'
  * with `sendInitialEvents`, because pages compress well. API servers before 1.37 do not compress a watch, which makes
  * it eight times the size. Later versions compress it event by event, which costs them more CPU.
  */
-export const compressedList: WatchResourceOptions = { initialList: 'paged' }
+export const pagedListOptions: WatchResourceOptions = { initialList: 'paged' }
 
 /**
  * Returns connection options that set a client-go style user agent, for audit logs, and log the API server's warnings.
  */
-export function clientIdentity(program: string, version: string, log: Pick<Log, 'warn'>): ConnectClusterOptions {
+export function apiClientOptions(program: string, version: string, log: Pick<Log, 'warn'>): ConnectClusterOptions {
   return {
     userAgent: `${program}/v${version} (${process.platform}/${process.arch})`,
     onWarning: (text) => log.warn(`Warning from the API server: ${text}`),

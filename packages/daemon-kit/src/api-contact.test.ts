@@ -1,6 +1,6 @@
 import { EndpointSlices, Nodes, Services } from '@kubewire/informer/resources'
 import { expect, it } from 'vitest'
-import { createContactMetric } from './api-contact.ts'
+import { createApiSilenceMetric } from './api-contact.ts'
 import { createMetrics } from './metrics.ts'
 
 function daemon() {
@@ -15,7 +15,7 @@ function daemon() {
     }),
     close: async () => {},
   }
-  const cluster = createContactMetric(metrics, () => world.seconds * 1000)(server)
+  const cluster = createApiSilenceMetric(metrics, () => world.seconds * 1000)(server)
   const silenceAfter = async (seconds) => {
     world.seconds += seconds
     return Number(/^kubewire_apiserver_silence_seconds (.*)/m.exec(await metrics.text())[1])

@@ -12,10 +12,13 @@ import type { Metrics } from './metrics.ts'
 const essentialResources = ['services', 'endpointslices', 'ingresses']
 
 /** Wraps a `Cluster`, an API server connection, so that its watches update the metric until it is closed. */
-export type TrackContact = (cluster: Cluster) => Cluster
+export type TrackApiServerContact = (cluster: Cluster) => Cluster
 
 /** Registers the gauge `kubewire_apiserver_silence_seconds` and returns the function that connects a cluster to it. */
-export function createContactMetric(metrics: Metrics, nowMs: () => number = () => performance.now()): TrackContact {
+export function createApiSilenceMetric(
+  metrics: Metrics,
+  nowMs: () => number = () => performance.now(),
+): TrackApiServerContact {
   // One map for each open cluster, from resource name to the time of the last contact.
   const clusters = new Set<Map<string, number>>()
   // A quiet resource gets a bookmark event about once a minute, and by default a watch that is silent for 70 seconds is
@@ -40,7 +43,7 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
         const recordContact = (): void => void contacts.set(resource.plural, nowMs())
         // Start counting now, so that the metric also grows if the first watch never opens.
         if (!contacts.has(resource.plural)) recordContact()
-        return withContact(source, recordContact)
+        return withContactRecording(source, recordContact)
       },
       close() {
         clusters.delete(contacts)
@@ -51,7 +54,10 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
 }
 
 /** Wraps a source to call `recordContact` when a watch opens and for each watch event other than an error. */
-function withContact<T extends KubeObject>(source: ResourceSource<T>, recordContact: () => void): ResourceSource<T> {
+function withContactRecording<T extends KubeObject>(
+  source: ResourceSource<T>,
+  recordContact: () => void,
+): ResourceSource<T> {
   async function* observe(frames: AsyncIterable<WatchFrame<T>>): AsyncGenerator<WatchFrame<T>> {
     for await (const frame of frames) {
       if (frame.type !== 'ERROR') recordContact()

@@ -24,9 +24,9 @@ export interface ParsedFlagValue {
   readonly error?: string
 }
 
-/** The parser for each kind of flag. `before` is the value from an earlier use of the same flag, if any. */
+/** The parser for each kind of flag. `previousValue` is the value from an earlier use of the same flag, if any. */
 export const flagParsers: {
-  readonly [K in keyof FlagValue]: (text: string, before: unknown) => ParsedFlagValue
+  readonly [K in keyof FlagValue]: (text: string, previousValue: unknown) => ParsedFlagValue
 } = {
   string: (text) => ({ value: text }),
   bool: (text) => {
@@ -56,12 +56,12 @@ export const flagParsers: {
     const hint = /^[0-9.]+$/.test(text) ? 'missing unit in' : 'invalid'
     return { error: `time: ${hint} duration ${JSON.stringify(text)}` }
   },
-  list: (text, before) => ({
-    value: [...((before as readonly string[] | undefined) ?? []), ...(text === '' ? [] : text.split(','))],
+  list: (text, previousValue) => ({
+    value: [...((previousValue as readonly string[] | undefined) ?? []), ...(text === '' ? [] : text.split(','))],
   }),
-  array: (text, before) => ({ value: [...((before as readonly string[] | undefined) ?? []), text] }),
-  map: (text, before) => {
-    const map: Record<string, string> = { ...((before as Record<string, string> | undefined) ?? {}) }
+  array: (text, previousValue) => ({ value: [...((previousValue as readonly string[] | undefined) ?? []), text] }),
+  map: (text, previousValue) => {
+    const map: Record<string, string> = { ...((previousValue as Record<string, string> | undefined) ?? {}) }
     for (const pair of text.split(',').filter((part) => part.trim() !== '')) {
       const equals = pair.indexOf('=')
       if (equals < 0) return { error: `malformed pair, expect string=string` }

@@ -79,7 +79,7 @@ export function parseFlags<const T extends FlagTable>(
     } else if (parser.dialect === 'pflag' && !arg.startsWith('--')) {
       readShorthands(parser, arg.slice(1), queue)
     } else {
-      readLong(parser, arg.replace(/^--?/, ''), queue)
+      readLongFlag(parser, arg.replace(/^--?/, ''), queue)
     }
   }
   const { values, given, problems } = parser
@@ -109,11 +109,11 @@ function createParserState(table: FlagTable, options: FlagOptions): ParserState 
 }
 
 /** Parses `name` or `name=value`. A non-boolean flag without `=` takes its value from the next argument in `queue`. */
-function readLong(parser: ParserState, body: string, queue: string[]): void {
+function readLongFlag(parser: ParserState, body: string, queue: string[]): void {
   const equals = body.indexOf('=')
-  const written = equals < 0 ? body : body.slice(0, equals)
-  const inline = equals < 0 ? undefined : body.slice(equals + 1)
-  const name = parser.hasWordSeparators ? written.replaceAll('_', '-') : written
+  const rawName = equals < 0 ? body : body.slice(0, equals)
+  const inlineValue = equals < 0 ? undefined : body.slice(equals + 1)
+  const name = parser.hasWordSeparators ? rawName.replaceAll('_', '-') : rawName
   const flag = flagOf(parser.table, name)
   if (flag === undefined) {
     if (name === 'help' || name === 'h') {
@@ -124,12 +124,12 @@ function readLong(parser: ParserState, body: string, queue: string[]): void {
     const message = isPflag ? `unknown flag: --${name}` : `flag provided but not defined: -${name}`
     addProblem(parser, name, 'KIT_FLAG_UNKNOWN', message)
     // Skip the unknown flag's value, if it seems to have one, so that it is not taken for a positional argument.
-    const isValueNext = inline === undefined && queue[0] !== undefined && !queue[0].startsWith('-')
+    const isValueNext = inlineValue === undefined && queue[0] !== undefined && !queue[0].startsWith('-')
     if (isPflag && isValueNext) queue.shift()
     return
   }
-  const text = inline ?? (flag.kind === 'bool' ? 'true' : queue.shift())
-  if (text === undefined) addProblem(parser, name, 'KIT_FLAG_VALUE', needsArgument(parser, name))
+  const text = inlineValue ?? (flag.kind === 'bool' ? 'true' : queue.shift())
+  if (text === undefined) addProblem(parser, name, 'KIT_FLAG_VALUE', missingArgumentMessage(parser, name))
   else setFlag(parser, name, flag, text)
 }
 
@@ -161,7 +161,7 @@ function flagOf(table: FlagTable, name: string): FlagDefinition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function needsArgument(parser: ParserState, name: string): string {
+function missingArgumentMessage(parser: ParserState, name: string): string {
   return parser.dialect === 'pflag' ? `flag needs an argument: --${name}` : `flag needs an argument: -${name}`
 }
 
@@ -173,19 +173,25 @@ function addProblem(parser: ParserState, name: string, code: string, message: st
 
 function setFlag(parser: ParserState, name: string, flag: FlagDefinition, text: string): void {
   // The parser gets the value of an earlier occurrence, because a repeated list flag accumulates.
-  const before = parser.given.has(name) ? parser.values[name] : undefined
-  const result = flagParsers[flag.kind](text, before)
+  const previousValue = parser.given.has(name) ? parser.values[name] : undefined
+  const result = flagParsers[flag.kind](text, previousValue)
   // TypeScript cannot tell that `check` takes the type that this flag's parser returns, hence the cast.
   const reason = result.error ?? flag.check?.(result.value as never)
   if (reason !== undefined) {
-    addProblem(parser, name, 'KIT_FLAG_VALUE', invalidValue(parser, name, flag, text, reason))
+    addProblem(parser, name, 'KIT_FLAG_VALUE', invalidValueMessage(parser, name, flag, text, reason))
     return
   }
   parser.values[name] = result.value
   parser.given.add(name)
 }
 
-function invalidValue(parser: ParserState, name: string, flag: FlagDefinition, text: string, reason: string): string {
+function invalidValueMessage(
+  parser: ParserState,
+  name: string,
+  flag: FlagDefinition,
+  text: string,
+  reason: string,
+): string {
   const quoted = JSON.stringify(text)
   if (parser.dialect === 'pflag') {
     const short = flag.shorthand === undefined ? '' : `-${flag.shorthand}, `

@@ -6,9 +6,9 @@ const module = new URL('guard-signals.ts', import.meta.url).href
 function run(before, after) {
   const script = `import inspector from 'node:inspector'
     import { once } from 'node:events'
-    import { guardSignals } from '${module}'
+    import { installDefaultSignalHandlers } from '${module}'
     setInterval(() => {}, 1000)
-    ${before}; guardSignals(); ${after}`
+    ${before}; installDefaultSignalHandlers(); ${after}`
   const { status, stdout } = spawnSync(process.execPath, ['--import=tsx', '--input-type=module', '-e', script], {
     encoding: 'utf8',
   })

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { constants } from 'node:os'
 
 /** Ignores SIGUSR1 and SIGUSR2, and exits on SIGINT or SIGTERM unless the signal has another listener. */
-export function guardSignals(): void {
+export function installDefaultSignalHandlers(): void {
   for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) process.on(signal, () => {})
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
     process.on(signal, () => {

@@ -3,7 +3,7 @@
 // below U+0020 are escaped in messages and field values, so that network input cannot forge a log line.
 
 import type { Clock } from './clock.ts'
-import { wallMs } from './clock.ts'
+import { wallClockMs } from './clock.ts'
 
 /** The log levels, from least to most severe. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -66,7 +66,7 @@ const streamsWithErrorListener = new WeakSet<object>()
  * has exited, lines are dropped and the process keeps running. `onDrop` is called when a write is skipped because over
  * 2 MiB is pending.
  */
-export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
+export function createLogWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
   // Without a listener, a write error would crash the process.
   if (!streamsWithErrorListener.has(stream)) stream.on('error', () => {})
   streamsWithErrorListener.add(stream)
@@ -82,7 +82,7 @@ export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lin
  */
 export function createLog(options: LogOptions): Log {
   const { format, level = 'info', clock, processId = process.pid } = options
-  const write = options.write ?? logWriter(format === 'coredns' ? process.stdout : process.stderr)
+  const write = options.write ?? createLogWriter(format === 'coredns' ? process.stdout : process.stderr)
   const buffered: string[] = []
   let isScheduled = false
   const flush = (): void => {
@@ -92,7 +92,9 @@ export function createLog(options: LogOptions): Log {
   const namedLog = (name: string): Log => {
     const emit = (entryLevel: LogLevel) => (message: string, fields?: LogFields) => {
       if (severity[entryLevel] < severity[level]) return
-      buffered.push(printLine[format]({ level: entryLevel, message, fields, name, nowMs: wallMs(clock), processId }))
+      buffered.push(
+        printLine[format]({ level: entryLevel, message, fields, name, nowMs: wallClockMs(clock), processId }),
+      )
       if (buffered.length >= maxBufferedLines) return flush()
       if (!isScheduled) setImmediate(flush)
       isScheduled = true
@@ -110,7 +112,7 @@ export function createLog(options: LogOptions): Log {
   return namedLog(options.name ?? '')
 }
 
-interface Line {
+interface LogEntry {
   readonly level: LogLevel
   readonly message: string
   readonly fields: LogFields | undefined
@@ -119,11 +121,11 @@ interface Line {
   readonly processId: number
 }
 
-const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string } = {
+const printLine: { readonly [F in LogOptions['format']]: (line: LogEntry) => string } = {
   // The format of CoreDNS's plugin/pkg/log, which has no timestamp: `[WARNING] plugin/kubernetes: text`.
   coredns: ({ level, message, fields, name }) => {
     const label = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
-    return `[${label}] ${name === '' ? '' : `${name}: `}${oneLine(message)}${printFields(fields)}\n`
+    return `[${label}] ${name === '' ? '' : `${name}: `}${escapeControlCharacters(message)}${printFields(fields)}\n`
   },
   // The format of klog v2: `Lmmdd hh:mm:ss.uuuuuu pid name] message`, where `L` is the level and the logger's name
   // replaces klog's `file:line`. As in klog, the message is quoted if the entry has fields.
@@ -133,7 +135,7 @@ const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string 
     // klog prints microseconds, so three zeros follow the milliseconds.
     const stamp = `${month}${day} ${time}000`
     const source = name === '' ? 'main' : name
-    const text = fields === undefined ? oneLine(message) : JSON.stringify(message)
+    const text = fields === undefined ? escapeControlCharacters(message) : JSON.stringify(message)
     return `${letter}${stamp} ${String(processId).padStart(7)} ${source}] ${text}${printFields(fields)}\n`
   },
   json: ({ level, message, fields, name, nowMs }) => {
@@ -154,7 +156,7 @@ function printFields(fields: LogFields | undefined): string {
 }
 
 /** Escapes control characters and Unicode line separators. */
-function oneLine(text: string): string {
+function escapeControlCharacters(text: string): string {
   return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g, (char) => {
     if (char === '\n') return '\\n'
     return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`

@@ -19,7 +19,7 @@ export interface ManifestDirectory {
   /** Objects by `Kind namespace/name`, with `uid` and `resourceVersion` filled in. */
   readonly objects: ReadonlyMap<string, KubeObject>
   /** The objects of each file. A file with syntax errors keeps its entry from the previous scan, if it has one. */
-  readonly declared: ReadonlyMap<string, readonly KubeObject[]>
+  readonly objectsByFile: ReadonlyMap<string, readonly KubeObject[]>
   /** The parse problems and duplicate objects that this scan found. */
   readonly problems: readonly Problem[]
 }
@@ -35,7 +35,7 @@ export interface ManifestChange {
 export const emptyManifestDirectory: ManifestDirectory = {
   version: 0,
   objects: new Map(),
-  declared: new Map(),
+  objectsByFile: new Map(),
   problems: [],
 }
 
@@ -48,48 +48,49 @@ export function readManifestDirectory(
   texts: ReadonlyMap<string, string>,
 ): { readonly directory: ManifestDirectory; readonly changes: readonly ManifestChange[] } {
   const problems: Problem[] = []
-  const declared = new Map<string, readonly KubeObject[]>()
+  const objectsByFile = new Map<string, readonly KubeObject[]>()
   for (const [file, text] of [...texts].sort(([a], [b]) => compareText(a, b))) {
     const parsed = parseManifests(text, file)
     problems.push(...parsed.problems)
     // If the file has syntax errors, keep the objects that it declared before. A new file contributes what did parse.
     const isIntact = isWholeManifest(parsed.problems)
-    declared.set(file, isIntact ? parsed.objects : (previous.declared.get(file) ?? parsed.objects))
+    objectsByFile.set(file, isIntact ? parsed.objects : (previous.objectsByFile.get(file) ?? parsed.objects))
   }
-  const wanted = mergeFiles(declared, problems)
+  const declaredByKey = mergeFiles(objectsByFile, problems)
   const changes: ManifestChange[] = []
   const objects = new Map<string, KubeObject>()
   let version = previous.version
   for (const [key, before] of previous.objects) {
-    if (wanted.has(key)) continue
+    if (declaredByKey.has(key)) continue
     version += 1
     // As in the API server, a deleted object carries the resourceVersion of its deletion.
-    changes.push({ before: withIdentity(before, before.metadata?.uid ?? '', version), after: undefined, version })
+    changes.push({ before: withUidAndVersion(before, before.metadata?.uid ?? '', version), after: undefined, version })
   }
-  for (const [key, object] of wanted) {
+  for (const [key, object] of declaredByKey) {
     const before = previous.objects.get(key)
     // A new object gets a UID made of its key and the version at which it appears, unless its manifest sets one.
     const uid = before?.metadata?.uid ?? `${key.replaceAll(/[^A-Za-z0-9.-]/g, '-')}-${version + 1}`
     // Compare with the previous UID and resourceVersion filled in, so that only an edit of the manifest is a change.
-    const isUnchanged = before && deepEqual(withIdentity(object, uid, Number(before.metadata?.resourceVersion)), before)
+    const isUnchanged =
+      before && deepEqual(withUidAndVersion(object, uid, Number(before.metadata?.resourceVersion)), before)
     if (isUnchanged) {
       objects.set(key, before)
       continue
     }
     version += 1
-    const after = withIdentity(object, uid, version)
+    const after = withUidAndVersion(object, uid, version)
     objects.set(key, after)
     changes.push({ before, after, version })
   }
-  return { directory: { version, objects, declared, problems }, changes }
+  return { directory: { version, objects, objectsByFile, problems }, changes }
 }
 
 /** Merges the objects of all files by key, and adds a problem to `problems` for each duplicate. */
 function mergeFiles(
-  declared: ReadonlyMap<string, readonly KubeObject[]>,
+  objectsByFile: ReadonlyMap<string, readonly KubeObject[]>,
   problems: Problem[],
 ): ReadonlyMap<string, KubeObject> {
-  const declarations = [...declared].map(([file, list]) =>
+  const declarations = [...objectsByFile].map(([file, list]) =>
     list.map((raw) => ({ file, object: withDefaultNamespace(raw) })),
   )
   const { byKey, repeated } = firstDeclarations(declarations, ({ object }) => {
@@ -114,7 +115,7 @@ function duplicateProblem(object: KubeObject, firstFile: string, file: string): 
 }
 
 /** Returns a copy with `version` as its resourceVersion, and with `uid` unless the object has one. */
-function withIdentity(object: KubeObject, uid: string, version: number): KubeObject {
+function withUidAndVersion(object: KubeObject, uid: string, version: number): KubeObject {
   const metadata = { ...object.metadata, uid: object.metadata?.uid ?? uid, resourceVersion: String(version) }
   return { ...object, metadata }
 }

@@ -77,7 +77,7 @@ interface DirectoryState {
 }
 
 /** Matches one term of a field selector: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. */
-const fieldTerm = /^([^=!]+)(==|=|!=)(.*)$/
+const fieldSelectorTerm = /^([^=!]+)(==|=|!=)(.*)$/
 
 function manifestSource<T extends KubeObject>(
   state: DirectoryState,
@@ -87,7 +87,7 @@ function manifestSource<T extends KubeObject>(
   const labels = parseSelector(scope.labelSelector ?? '')
   if (labels === undefined) return rejectingSource(`invalid label selector ${JSON.stringify(scope.labelSelector)}`)
   const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
-  if (!fields.every((field) => fieldTerm.test(field))) {
+  if (!fields.every((field) => fieldSelectorTerm.test(field))) {
     return rejectingSource(`invalid field selector ${JSON.stringify(scope.fieldSelector)}`)
   }
   const matches = scopeFilter(resource, scope, labels, fields)
@@ -98,11 +98,15 @@ function manifestSource<T extends KubeObject>(
     const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
     return transform === undefined ? (object as T) : transform(object)
   }
-  const current = (): T[] => [...state.directory.objects.values()].map(select).filter((object) => object !== undefined)
+  const currentObjects = (): T[] =>
+    [...state.directory.objects.values()].map(select).filter((object) => object !== undefined)
   return {
-    list: async (_options: ListOptions) => ({ items: current(), resourceVersion: String(state.directory.version) }),
+    list: async (_options: ListOptions) => ({
+      items: currentObjects(),
+      resourceVersion: String(state.directory.version),
+    }),
     watch: async (options: WatchOptions, signal) =>
-      cancellable(signal, (end) => watchEvents(state, select, current, options, end)),
+      cancellable(signal, (end) => watchEvents(state, select, currentObjects, options, end)),
   }
 }
 
@@ -145,7 +149,7 @@ function cancellable<T>(
 async function* watchEvents<T extends KubeObject>(
   state: DirectoryState,
   select: (object: KubeObject | undefined) => T | undefined,
-  current: () => readonly T[],
+  currentObjects: () => readonly T[],
   options: WatchOptions,
   signal: AbortSignal,
 ): AsyncGenerator<WatchFrame<T>, void, undefined> {
@@ -153,7 +157,7 @@ async function* watchEvents<T extends KubeObject>(
   let seenVersion = Number(options.resourceVersion ?? state.directory.version)
   if (options.sendInitialEvents === true) {
     seenVersion = state.directory.version
-    for (const object of current()) yield { type: 'ADDED', object }
+    for (const object of currentObjects()) yield { type: 'ADDED', object }
     yield { type: 'BOOKMARK', resourceVersion: String(seenVersion), isInitialEventsEnd: true }
   }
   const untilMs = Date.now() + (options.timeoutSeconds ?? 300) * 1000
@@ -219,11 +223,11 @@ function scopeFilter<T extends KubeObject>(
     fields.every((field) => matchesField(field, object))
 }
 
-/** Evaluates one `fieldTerm`. Any path to a string or a number is supported. */
+/** Evaluates one `fieldSelectorTerm`. Any path to a string or a number is supported. */
 function matchesField(field: string, object: KubeObject): boolean {
-  const [, path = '', operator, wanted] = fieldTerm.exec(field) ?? []
-  let found: unknown = object
-  for (const key of path.split('.')) found = (found as { [key: string]: unknown } | undefined)?.[key]
-  const isEqual = String(found ?? '') === wanted
+  const [, path = '', operator, expectedValue] = fieldSelectorTerm.exec(field) ?? []
+  let fieldValue: unknown = object
+  for (const key of path.split('.')) fieldValue = (fieldValue as { [key: string]: unknown } | undefined)?.[key]
+  const isEqual = String(fieldValue ?? '') === expectedValue
   return operator === '!=' ? !isEqual : isEqual
 }

@@ -56,12 +56,12 @@ export class CommandError extends Error {
     this.code = code
     this.command = command
     this.stderr = stderr
-    this.isRetryable = code === 'KIT_COMMAND_TIMEOUT' || isShortage(cause)
+    this.isRetryable = code === 'KIT_COMMAND_TIMEOUT' || isResourceExhaustion(cause)
   }
 }
 
 /** Reports whether a Node error means that the system has run out of processes, memory or file descriptors. */
-export function isShortage(error: unknown): boolean {
+export function isResourceExhaustion(error: unknown): boolean {
   return ['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE'].includes(errnoOf(error))
 }
 
@@ -129,8 +129,8 @@ export function runCommand(
     })
     const stdout = options.onOutputLine
       ? passLines(child.stdout, options.onOutputLine)
-      : collect(child.stdout, maxOutputBytes, overflow)
-    const stderr = collect(child.stderr, maxOutputBytes, overflow)
+      : collectOutput(child.stdout, maxOutputBytes, overflow)
+    const stderr = collectOutput(child.stderr, maxOutputBytes, overflow)
     const abort = (): void => kill('KIT_COMMAND_ABORTED', 'was cancelled and killed')
     const timer = setTimeout(
       () => kill('KIT_COMMAND_TIMEOUT', `timed out after ${timeoutMs} ms and was killed`),
@@ -149,7 +149,7 @@ export function runCommand(
     // The time and output limits still apply after `doneLine`. They can kill the program, but no longer change the
     // result.
     if (options.doneLine !== undefined)
-      onLine(child.stdout, options.doneLine, () => resolve({ ...resultOf(), isDone: true }))
+      watchForLine(child.stdout, options.doneLine, () => resolve({ ...resultOf(), isDone: true }))
     writeInput(child, input, options.inputAfter).catch((error: unknown) => {
       child.kill('SIGKILL')
       cleanUp()
@@ -181,7 +181,7 @@ async function writeInput(
 }
 
 /** Calls `onMatch` when the stream contains `line` as a whole line. UTF-8 is not decoded, so `line` must be ASCII. */
-function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void): void {
+function watchForLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void): void {
   let partialLine = ''
   stream.on('data', (chunk: Buffer) => {
     const lines = (partialLine + chunk.toString('latin1')).split('\n')
@@ -197,7 +197,7 @@ function passLines(input: NodeJS.ReadableStream, onOutputLine: (line: string) =>
 }
 
 /** Keeps the stream's output for `text`. A chunk that goes beyond `maxBytes` is dropped and triggers `overflow`. */
-function collect(stream: NodeJS.ReadableStream, maxBytes: number, overflow: () => void): { text(): string } {
+function collectOutput(stream: NodeJS.ReadableStream, maxBytes: number, overflow: () => void): { text(): string } {
   const chunks: Buffer[] = []
   let bytes = 0
   stream.on('data', (chunk: Buffer) => {

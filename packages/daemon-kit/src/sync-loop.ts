@@ -36,26 +36,26 @@ export interface SyncLoop {
 /** Creates a sync loop. The first run starts after the first call of `markDirty`. */
 export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot, Plan>): SyncLoop {
   const { clock = systemClock } = options
-  const closing = new AbortController()
+  const closeController = new AbortController()
   let state: SyncState = initialSyncState
   // Cancels the timer for the next run, if one is set.
-  let sleeping: AbortController | undefined
+  let timerController: AbortController | undefined
   // The `resolve` functions of the pending promises that `idle` has returned.
   let idleWaiters: (() => void)[] = []
-  let running: Promise<void> | undefined
+  let currentRun: Promise<void> | undefined
 
   // Passes an event to the state machine, and executes its command: start a run, set a timer, or do nothing.
   const dispatch = (event: SyncEvent): void => {
-    if (closing.signal.aborted) {
+    if (closeController.signal.aborted) {
       releaseWaiters()
       return
     }
     const step = syncStep(state, event, clock.nowMs(), options)
     state = step.state
-    sleeping?.abort()
-    sleeping = undefined
+    timerController?.abort()
+    timerController = undefined
     if (step.command.type === 'run') {
-      running = run()
+      currentRun = run()
     } else if (step.command.type === 'wakeAt') {
       void sleepUntil(step.command.atMs)
     }
@@ -63,14 +63,14 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
   }
   const sleepUntil = async (atMs: number): Promise<void> => {
     const controller = new AbortController()
-    sleeping = controller
+    timerController = controller
     await clock.sleep(atMs - clock.nowMs(), controller.signal)
     if (!controller.signal.aborted) dispatch({ type: 'tick' })
   }
   const run = async (): Promise<void> => {
     // Let the caller of `markDirty` finish first, so that a synchronous burst of events causes only one run.
     await Promise.resolve()
-    dispatch(await runOnce(options, clock, closing.signal, state.failures))
+    dispatch(await runOnce(options, clock, closeController.signal, state.failures))
   }
   const releaseWaiters = (): void => {
     for (const release of idleWaiters) release()
@@ -80,13 +80,13 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
     markDirty: () => dispatch({ type: 'dirty' }),
     idle: () => {
       // `state` is not updated after `close`, and a pending run never starts.
-      if (closing.signal.aborted) return running ?? Promise.resolve()
+      if (closeController.signal.aborted) return currentRun ?? Promise.resolve()
       return state.isRunning || state.isDirty ? new Promise((resolve) => idleWaiters.push(resolve)) : Promise.resolve()
     },
     close: async () => {
-      closing.abort()
-      sleeping?.abort()
-      await running
+      closeController.abort()
+      timerController?.abort()
+      await currentRun
       releaseWaiters()
     },
   }

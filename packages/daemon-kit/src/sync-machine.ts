@@ -61,7 +61,7 @@ export function syncStep(
   nowMs: number,
   limits: SyncLimits,
 ): { readonly state: SyncState; readonly command: SyncCommand } {
-  return decide(applyEvent(state, event, nowMs, limits), nowMs, limits)
+  return decideCommand(applyEvent(state, event, nowMs, limits), nowMs, limits)
 }
 
 function applyEvent(state: SyncState, event: SyncEvent, nowMs: number, limits: SyncLimits): SyncState {
@@ -84,20 +84,20 @@ function applyEvent(state: SyncState, event: SyncEvent, nowMs: number, limits: S
   }
 }
 
-function decide(
+function decideCommand(
   state: SyncState,
   nowMs: number,
   limits: SyncLimits,
 ): { readonly state: SyncState; readonly command: SyncCommand } {
   if (state.isRunning) return { state, command: { type: 'wait' } }
-  const atMs = nextStart(state, nowMs, limits)
+  const atMs = nextStartMs(state, nowMs, limits)
   if (atMs === undefined) return { state, command: { type: 'wait' } }
   if (atMs > nowMs) return { state, command: { type: 'wakeAt', atMs } }
   return { state: { ...state, isDirty: false, isRunning: true, lastStartMs: nowMs }, command: { type: 'run' } }
 }
 
 /** Returns the earliest start time of the next run, or `undefined` if no run is needed. */
-function nextStart(state: SyncState, nowMs: number, limits: SyncLimits): number | undefined {
+function nextStartMs(state: SyncState, nowMs: number, limits: SyncLimits): number | undefined {
   const { retryAtMs } = state
   const lastMs = state.lastEndMs ?? state.lastStartMs
   if (state.isDirty) {

@@ -21,7 +21,7 @@ const fixes: { readonly [code in WatchError['code']]?: string } = {
 }
 
 // After this many distinct messages, all are forgotten and may be logged again. This limits memory use.
-const maxRemembered = 100
+const maxRememberedMessages = 100
 
 /**
  * Reports the failures and recoveries of `source`, the list and watch client of one resource, to `log`. The caller must
@@ -46,7 +46,7 @@ export function reportWatchFailures<T extends KubeObject>(
     },
     onError(error) {
       if (reported.has(error.message)) return
-      if (reported.size === maxRemembered) reported.clear()
+      if (reported.size === maxRememberedMessages) reported.clear()
       reported.add(error.message)
       log.failed(error, fixes[error.code])
     },

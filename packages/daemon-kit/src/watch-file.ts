@@ -5,7 +5,7 @@
 import { watch } from 'node:fs'
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
-import { followDirectories } from '@kubewire/kube-model/internal'
+import { watchDirectories } from '@kubewire/kube-model/internal'
 import { Observable } from 'rxjs'
 
 /** The content of a file, or `missing` if it does not exist or cannot be read. */
@@ -81,14 +81,14 @@ interface Scan<T> {
 }
 
 /**
- * Emits the value of the first scan, and of each later one whose fingerprint differs. `followDirectories` does the
+ * Emits the value of the first scan, and of each later one whose fingerprint differs. `watchDirectories` does the
  * timing: it calls `read` at the start, every `pollMs`, and `settleMs` after an event in one of the scan's directories.
  */
 function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T>>): Observable<T> {
   const { pollMs = 2000, settleMs = 50 } = options
   return new Observable((subscriber) => {
     let fingerprint: string | undefined
-    const followed = followDirectories({
+    const followed = watchDirectories({
       pollMs,
       settleMs,
       watch: (directory, onChange) => watch(directory, onChange),

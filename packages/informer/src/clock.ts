@@ -34,11 +34,11 @@ export const systemClock: Clock = {
  * Returns the wall-clock time for timestamps. Unlike `systemClock.nowMs`, it follows changes of the system time. With
  * an injected clock, it returns that clock's time.
  */
-export function wallMs(clock: Pick<Clock, 'nowMs'> = systemClock): number {
+export function wallClockMs(clock: Pick<Clock, 'nowMs'> = systemClock): number {
   return clock === systemClock ? Date.now() : clock.nowMs()
 }
 
 /** Resolves in a later turn of the event loop, to let other work run. */
-export function nextTurn(): Promise<void> {
+export function nextEventLoopTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

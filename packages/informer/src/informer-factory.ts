@@ -3,7 +3,7 @@
 // of each is kept (`metadataOnly`, `managedFields`).
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { type Observable, Subject } from 'rxjs'
 import type { Resource } from './api/resource.ts'
 import type { Cluster, Scope } from './api/source.ts'
@@ -66,7 +66,7 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
       }
       const informer = createInformer(cluster.source(resource, scope), {
         ...defaults,
-        ...definedOptions(informerOptions),
+        ...withoutUndefined(informerOptions),
       })
       // `errors$` completes when the informer is closed. Forget it then, so that the next request creates a new one.
       informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => byScope.delete(scopeKey) })

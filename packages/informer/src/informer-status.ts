@@ -27,14 +27,14 @@ export interface StatusTracker {
    * Updates the status from the watch's new state. If only the resourceVersion or event time changed, the update is
    * skipped unless a second has passed since the previous one.
    */
-  follow(state: WatchState, nowMs: number): void
+  recordState(state: WatchState, nowMs: number): void
   /** Records `error` as `lastError`. */
-  failed(error: WatchError): void
+  recordError(error: WatchError): void
   /** Emits the `closed` phase and completes `status`. Later updates are ignored. */
   close(): void
 }
 
-const progressEveryMs = 1000
+const minProgressIntervalMs = 1000
 
 /** Creates a tracker in the `idle` phase. */
 export function createStatusTracker(): StatusTracker {
@@ -45,19 +45,19 @@ export function createStatusTracker(): StatusTracker {
   }
   return {
     status,
-    follow: (state, nowMs) => {
+    recordState: (state, nowMs) => {
       const { value } = status
       const { lastVersion: resourceVersion, consecutiveFailures } = state
-      const phase = phases[state.phase]
+      const phase = publicPhases[state.phase]
       const hasSynced = value.hasSynced || state.hasSynced
       const isChanged =
         phase !== value.phase || hasSynced !== value.hasSynced || consecutiveFailures !== value.consecutiveFailures
-      if (!isChanged && nowMs - emittedAtMs < progressEveryMs) return
+      if (!isChanged && nowMs - emittedAtMs < minProgressIntervalMs) return
       emittedAtMs = nowMs
       const lastFrameAtMs = state.connection?.lastFrameAtMs ?? value.lastFrameAtMs
       update({ phase, hasSynced, resourceVersion, consecutiveFailures, lastFrameAtMs })
     },
-    failed: (error) => update({ lastError: error }),
+    recordError: (error) => update({ lastError: error }),
     close: () => {
       update({ phase: 'closed' })
       status.complete()
@@ -69,8 +69,8 @@ export function createStatusTracker(): StatusTracker {
 export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     if (status.value.hasSynced) return resolve()
-    if (signal?.aborted) return reject(whyNotSynced(signal.reason, status.value))
-    const abort = (): void => finish(() => reject(whyNotSynced(signal?.reason, status.value)))
+    if (signal?.aborted) return reject(notSyncedError(signal.reason, status.value))
+    const abort = (): void => finish(() => reject(notSyncedError(signal?.reason, status.value)))
     const finish = (settle: () => void): void => {
       signal?.removeEventListener('abort', abort)
       // This is deferred because `finish` can run during `subscribe`, before `subscription` is assigned.
@@ -84,14 +84,14 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
         if (hasSynced) finish(resolve)
       },
       complete: () =>
-        finish(() => reject(whyNotSynced(new Error('the informer was closed before it had synced'), status.value))),
+        finish(() => reject(notSyncedError(new Error('the informer was closed before it had synced'), status.value))),
     })
   })
 }
 
 // Returns the error with which `waitForSync` rejects: `reason`, combined with the informer's last error if possible.
 // The reason's `name` is kept, because callers use it to distinguish a timeout from a shutdown.
-function whyNotSynced(reason: unknown, { lastError }: InformerStatus): unknown {
+function notSyncedError(reason: unknown, { lastError }: InformerStatus): unknown {
   if (lastError === undefined || !(reason instanceof Error)) return reason
   const { code, step, status } = lastError
   const message = `${reason.message}; last error: ${lastError.message}`
@@ -112,7 +112,7 @@ const idleStatus: InformerStatus = {
  * Maps the phases of the watch state machine to the coarser public ones. `streaming` reads the initial objects from a
  * watch with `sendInitialEvents`. `probing` checks that the server has not lost history before a watch resumes.
  */
-const phases: { readonly [P in WatchState['phase']]: InformerStatus['phase'] } = {
+const publicPhases: { readonly [P in WatchState['phase']]: InformerStatus['phase'] } = {
   idle: 'idle',
   listing: 'listing',
   streaming: 'listing',

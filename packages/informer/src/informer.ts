@@ -8,11 +8,11 @@ import type { ResourceSource } from './api/source.ts'
 import type { WatchError } from './api/watch-error.ts'
 import { systemClock } from './clock.ts'
 import { createStatusTracker, type InformerStatus, waitForSync } from './informer-status.ts'
-import { currentEvents, flatten, resyncEvents } from './store/event-batches.ts'
+import { flattenBatches, replayEvents, resyncEvents } from './store/event-batches.ts'
 import type { Indexers } from './store/index-table.ts'
 import { createLister, type Lister } from './store/lister.ts'
 import { createStore, type Store } from './store/store.ts'
-import { createReportFilter } from './watch/report-filter.ts'
+import { createErrorDeduplicator } from './watch/report-filter.ts'
 import { type RunningWatch, runWatch } from './watch/run-watch.ts'
 import type { WatchResourceOptions } from './watch/watch-options.ts'
 
@@ -95,9 +95,9 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   const { clock = systemClock, resyncPeriodMs = 0 } = options
   const errors = new Subject<WatchError>()
   // Drops repeated transform and index errors, which every relist would report again.
-  const reportFilter = createReportFilter()
+  const errorDeduplicator = createErrorDeduplicator()
   const reportError = (error: WatchError): void => {
-    if (!reportFilter.isNew(error)) return
+    if (!errorDeduplicator.shouldReport(error)) return
     errors.next(error)
     options.onError?.(error)
   }
@@ -109,10 +109,10 @@ export function createInformer<T extends KubeObject, Index extends string = neve
   // then published as one array. A subscriber that joins `events$` during its delivery gets those objects from the
   // store and none of the array, so it sees no duplicates.
   const batches = new Subject<readonly InformerEvent<T>[]>()
-  const tracker = createStatusTracker()
-  const { status } = tracker
+  const statusTracker = createStatusTracker()
+  const { status } = statusTracker
   const lifetime = new AbortController()
-  let running: RunningWatch | undefined
+  let runningWatch: RunningWatch | undefined
   let closing: Promise<void> | undefined
 
   const resync = async (): Promise<void> => {
@@ -127,17 +127,17 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     store,
     lister: createLister<T>(store as Store<T, never>),
     events$: new Observable((subscriber) => {
-      for (const event of currentEvents(store)) subscriber.next(event)
-      return flatten(batches).subscribe(subscriber)
+      for (const event of replayEvents(store)) subscriber.next(event)
+      return flattenBatches(batches).subscribe(subscriber)
     }),
-    changes$: flatten(batches),
+    changes$: flattenBatches(batches),
     errors$: errors.asObservable(),
     status$: status.asObservable(),
     get hasSynced() {
       return status.value.hasSynced
     },
     start({ signal } = {}) {
-      if (running !== undefined || closing !== undefined) return informer
+      if (runningWatch !== undefined || closing !== undefined) return informer
       if (signal?.aborted) {
         void informer.close()
         return informer
@@ -146,16 +146,16 @@ export function createInformer<T extends KubeObject, Index extends string = neve
       // Closing the cluster closes the informer. The registration is removed if the informer closes first.
       const unregister = source.onClose?.(informer.close)
       lifetime.signal.addEventListener('abort', () => unregister?.())
-      running = runWatch(source, options, {
-        event: (event) => {
+      runningWatch = runWatch(source, options, {
+        onEvent: (event) => {
           const events = writer.apply(event)
           if (events.length > 0) batches.next(events)
         },
-        error: (error) => {
-          tracker.failed(error)
+        onError: (error) => {
+          statusTracker.recordError(error)
           reportError(error)
         },
-        state: (state) => tracker.follow(state, clock.nowMs()),
+        onStateChange: (state) => statusTracker.recordState(state, clock.nowMs()),
       })
       if (resyncPeriodMs > 0) void resync()
       return informer
@@ -168,10 +168,10 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     close: () => {
       closing ??= (async () => {
         lifetime.abort()
-        await running?.close()
+        await runningWatch?.close()
         batches.complete()
         errors.complete()
-        tracker.close()
+        statusTracker.close()
       })()
       return closing
     },

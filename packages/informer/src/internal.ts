@@ -1,4 +1,4 @@
 // Internal exports for the daemons. They may change in any release.
 
-export { certificatesIn, checkName, systemAuthorities } from './client/transport/go-trust.ts'
-export { wallMs } from './clock.ts'
+export { readSystemCaCertificates, splitPemCertificates, verifyHostname } from './client/transport/go-trust.ts'
+export { wallClockMs } from './clock.ts'

@@ -2,7 +2,7 @@
 
 import { afterEach, expect, it, vi } from 'vitest'
 import { errorOfStatus } from './api/watch-error.ts'
-import { readPage } from './client/http/read-page.ts'
+import { readListPage } from './client/http/read-page.ts'
 import { createInformer, createWorkQueue, defineResource, isConflict, ownerKeyOf, runWorkers } from './index.ts'
 import { EndpointSlices } from './resources.ts'
 
@@ -64,6 +64,6 @@ it.each([
     yield Buffer.from('{"kind":"List","items":[{"metadata":{"name":"a"},"ports":null}]}')
   }
   const items = []
-  for await (const item of readPage(body(), resource, {}).items) items.push(item)
+  for await (const item of readListPage(body(), resource, {}).items) items.push(item)
   expect(items).toStrictEqual([{ metadata: { name: 'a' }, ...expected }])
 })

@@ -47,40 +47,49 @@ export interface Endpoints extends KubeObject {
 }
 
 /** core/v1 Service. */
-export const Services: Resource<Service> = core('services', 'Service')
+export const Services: Resource<Service> = defineCoreResource('services', 'Service')
 /** core/v1 Endpoints. */
-export const Endpoints: Resource<Endpoints> = core('endpoints', 'Endpoints')
+export const Endpoints: Resource<Endpoints> = defineCoreResource('endpoints', 'Endpoints')
 /** core/v1 Pod. */
-export const Pods: Resource<Pod> = core('pods', 'Pod')
+export const Pods: Resource<Pod> = defineCoreResource('pods', 'Pod')
 /** core/v1 Node. */
-export const Nodes: Resource<Node> = core('nodes', 'Node', { isNamespaced: false })
+export const Nodes: Resource<Node> = defineCoreResource('nodes', 'Node', { isNamespaced: false })
 /** core/v1 Namespace. */
-export const Namespaces: Resource<Namespace> = core('namespaces', 'Namespace', { isNamespaced: false })
+export const Namespaces: Resource<Namespace> = defineCoreResource('namespaces', 'Namespace', { isNamespaced: false })
 /** core/v1 Secret. */
-export const Secrets: Resource<Secret> = core('secrets', 'Secret')
+export const Secrets: Resource<Secret> = defineCoreResource('secrets', 'Secret')
 /** core/v1 ConfigMap. */
-export const ConfigMaps: Resource<ConfigMap> = core('configmaps', 'ConfigMap')
+export const ConfigMaps: Resource<ConfigMap> = defineCoreResource('configmaps', 'ConfigMap')
 /** core/v1 Event. */
-export const Events: Resource<KubeEvent> = core('events', 'Event')
+export const Events: Resource<KubeEvent> = defineCoreResource('events', 'Event')
 /** discovery.k8s.io/v1 EndpointSlice. */
-export const EndpointSlices: Resource<EndpointSlice> = inGroup('discovery.k8s.io/v1', 'endpointslices', 'EndpointSlice')
+export const EndpointSlices: Resource<EndpointSlice> = defineGroupResource(
+  'discovery.k8s.io/v1',
+  'endpointslices',
+  'EndpointSlice',
+)
 /** networking.k8s.io/v1 Ingress. */
-export const Ingresses: Resource<Ingress> = inGroup('networking.k8s.io/v1', 'ingresses', 'Ingress')
+export const Ingresses: Resource<Ingress> = defineGroupResource('networking.k8s.io/v1', 'ingresses', 'Ingress')
 /** networking.k8s.io/v1 IngressClass. */
-export const IngressClasses: Resource<IngressClass> = inGroup(
+export const IngressClasses: Resource<IngressClass> = defineGroupResource(
   'networking.k8s.io/v1',
   'ingressclasses',
   'IngressClass',
   { isNamespaced: false },
 )
 /** networking.k8s.io/v1 ServiceCIDR. */
-export const ServiceCidrs: Resource<ServiceCidr> = inGroup('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', {
-  isNamespaced: false,
-})
+export const ServiceCidrs: Resource<ServiceCidr> = defineGroupResource(
+  'networking.k8s.io/v1',
+  'servicecidrs',
+  'ServiceCIDR',
+  {
+    isNamespaced: false,
+  },
+)
 /** coordination.k8s.io/v1 Lease. */
-export const Leases: Resource<Lease> = inGroup('coordination.k8s.io/v1', 'leases', 'Lease')
+export const Leases: Resource<Lease> = defineGroupResource('coordination.k8s.io/v1', 'leases', 'Lease')
 /** multicluster.x-k8s.io/v1alpha1 ServiceImport (KEP-1645). */
-export const ServiceImports: Resource<ServiceImport> = inGroup(
+export const ServiceImports: Resource<ServiceImport> = defineGroupResource(
   'multicluster.x-k8s.io/v1alpha1',
   'serviceimports',
   'ServiceImport',
@@ -93,14 +102,18 @@ export const ServiceImports: Resource<ServiceImport> = inGroup(
 export function gatewayResource<T extends KubeObject>(kind: GatewayKind, version = 'v1'): Resource<T> {
   // `gatewayKinds` maps each kind to its plural in camel case, such as `HTTPRoute` to `httpRoutes`.
   const plural = gatewayKinds[kind].toLowerCase()
-  return inGroup(`${gatewayGroup}/${version}`, plural, kind, { isNamespaced: kind !== 'GatewayClass' })
+  return defineGroupResource(`${gatewayGroup}/${version}`, plural, kind, { isNamespaced: kind !== 'GatewayClass' })
 }
 
-function core<T extends KubeObject>(plural: string, kind: string, { isNamespaced = true } = {}): Resource<T> {
+function defineCoreResource<T extends KubeObject>(
+  plural: string,
+  kind: string,
+  { isNamespaced = true } = {},
+): Resource<T> {
   return defineResource<T>({ group: '', version: 'v1', plural, kind, isNamespaced })
 }
 
-function inGroup<T extends KubeObject>(
+function defineGroupResource<T extends KubeObject>(
   groupVersion: string,
   plural: string,
   kind: string,

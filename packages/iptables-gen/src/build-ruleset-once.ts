@@ -3,7 +3,7 @@
 // a cluster IP, and objects that `snapshotOf` skipped because they had no kind or were too large.
 
 import { compareObjects, type Problem, refOf, type Service } from '@kubewire/kube-model'
-import { skippedObjects } from '@kubewire/kube-model/internal'
+import { skippedObjectErrors } from '@kubewire/kube-model/internal'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { ProxyOptions } from './proxy/options.ts'
 
@@ -23,13 +23,13 @@ import type { ProxyOptions } from './proxy/options.ts'
  */
 export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): BuiltRuleset {
   const built = createRulesetBuilder().build(snapshot, options)
-  const problems = [...unaddressedServices(snapshot), ...skippedObjects(snapshot)]
+  const problems = [...missingClusterIpProblems(snapshot), ...skippedObjectErrors(snapshot)]
   return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
 }
 
 /** Returns a warning for each Service whose `spec.clusterIP` is unset. ExternalName Services need no address. */
-export function unaddressedServices({ services }: ProxySnapshot): readonly Problem[] {
-  const unaddressed = [...services].filter(lacksAddress).sort(compareObjects)
+export function missingClusterIpProblems({ services }: ProxySnapshot): readonly Problem[] {
+  const unaddressed = [...services].filter(lacksClusterIp).sort(compareObjects)
   return unaddressed.map(
     (service): Problem => ({
       code: 'IPT_SERVICE_NO_ADDRESS',
@@ -42,6 +42,6 @@ export function unaddressedServices({ services }: ProxySnapshot): readonly Probl
   )
 }
 
-function lacksAddress({ spec }: Service): boolean {
+function lacksClusterIp({ spec }: Service): boolean {
   return !spec?.clusterIP && spec?.type !== 'ExternalName'
 }

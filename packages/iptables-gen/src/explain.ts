@@ -12,7 +12,7 @@ import { LimitError } from '@kubewire/kube-model/internal'
 import { matchDefinition } from './match/registry.ts'
 import type { PacketState } from './packet.ts'
 import type { Rule } from './ruleset/rule.ts'
-import { type Outcome, type Trace, type TraceStep, unmodelledTarget } from './simulate/trace.ts'
+import { type Outcome, type Trace, type TraceStep, unmodelledTargetPrefix } from './simulate/trace.ts'
 import { targetDefinition } from './target/registry.ts'
 
 const maxSteps = 20_000
@@ -34,7 +34,7 @@ export function explainPacket(trace: Trace): Explanation {
     where: `${protocol} ${from} → ${to}`,
     what: summary === '' ? 'nothing is known' : summary,
     ...(trace.isCut ? { why: 'too many matches are unknown; some paths were not followed' } : {}),
-    steps: nestUnderJumps(linesFrom(trace.outcomes, 0)),
+    steps: nestUnderJumps(buildLinesFrom(trace.outcomes, 0)),
   }
 }
 
@@ -42,50 +42,52 @@ export function explainPacket(trace: Trace): Explanation {
 function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
   const assumptionsByResult = groupAssumptions(outcomes)
   const descriptions: string[] = []
-  const stated = new Set<string>()
-  for (const [result, { common, fewest }] of assumptionsByResult) {
+  const statedAssumptions = new Set<string>()
+  for (const [result, { commonAssumptions, fewestAssumptions }] of assumptionsByResult) {
     // If the paths share no assumption and other results are possible, show one set of assumptions that leads here.
-    const needsExample = fewest.length > 0 && assumptionsByResult.size > 1
-    if (common.length > 0) descriptions.push(`${result}, assuming ${common.join(' and ')}`)
-    else if (needsExample) descriptions.push(`${result}, assuming for example ${fewest.join(' and ')}`)
+    const needsExample = fewestAssumptions.length > 0 && assumptionsByResult.size > 1
+    if (commonAssumptions.length > 0) descriptions.push(`${result}, assuming ${commonAssumptions.join(' and ')}`)
+    else if (needsExample) descriptions.push(`${result}, assuming for example ${fewestAssumptions.join(' and ')}`)
     else descriptions.push(result)
-    for (const assumption of common) stated.add(assumption)
+    for (const assumption of commonAssumptions) statedAssumptions.add(assumption)
   }
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
-  const unstated = unmodelledTargetAssumptions(outcomes).filter((assumption) => !stated.has(assumption))
-  if (unstated.length > 0) descriptions.push(`something else, unless ${unstated.join(' and ')}`)
+  const unstatedAssumptions = unmodelledTargetAssumptions(outcomes).filter(
+    (assumption) => !statedAssumptions.has(assumption),
+  )
+  if (unstatedAssumptions.length > 0) descriptions.push(`something else, unless ${unstatedAssumptions.join(' and ')}`)
   return descriptions
 }
 
 /** Returns the distinct assumptions of the form "the unmodelled target NAME neither changes nor drops the packet". */
 function unmodelledTargetAssumptions(outcomes: readonly Outcome[]): readonly string[] {
   const distinct = new Set(outcomes.flatMap(({ assumptions }) => assumptions))
-  return [...distinct].filter((assumption) => assumption.startsWith(unmodelledTarget))
+  return [...distinct].filter((assumption) => assumption.startsWith(unmodelledTargetPrefix))
 }
 
 /** The assumptions of the paths that have the same result. */
 interface ResultAssumptions {
   /** The assumptions that all these paths make. */
-  common: readonly string[]
+  commonAssumptions: readonly string[]
   /** The assumptions of the path that makes the fewest. */
-  fewest: readonly string[]
+  fewestAssumptions: readonly string[]
 }
 
 function groupAssumptions(outcomes: readonly Outcome[]): ReadonlyMap<string, ResultAssumptions> {
   const byResult = new Map<string, ResultAssumptions>()
   for (const outcome of outcomes) {
-    const result = summarize(outcome)
+    const result = describeOutcome(outcome)
     const assumptions = [...new Set(outcome.assumptions)]
-    const group = byResult.get(result) ?? { common: assumptions, fewest: assumptions }
-    group.common = group.common.filter((assumption) => assumptions.includes(assumption))
-    if (assumptions.length < group.fewest.length) group.fewest = assumptions
+    const group = byResult.get(result) ?? { commonAssumptions: assumptions, fewestAssumptions: assumptions }
+    group.commonAssumptions = group.commonAssumptions.filter((assumption) => assumptions.includes(assumption))
+    if (assumptions.length < group.fewestAssumptions.length) group.fewestAssumptions = assumptions
     byResult.set(result, group)
   }
   return byResult
 }
 
 /** Describes the outcome in words that complete "The packet …", such as "is dropped". */
-function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
+function describeOutcome({ verdict, packet, rejectsWith, path }: Outcome): string {
   if (verdict === 'drop') return 'is dropped'
   if (verdict === 'reject') return `is rejected${rejectsWith ? ` with ${rejectsWith}` : ''}`
   const source = packet.isSnat ? `from ${packet.snatSource ?? 'an address of this node'}` : 'with its own source'
@@ -94,44 +96,44 @@ function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
     const port = packet.destinationPort === undefined ? '' : `port ${packet.destinationPort} of `
     return `is redirected to ${port}this node ${source}`
   }
-  if (packet.isDnat) return `reaches ${endpointOf(packet)} ${source}`
+  if (packet.isDnat) return `reaches ${printDestination(packet)} ${source}`
   if (path === 'input') return `is delivered to this node ${source}`
   if (packet.snatSource !== undefined) return `continues with source ${packet.snatSource}`
   if (packet.isSnat) return 'continues, masqueraded to an address of this node'
   return `continues untranslated ${source}`
 }
 
-function endpointOf(packet: PacketState): string {
+function printDestination(packet: PacketState): string {
   const { destination, destinationPort } = packet
   return destinationPort === undefined ? destination.text : joinHostPort(destination.text, destinationPort)
 }
 
 /** One line of the explanation, and the trace step that it describes. */
-interface Line {
+interface ExplanationLine {
   readonly step?: TraceStep
   readonly explanation: Explanation
 }
 
 // Returns the steps that all paths share from index `start` on, followed by one subtree for each alternative.
-function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
+function buildLinesFrom(outcomes: readonly Outcome[], start: number): ExplanationLine[] {
   const steps = outcomes[0]?.steps ?? []
   if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
   // Paths share the step objects from before their fork, so steps are compared by identity.
   let end = start
   while (end < steps.length && outcomes.every((outcome) => outcome.steps[end] === steps[end])) end++
   const shared = steps.slice(start, end).map((step) => ({ step, explanation: explainStep(step) }))
-  return [...shared, ...forksAt(outcomes, end)]
+  return [...shared, ...buildForkLines(outcomes, end)]
 }
 
 /** Returns one line for each different step that the paths take at `index`, with the rest of the path below it. */
-function forksAt(outcomes: readonly Outcome[], index: number): Line[] {
-  const lines: Line[] = []
+function buildForkLines(outcomes: readonly Outcome[], index: number): ExplanationLine[] {
+  const lines: ExplanationLine[] = []
   for (const [step, members] of groupBy(outcomes, ({ steps }) => steps[index])) {
     if (step === undefined) {
       // These paths have no more steps, so print their results.
       for (const outcome of members) lines.push({ explanation: explainResult(outcome) })
     } else {
-      const rest = linesFrom(members, index + 1)
+      const rest = buildLinesFrom(members, index + 1)
       lines.push({ step, explanation: { ...explainStep(step), steps: nestUnderJumps(rest) } })
     }
   }
@@ -143,7 +145,7 @@ function forksAt(outcomes: readonly Outcome[], index: number): Line[] {
  *
  * @param onlyChain - stops at the first line of another chain, and leaves the rest to the caller
  */
-function nestUnderJumps(lines: Line[], onlyChain?: string): Explanation[] {
+function nestUnderJumps(lines: ExplanationLine[], onlyChain?: string): Explanation[] {
   const nested: Explanation[] = []
   while (lines[0] !== undefined) {
     const { step, explanation } = lines[0]
@@ -162,7 +164,7 @@ function explainResult(outcome: Outcome): Explanation {
   const { assumptions, probability } = outcome
   // A probability is relative to the paths with the same assumptions, so the total over all paths can exceed 1.
   const why = assumptions.length === 0 ? {} : { why: `assuming ${[...new Set(assumptions)].join(' and ')}` }
-  return { where: 'result', what: summarize(outcome), ...why, probability }
+  return { where: 'result', what: describeOutcome(outcome), ...why, probability }
 }
 
 function explainStep(step: TraceStep): Explanation {
@@ -172,7 +174,7 @@ function explainStep(step: TraceStep): Explanation {
   if (step.rule === undefined) return { where, what: 'the policy drops the packet' }
   const { rule } = step
   const what = rule.target === undefined ? 'counts the packet' : targetDefinition(rule.target).describe(rule.target)
-  const conditions = conditionsOf(rule)
+  const conditions = describeConditions(rule)
   const assumed = step.assumes?.length ? `assuming ${step.assumes.join(' and ')}` : ''
   const why = [conditions, assumed].filter((part) => part !== '').join('; ')
   const origin = originOf(rule)
@@ -187,7 +189,7 @@ function explainStep(step: TraceStep): Explanation {
   }
 }
 
-function conditionsOf(rule: Rule): string {
+function describeConditions(rule: Rule): string {
   const comment = rule.matches.find((match) => match.kind === 'comment')
   const others = rule.matches
     // The comment is appended below, and a `statistic` match is shown as the step's probability.
@@ -201,7 +203,7 @@ function conditionsOf(rule: Rule): string {
 
 function describeChange(before: PacketState, after: PacketState): string | undefined {
   if (!before.isRedirected && after.isRedirected) return 'dst becomes this node'
-  if (!before.isDnat && after.isDnat) return `dst ${endpointOf(before)} → ${endpointOf(after)}`
+  if (!before.isDnat && after.isDnat) return `dst ${printDestination(before)} → ${printDestination(after)}`
   if (!before.isSnat && after.isSnat) return `src becomes ${after.snatSource ?? 'this node'}`
   if (before.mark !== after.mark) return `mark 0x${before.mark.toString(16)} → 0x${after.mark.toString(16)}`
   return undefined

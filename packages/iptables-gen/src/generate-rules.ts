@@ -15,17 +15,17 @@ import {
   type Service,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { copyKnownOptions, misspeltOptions } from '@kubewire/kube-model/internal'
+import { copyKnownOptions, misspeltOptionWarnings } from '@kubewire/kube-model/internal'
 import {
-  completeProblems,
+  addWarningsAndPositions,
   type DecodedFields,
+  findMisplacedProtections,
   indexObjects,
-  lostProtections,
   type ProtectionCheck,
-  type ReadObjects,
+  type ReadObjectsResult,
   readObjects,
 } from '@kubewire/kube-model/internal/input'
-import { unaddressedServices } from './build-ruleset-once.ts'
+import { missingClusterIpProblems } from './build-ruleset-once.ts'
 import { isNftRuleset } from './nftables/parse-ruleset.ts'
 import type { BuiltRuleset } from './proxy/build-ruleset.ts'
 import type { LocalDetector } from './proxy/local-traffic.ts'
@@ -76,7 +76,7 @@ const optionNames: readonly string[] =
   nodePortAddresses localhostNodePorts dropsInvalid nfacct allowsExternalIps largeClusterEndpoints digest`.split(/\s+/)
 
 /** The parsed input and the engine behind each result, for reuse when the result is passed as `previous`. */
-const previousState = new WeakMap<GeneratedRules, { readonly input: ReadObjects; readonly engine: RulesEngine }>()
+const stateByResult = new WeakMap<GeneratedRules, { readonly input: ReadObjectsResult; readonly engine: RulesEngine }>()
 
 /**
  * Generates kube-proxy's rules for Services and EndpointSlices, including the jumps from the built-in chains. It does
@@ -108,35 +108,40 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   if (mode !== 'iptables' && mode !== 'nftables')
     throw new Error(`expected iptables or nftables as mode, got ${quoteFound(mode)}`)
   if (family !== 4 && family !== 6) throw new Error(`expected the number 4 or 6 as family, got ${quoteFound(family)}`)
-  const proxy = proxyOptions({
+  const resolvedOptions = proxyOptions({
     family,
     nodeName,
-    ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
+    ...(clusterCidr && { detector: parseClusterCidrDetector(clusterCidr, family) }),
     ...copyKnownOptions(otherOptions, optionNames),
   })
-  const reusable = previous && previousState.get(previous)
+  const previousRun = previous && stateByResult.get(previous)
   // Parse and validate the objects. A "protection" is a field that restricts access, here `loadBalancerSourceRanges`.
   // If it is misspelt or misplaced, `readObjects` skips the Service instead of leaving it open to all clients.
-  const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, reusable?.input)
+  const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, previousRun?.input)
   const snapshot = indexObjects(input.objects)
-  const engineOptions = { ...proxy, serviceCidrs: serviceCidrsOf(snapshot, family) }
+  const engineOptions = { ...resolvedOptions, serviceCidrs: serviceCidrsOf(snapshot, family) }
   // An engine builds and prints the rules, and caches them for one set of options.
   const engine =
-    reusable && deepEqual(reusable.engine.options, engineOptions) ? reusable.engine : createRulesEngine(engineOptions)
-  const built = engine.build(snapshot)
-  const printed = mode === 'nftables' ? forNftables(engine, built, installed) : forIptables(engine, built, installed)
-  // `completeProblems` adds line numbers, and the API validation warnings that this list does not already cover.
-  const problems = completeProblems(input, [
+    previousRun && deepEqual(previousRun.engine.options, engineOptions)
+      ? previousRun.engine
+      : createRulesEngine(engineOptions)
+  const builtRuleset = engine.build(snapshot)
+  const printed =
+    mode === 'nftables'
+      ? printNftablesRules(engine, builtRuleset, installed)
+      : printIptablesRules(engine, builtRuleset, installed)
+  // `addWarningsAndPositions` adds line numbers, and the API validation warnings that this list does not already cover.
+  const problems = addWarningsAndPositions(input, [
     ...input.problems,
-    ...misspeltOptions(options, optionNames, 'IPT_OPTION_UNKNOWN'),
-    ...built.problems,
-    ...unaddressedServices(snapshot),
-    ...missingEndpoints(built.ports, snapshot, proxy),
-    ...rangesOfOtherFamily(built.ports, snapshot, family),
+    ...misspeltOptionWarnings(options, optionNames, 'IPT_OPTION_UNKNOWN'),
+    ...builtRuleset.problems,
+    ...missingClusterIpProblems(snapshot),
+    ...missingEndpointWarnings(builtRuleset.ports, snapshot, resolvedOptions),
+    ...sourceRangeFamilyWarnings(builtRuleset.ports, snapshot, family),
     ...printed.problems,
   ])
   const result = { ...printed, problems }
-  previousState.set(result, { input, engine })
+  stateByResult.set(result, { input, engine })
   return result
 }
 
@@ -148,44 +153,46 @@ function serviceCidrsOf({ serviceCidrs }: ClusterSnapshot, family: IpFamily): Ci
     .filter((cidr) => cidr.family === family)
 }
 
-function forIptables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
-  const { value: text, problems } = engine.printIptables(built, installed)
+function printIptablesRules(engine: RulesEngine, builtRuleset: BuiltRuleset, installed: string): GeneratedRules {
+  const { value: text, problems } = engine.printIptables(builtRuleset, installed)
   const program = engine.options.family === 4 ? 'iptables-restore' : 'ip6tables-restore'
   return { text, command: [program, '--noflush', '--wait'], problems }
 }
 
-function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
+function printNftablesRules(engine: RulesEngine, builtRuleset: BuiltRuleset, installed: string): GeneratedRules {
   // Keeping session affinity needs the installed table, which only the output of `nft list ruleset` provides.
   const isOtherFormat = installed.trim() !== '' && !isNftRuleset(installed)
-  const problems = isOtherFormat ? lostAffinityWarnings(built.ports) : []
-  return { text: engine.printNftables(built, installed), command: ['nft', '-f', '-'], problems }
+  const problems = isOtherFormat ? lostAffinityWarnings(builtRuleset.ports) : []
+  return { text: engine.printNftables(builtRuleset, installed), command: ['nft', '-f', '-'], problems }
 }
 
 /**
  * Detects a `loadBalancerSourceRanges` that is misplaced, misspelt or blank, which would leave the Service open to all
- * clients. It is called for objects of every kind. `given` is the caller's object, and `decoded` the result of
+ * clients. It is called for objects of every kind. `rawService` is the caller's object, and `decoded` the result of
  * validating it.
  */
-function findSourceRangeProblems(decoded: DecodedFields, given: Service): ProtectionCheck | undefined {
+function findSourceRangeProblems(decoded: DecodedFields, rawService: Service): ProtectionCheck | undefined {
   const service: Service = decoded.object
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
-  // Validation removes null fields from `service`, so a key without a value remains only in `given`.
+  // Validation removes null fields from `service`, so a key without a value remains only in `rawService`.
   const isProtected = service.spec?.[key] !== undefined
   // Such a key suggests a forgotten list only in a handwritten manifest, which is a plain object without a UID.
   // Instances of @kubernetes/client-node's classes, and copies of them, have every key whether or not it was set.
-  const isHandwritten = given.spec?.constructor === Object && service.metadata?.uid === undefined
-  const hasKeyWithoutValue = isHandwritten && key in (given.spec ?? {}) && !isProtected
-  // `misfits` are values of the wrong type. One of them may be why the list is missing, so it is not reported as blank.
-  const hasTypeErrors = decoded.misfits.length > 0
+  const isHandwritten = rawService.spec?.constructor === Object && service.metadata?.uid === undefined
+  const hasKeyWithoutValue = isHandwritten && key in (rawService.spec ?? {}) && !isProtected
+  // `typeErrors` are values of the wrong type. One of them may be why the list is missing, so it is not reported as blank.
+  const hasTypeErrors = decoded.typeErrors.length > 0
   const isBlank = hasKeyWithoutValue && !hasTypeErrors && service.spec?.type === 'LoadBalancer'
-  const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
-  // `lostProtections` finds the key if it is misspelt, or anywhere other than directly under `spec`.
-  return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
+  const warnings = isBlank
+    ? [unrestrictedAccessWarning(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')]
+    : []
+  // `findMisplacedProtections` finds the key if it is misspelt, or anywhere other than directly under `spec`.
+  return { isProtected, misplacedProtections: findMisplacedProtections(decoded, ['spec'], [key]), warnings }
 }
 
 /** Returns the warning that a Service is unrestricted. `client` completes the sentence "every … is admitted". */
-function openToAll(object: Problem['object'], message: string, client: string): Problem {
+function unrestrictedAccessWarning(object: Problem['object'], message: string, client: string): Problem {
   const fallback = `every ${client} is admitted, as by kube-proxy`
   return {
     code: 'IPT_SOURCE_RANGE',
@@ -197,21 +204,27 @@ function openToAll(object: Problem['object'], message: string, client: string): 
   }
 }
 
-function podNetwork(text: string, family: IpFamily): LocalDetector {
+function parseClusterCidrDetector(text: string, family: IpFamily): LocalDetector {
   const cidr = parseCidr(text)
   if (cidr?.family !== family) throw new Error(`expected an IPv${family} CIDR as clusterCidr, got ${quoteFound(text)}`)
   return { kind: 'cidr', cidr }
 }
 
 /** Warns about Services that have no endpoints because the caller omitted their EndpointSlices or `nodeName`. */
-function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot, options: ProxyOptions): Problem[] {
-  const withSlices = new Set([...snapshot.endpointSlices].map((slice) => sliceServiceKey(slice, options.family)))
+function missingEndpointWarnings(
+  ports: readonly PortView[],
+  snapshot: ClusterSnapshot,
+  options: ProxyOptions,
+): Problem[] {
+  const servicesWithSlices = new Set(
+    [...snapshot.endpointSlices].map((slice) => sliceServiceKey(slice, options.family)),
+  )
   const problems: Problem[] = []
   const warn = (object: Problem['object'], message: string, fallback: string): void => {
     problems.push({ code: 'IPT_SERVICE_NO_ENDPOINTS', severity: 'warning', object, path: '', message, fallback })
   }
-  for (const [key, { service, isInternalLocal, isExternalLocal }] of byService(ports)) {
-    if (!withSlices.has(key)) {
+  for (const [key, { service, isInternalLocal, isExternalLocal }] of onePortPerService(ports)) {
+    if (!servicesWithSlices.has(key)) {
       const message = `pass its IPv${options.family} EndpointSlices too, labelled kubernetes.io/service-name=${service.name}`
       warn(service, message, 'connections are rejected')
     } else if ((isInternalLocal || isExternalLocal) && options.nodeName === '') {
@@ -225,24 +238,28 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
  * Warns about load balancers whose source ranges are all of the other IP family. COMPAT: kube-proxy ignores those
  * ranges, and treats the resulting empty list as no restriction.
  */
-function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
+function sourceRangeFamilyWarnings(
+  ports: readonly PortView[],
+  { services }: ClusterSnapshot,
+  family: IpFamily,
+): Problem[] {
   // `facts` are a port's settings from its Service. `vips` are the load balancer IPs, which are the only addresses that
   // source ranges restrict.
   const loadBalancerPorts = ports.filter(({ facts: portInfo }) => portInfo.vips.length > 0)
   const problems: Problem[] = []
-  for (const { service, sourceRanges: effectiveRanges } of byService(loadBalancerPorts).values()) {
+  for (const { service, sourceRanges: effectiveRanges } of onePortPerService(loadBalancerPorts).values()) {
     const specRanges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
     const hasOnlyOtherFamily =
       specRanges.length > 0 && specRanges.every((text) => (text.includes(':') ? 6 : 4) !== family)
     if (hasOnlyOtherFamily && effectiveRanges.length === 0)
-      problems.push(openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`))
+      problems.push(unrestrictedAccessWarning(service, `none of the ranges is IPv${family}`, `IPv${family} client`))
   }
   return problems
 }
 
 /** Warns about each Service with session affinity, which is lost when the table is replaced. */
 function lostAffinityWarnings(ports: readonly PortView[]): Problem[] {
-  return [...byService(ports).values()]
+  return [...onePortPerService(ports).values()]
     .filter(({ affinitySeconds }) => affinitySeconds !== undefined)
     .map(({ service }) => ({
       code: 'IPT_INSTALLED_FORMAT',
@@ -255,6 +272,6 @@ function lostAffinityWarnings(ports: readonly PortView[]): Problem[] {
 }
 
 /** Returns one port of each Service, by `namespace/name`, for checks of settings that all its ports share. */
-function byService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortInfo> {
+function onePortPerService(ports: readonly PortView[]): ReadonlyMap<string, ServicePortInfo> {
   return new Map(ports.map(({ facts: portInfo }) => [objectKey(portInfo.namespace, portInfo.serviceName), portInfo]))
 }

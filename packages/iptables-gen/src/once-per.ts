@@ -4,7 +4,7 @@
  * Wraps `compute` so that it runs once for each key object, unless it returns `undefined`. A result is kept
  * until its key is garbage-collected.
  */
-export function oncePer<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+export function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>()
   return (key) => {
     const cached = values.get(key)

@@ -108,7 +108,7 @@ export function isLocalAddress(machine: Machine, ip: Ip): boolean {
 }
 
 /** Reports whether the packet, in its current state, will be delivered to this host. */
-export function isForThisMachine(packet: PacketState): boolean {
+export function isDeliveredLocally(packet: PacketState): boolean {
   return (
     packet.isRedirected === true || packet.proxyPort !== undefined || isLocalAddress(packet.machine, packet.destination)
   )
@@ -118,7 +118,7 @@ export function isForThisMachine(packet: PacketState): boolean {
  * Returns the result of a match that depends on `condition`: `value` if the simulator may assume the condition
  * (`Machine.presumes`), and otherwise `undefined`, which means unknown.
  */
-export function presuming(packet: PacketState, condition: Presumption, value: boolean): boolean | undefined {
+export function resultIfPresumed(packet: PacketState, condition: Presumption, value: boolean): boolean | undefined {
   return packet.machine.presumes?.includes(condition) ? value : undefined
 }
 
@@ -130,13 +130,13 @@ export function hasSourcePortIn(packet: PacketState, first: number, last: number
   if (packet.sourcePort !== undefined) return packet.sourcePort >= first && packet.sourcePort <= last
   // An unspecified port may be assumed to be ephemeral. That decides only a range with all ephemeral ports or none.
   const excludesEphemeralPorts = last < ephemeralPorts.first || first > ephemeralPorts.last
-  if (excludesEphemeralPorts) return presuming(packet, 'ephemeral-port', false)
+  if (excludesEphemeralPorts) return resultIfPresumed(packet, 'ephemeral-port', false)
   const coversEphemeralPorts = first <= ephemeralPorts.first && last >= ephemeralPorts.last
-  return coversEphemeralPorts ? presuming(packet, 'ephemeral-port', true) : undefined
+  return coversEphemeralPorts ? resultIfPresumed(packet, 'ephemeral-port', true) : undefined
 }
 
 /** Reports whether the packet matches one state of `-m conntrack --ctstate`. */
-export function isInState(packet: PacketState, state: string): boolean {
+export function matchesConntrackState(packet: PacketState, state: string): boolean {
   if (packet.isUntracked) return state === 'UNTRACKED'
   // Before conntrack has seen a packet, it has no entry, which the kernel reports as INVALID.
   if (packet.isBeforeTracking) return state === 'INVALID'

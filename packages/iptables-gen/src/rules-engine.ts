@@ -1,16 +1,16 @@
 // Builds kube-proxy's iptables or nftables rules and prints them, for the library function `generateRules`. That
 // function may have to print all rules in each call, so a Service's rules and their text are cached here until the
 // Service changes. The daemon, kube-proxy-ts, uses the same builder and planners without this cache, because it prints
-// only differences. `oncePer` is the cache: it memoizes a function by the identity of its argument.
+// only differences. `memoizeByIdentity` is the cache: it memoizes a function by the identity of its argument.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
 import type { NftOptions } from './nftables/nft-options.ts'
 import { createCachingLoadPrinter } from './nftables/plan-load.ts'
 import { planNftReload } from './nftables/plan-reload.ts'
-import { oncePer } from './once-per.ts'
+import { memoizeByIdentity } from './once-per.ts'
 import { planRestore, type TableEdit } from './plan/plan.ts'
-import { printEdit } from './plan/print-step.ts'
+import { printTableEditParts } from './plan/print-step.ts'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { Chain } from './ruleset/chain.ts'
 import { type PartGenerator, PartTable, type TablePart } from './ruleset/part-table.ts'
@@ -38,18 +38,18 @@ export interface RulesEngine {
 export function createRulesEngine(options: NftOptions): RulesEngine {
   const { family } = options
   const builder = createRulesetBuilder()
-  const tableOf = createCachingTableBuilder(options)
+  const buildNftTable = createCachingTableBuilder(options)
   const printLoad = createCachingLoadPrinter(family)
   // Use `join`, because a string built by appending retains all its pieces in memory.
-  const printChain = oncePer(({ name, rules }: Chain) =>
+  const printChain = memoizeByIdentity(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
   // A `PartTable` is an iptables table that stores one "part" for each Service instead of rules. On each read, its
   // generator creates the Service's own chains and its rules in shared chains. `withCache` memoizes both.
-  const withCache = oncePer((generator: PartGenerator<TablePart>) => ({
+  const withCache = memoizeByIdentity((generator: PartGenerator<TablePart>) => ({
     ...generator,
-    ownChains: oncePer(generator.ownChains),
-    sharedRules: oncePer(generator.sharedRules),
+    generateOwnChains: memoizeByIdentity(generator.generateOwnChains),
+    generateSharedRules: memoizeByIdentity(generator.generateSharedRules),
   }))
   const withCachedRules = (ruleset: Ruleset): Ruleset => {
     const tables = Object.entries(ruleset.tables).map(([name, table]) => [
@@ -61,32 +61,32 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printTableEdit = (edit: TableEdit): string => {
     const maxRulesPerChunk = Number.POSITIVE_INFINITY
     let text = ''
-    for (const chunk of printEdit(edit, family, maxRulesPerChunk, printChain)) text += chunk.text
+    for (const chunk of printTableEditParts(edit, family, maxRulesPerChunk, printChain)) text += chunk.text
     // Omit an edit that has no commands. `planRestore` can return one, because it only estimates the number of rules.
     return text === `*${edit.table}\nCOMMIT\n` ? '' : text
   }
   // Whether the previous build, if any, had more than `options.largeClusterEndpoints` endpoints. Above that threshold,
   // kube-proxy omits the `-m comment` of per-endpoint rules.
-  let wasLarge: boolean | undefined
+  let wasLargeCluster: boolean | undefined
   return {
     options,
     build(snapshot) {
       const built = builder.build(snapshot, options)
       // Rebuild everything when the cluster crosses that threshold. Otherwise the rules of unchanged Services would
       // keep or omit their comments as before.
-      const rewritesAll = wasLarge !== undefined && wasLarge !== built.isLargeCluster
-      wasLarge = built.isLargeCluster
+      const rewritesAll = wasLargeCluster !== undefined && wasLargeCluster !== built.isLargeCluster
+      wasLargeCluster = built.isLargeCluster
       return rewritesAll ? builder.build(snapshot, options, { rewritesAll }) : built
     },
     printIptables({ ruleset }, installed) {
-      const unprinted = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
-      if (unprinted !== undefined)
-        throw new Error(`installed lacks the table ${unprinted}: iptables-save cannot print it`)
+      const unprintedTable = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
+      if (unprintedTable !== undefined)
+        throw new Error(`installed lacks the table ${unprintedTable}: iptables-save cannot print it`)
       const saved = parseSave(installed, { family })
       // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
       const [transaction] = planRestore(saved.value, withCachedRules(ruleset), { backend: 'legacy' })
       return { value: (transaction?.edits ?? []).map(printTableEdit).join(''), problems: saved.problems }
     },
-    printNftables: ({ ports }, installed) => planNftReload(installed, tableOf(ports), printLoad),
+    printNftables: ({ ports }, installed) => planNftReload(installed, buildNftTable(ports), printLoad),
   }
 }

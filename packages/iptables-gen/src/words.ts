@@ -31,11 +31,11 @@ export function splitWords(line: string): string[] {
   return args
 }
 
-const plainArgument = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
+const unquotedArgumentPattern = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
-/** Returns the argument unchanged if it matches `plainArgument`, and otherwise quotes it with `forceQuotes`. */
+/** Returns the argument unchanged if it matches `unquotedArgumentPattern`, and otherwise quotes it with `forceQuotes`. */
 export function quoteArgument(arg: string): string {
-  return plainArgument.test(arg) ? arg : forceQuotes(arg)
+  return unquotedArgumentPattern.test(arg) ? arg : forceQuotes(arg)
 }
 
 const needsEscaping = /[\u0000-\u001f\u007f"'\\]/

@@ -6,7 +6,7 @@ import { type KubeObject, keyOf } from './objects/meta.ts'
 import { withDefaultNamespace } from './objects/scope.ts'
 
 /** The current apiVersion of each built-in kind that this project analyses. */
-export const builtInVersions: ReadonlyMap<string, string> = byKind({
+export const builtInApiVersions: ReadonlyMap<string, string> = invertKindTable({
   v1: 'ConfigMap Endpoints Namespace Node Pod ReplicationController Secret Service',
   'apps/v1': 'DaemonSet Deployment ReplicaSet StatefulSet',
   'batch/v1': 'CronJob Job',
@@ -15,14 +15,14 @@ export const builtInVersions: ReadonlyMap<string, string> = byKind({
 })
 
 /** The current apiVersions of the built-in kinds, and of ServiceImport of the Multi-Cluster Services API. */
-const knownVersions = new Map([...builtInVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
+const apiVersionByKind = new Map([...builtInApiVersions, ['ServiceImport', 'multicluster.x-k8s.io/v1alpha1']])
 
 /**
  * Reports whether an object is a custom resource that only shares its kind with a built-in one. A removed or misspelt
  * Kubernetes API group does not count as a custom group.
  */
-export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
-  const currentVersion = knownVersions.get(kind)
+export function isCustomWithBuiltInKind({ apiVersion, kind = '' }: KubeObject): boolean {
+  const currentVersion = apiVersionByKind.get(kind)
   if (currentVersion === undefined) return false
   if (typeof apiVersion !== 'string' || apiVersion === currentVersion) return false
   const group = groupOf(apiVersion)
@@ -46,12 +46,12 @@ function isTypoOf(group: string, expectedGroup: string): boolean {
 }
 
 /**
- * Returns a key that identifies an object by group, kind, namespace and name. The group of a kind in `knownVersions`
- * is left empty unless `isOtherGroup` holds, so that such an object has the same key with or without `apiVersion`.
+ * Returns a key that identifies an object by group, kind, namespace and name. The group of a kind in `apiVersionByKind`
+ * is left empty unless `isCustomWithBuiltInKind` holds, so that such an object has the same key with or without `apiVersion`.
  */
-export function identityOf(object: KubeObject): string {
+export function objectIdentityKey(object: KubeObject): string {
   const { apiVersion, kind = '' } = object
-  const isBuiltIn = knownVersions.has(kind) && !isOtherGroup(object)
+  const isBuiltIn = apiVersionByKind.has(kind) && !isCustomWithBuiltInKind(object)
   return `${isBuiltIn ? '' : groupOf(String(apiVersion))} ${kind} ${keyOf(withDefaultNamespace(object))}`
 }
 
@@ -61,7 +61,7 @@ export function groupOf(apiVersion: string): string {
 }
 
 /** Inverts a table of space-separated kinds: `{ v1: 'Pod Node' }` gives a map from `Pod` and `Node` to `v1`. */
-export function byKind(table: { readonly [value: string]: string }): ReadonlyMap<string, string> {
+export function invertKindTable(table: { readonly [value: string]: string }): ReadonlyMap<string, string> {
   return new Map(
     Object.entries(table).flatMap(([value, kinds]) => kinds.split(' ').map((kind) => [kind, value] as const)),
   )

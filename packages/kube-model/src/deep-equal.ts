@@ -16,19 +16,19 @@ export function deepEqual(a: unknown, b: unknown): boolean {
     return b instanceof Map && a.size === b.size && [...a].every(([k, v]) => b.has(k) && deepEqual(v, b.get(k)))
   if (a instanceof Set) return b instanceof Set && a.size === b.size && [...a].every((v) => b.has(v))
   if (b instanceof Uint8Array || b instanceof Date || b instanceof Map || b instanceof Set) return false
-  return equalRecords(a as Plain, b as Plain)
+  return equalRecords(a as PlainRecord, b as PlainRecord)
 }
 
-type Plain = Readonly<Record<string, unknown>>
+type PlainRecord = Readonly<Record<string, unknown>>
 
-function equalRecords(a: Plain, b: Plain): boolean {
+function equalRecords(a: PlainRecord, b: PlainRecord): boolean {
   for (const key of Object.keys(a)) if (a[key] !== undefined && !deepEqual(a[key], ownValue(b, key))) return false
   for (const key of Object.keys(b)) if (b[key] !== undefined && ownValue(a, key) === undefined) return false
   return true
 }
 
 // Ignores inherited properties such as `constructor`, which every object has.
-function ownValue(record: Plain, key: string): unknown {
+function ownValue(record: PlainRecord, key: string): unknown {
   return Object.hasOwn(record, key) ? record[key] : undefined
 }
 

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { followDirectories } from './follow-directories.ts'
+import { watchDirectories } from './follow-directories.ts'
 
 function follow() {
   const state = { directories: ['a', 'gone'], watches: new Map(), timers: new Set(), reads: 0 }
-  const followed = followDirectories({
+  const followed = watchDirectories({
     pollMs: 2000,
     settleMs: 50,
     read: async () => ({ value: undefined, directories: state.directories }),
@@ -30,8 +30,8 @@ function follow() {
 }
 
 it('reads soon after a change, and further changes do not put that off', async () => {
-  const { started, state, delays } = follow()
-  await started
+  const { firstRead, state, delays } = follow()
+  await firstRead
   expect(delays()).toEqual([2000])
   state.watches.get('a').onChange()
   const [timer] = state.timers
@@ -40,16 +40,16 @@ it('reads soon after a change, and further changes do not put that off', async (
 })
 
 it('reads again after a change during a read', async () => {
-  const { started, state, delays, fire } = follow()
-  await started
+  const { firstRead, state, delays, fire } = follow()
+  await firstRead
   fire()
   state.watches.get('a').onChange()
   await expect.poll(delays).toEqual([50])
 })
 
 it('follows the directories of the last read, and renews a watch that failed', async () => {
-  const { started, state, fire } = follow()
-  await started
+  const { firstRead, state, fire } = follow()
+  await firstRead
   state.watches.get('a').fail()
   state.directories = ['a', 'b']
   fire()
@@ -60,8 +60,8 @@ it('follows the directories of the last read, and renews a watch that failed', a
 })
 
 it('leaves nothing behind when it is closed during a read', async () => {
-  const { started, close, state } = follow()
+  const { firstRead, close, state } = follow()
   close()
-  await started
+  await firstRead
   expect([state.reads, state.timers.size, state.watches.size]).toEqual([0, 0, 0])
 })

@@ -7,8 +7,8 @@ interface Watcher {
   on(event: 'error', listener: () => void): unknown
 }
 
-/** The options of `followDirectories`. */
-export interface FollowDirectoriesOptions<T> {
+/** The options of `watchDirectories`. */
+export interface WatchDirectoriesOptions<T> {
   /** Reads the files, and returns the directories to watch until the next read. Calls never overlap. */
   read(): Promise<{ readonly value: T; readonly directories: readonly string[] }>
   /** Receives the result of each read. It is not called after `close`. */
@@ -23,11 +23,11 @@ export interface FollowDirectoriesOptions<T> {
 }
 
 /**
- * Starts the read loop. `started` settles after the first read. `options.read` must handle its own errors, because a
+ * Starts the read loop. `firstRead` settles after the first read. `options.read` must handle its own errors, because a
  * rejection ends the loop.
  */
-export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
-  readonly started: Promise<void>
+export function watchDirectories<T>(options: WatchDirectoriesOptions<T>): {
+  readonly firstRead: Promise<void>
   close(): void
 } {
   const { pollMs, settleMs } = options
@@ -81,7 +81,7 @@ export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
   }
 
   return {
-    started: read(),
+    firstRead: read(),
     close() {
       isClosed = true
       cancelTimer?.()

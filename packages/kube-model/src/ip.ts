@@ -47,8 +47,8 @@ export function parseIp(text: string): Ip | undefined {
  */
 export function parseIpSloppy(text: string): Ip | undefined {
   // Try a plain IPv4 address first. It is the common case, and then needs none of the `includes` calls below.
-  const plain = parseIp4(text)
-  if (plain !== undefined || text.includes('/') || text.includes('%')) return plain
+  const ipv4 = parseIp4(text)
+  if (ipv4 !== undefined || text.includes('/') || text.includes('%')) return ipv4
   if (!text.includes(':')) return parseIp4(text.replaceAll(/(^|\.)0+(?=[0-9])/g, '$1'))
   const strict = parseIp6(text)
   if (strict) return strict

@@ -3,7 +3,7 @@
 
 import { decodeDocuments } from './decode/decode-documents.ts'
 import type { FieldPath, RepeatedKey } from './decode/document.ts'
-import { pasteHint } from './decode/paste-hint.ts'
+import { pasteArtifactHint } from './decode/paste-hint.ts'
 import type { KubeObject } from './objects/meta.ts'
 import type { Position, Problem } from './problem.ts'
 
@@ -48,17 +48,17 @@ export function parseManifests(text: string, fileName: string): Manifests {
   // A suffix for syntax errors that names a likely cause, such as a pasted Markdown code fence, or the empty string. It
   // is computed at the first error.
   let hint: string | undefined
-  const positionAt = positionFinder(source, fileName)
+  const positionAt = createPositionFinder(source, fileName)
   for (const document of decodeDocuments(source)) {
     const position = positionAt(document.offset)
     if ('error' in document) {
-      hint ??= pasteHint(source)
+      hint ??= pasteArtifactHint(source)
       problems.push(manifestProblem('MODEL_YAML', `expected YAML or JSON: ${document.error}${hint}`, position))
       continue
     }
     const { offsetOf } = document
     const items = flattenLists(document.value, [])
-    const repeated = groupByItem(document.repeatedKeys?.() ?? [], items)
+    const repeated = groupRepeatedKeysByItem(document.repeatedKeys?.() ?? [], items)
     for (const { item, listPath } of items) {
       const duplicateKeys = repeated.get(listPath.join())?.map(({ path, offset, earlierOffset }) => ({
         path,
@@ -79,7 +79,7 @@ export function parseManifests(text: string, fileName: string): Manifests {
  * Returns a function that converts an offset to a line and column. Lines are indexed lazily, up to the requested
  * offset.
  */
-function positionFinder(text: string, file: string): (offset: number) => Position {
+function createPositionFinder(text: string, file: string): (offset: number) => Position {
   // The offsets at which lines start. Infinity marks the end of the text.
   const lineStarts = [0]
   return (offset) => {
@@ -135,7 +135,7 @@ function flattenLists(
  * Groups duplicate keys by the list item that contains them, with paths relative to that item. The map's keys are the
  * items' joined `listPath`, such as `items,2`. Duplicates in the `List` itself are assigned to its first item.
  */
-function groupByItem(
+function groupRepeatedKeysByItem(
   keys: readonly RepeatedKey[],
   items: readonly { readonly listPath: FieldPath }[],
 ): ReadonlyMap<string, readonly RepeatedKey[]> {

@@ -4,10 +4,10 @@
  * Returns the known word with the smallest edit distance to `word`, if that is at most `maxEdits` and less than the
  * known word's length. The first one wins a tie.
  */
-export function nearestWord(word: string, known: readonly string[], maxEdits = 2): string | undefined {
+export function nearestWord(word: string, candidates: readonly string[], maxEdits = 2): string | undefined {
   let best: string | undefined
   let minDistance = maxEdits + 1
-  for (const candidate of known) {
+  for (const candidate of candidates) {
     // The distance is at least the difference in length.
     if (Math.abs(word.length - candidate.length) >= minDistance) continue
     const distance = editDistance(word, candidate)

@@ -5,23 +5,23 @@ import { nearestWord } from './nearest-word.ts'
 import type { Problem } from './problem.ts'
 
 /** Removes the options whose value is `undefined`, which would otherwise override their defaults in a spread. */
-export function definedOptions<T extends object>(options: T | undefined): T {
+export function withoutUndefined<T extends object>(options: T | undefined): T {
   return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined)) as T
 }
 
 /**
- * Returns a deep copy of the options named in `known`. A generator keeps the copy to detect changed options on its next
+ * Returns a deep copy of the options named in `knownNames`. A generator keeps the copy to detect changed options on its next
  * call, which then works even if the caller mutates and reuses its object.
  */
-export function copyKnownOptions<T extends object>(options: T, known: readonly string[]): T {
-  return copyOf(Object.fromEntries(Object.entries(options).filter(([name]) => known.includes(name)))) as T
+export function copyKnownOptions<T extends object>(options: T, knownNames: readonly string[]): T {
+  return deepCopy(Object.fromEntries(Object.entries(options).filter(([name]) => knownNames.includes(name)))) as T
 }
 
 // Copies arrays and plain objects, without `undefined` properties. Anything else, such as a function or Map, is shared.
-function copyOf(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(copyOf)
+function deepCopy(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(deepCopy)
   if (value?.constructor !== Object) return value
-  return Object.fromEntries(Object.entries(definedOptions(value)).map(([name, part]) => [name, copyOf(part)]))
+  return Object.fromEntries(Object.entries(withoutUndefined(value)).map(([name, part]) => [name, deepCopy(part)]))
 }
 
 /**
@@ -30,17 +30,21 @@ function copyOf(value: unknown): unknown {
  *
  * @param code - the code that identifies these warnings
  */
-export function misspeltOptions(options: object, known: readonly string[], code: string): readonly Problem[] {
-  const folded = known.map(foldName)
-  return Object.keys(definedOptions(options)).flatMap((name): Problem | [] => {
-    if (known.includes(name)) return []
-    const given = foldName(name)
+export function misspeltOptionWarnings(
+  options: object,
+  knownNames: readonly string[],
+  code: string,
+): readonly Problem[] {
+  const foldedKnownNames = knownNames.map(foldName)
+  return Object.keys(withoutUndefined(options)).flatMap((name): Problem | [] => {
+    if (knownNames.includes(name)) return []
+    const foldedName = foldName(name)
     // Also recognize a known option with `Name` appended, such as `ingressClassName` for `ingressClass`.
-    const withoutSuffix = folded.find((option) => given === `${option}name`)
+    const withoutSuffix = foldedKnownNames.find((option) => foldedName === `${option}name`)
     // The last argument is the maximum edit distance. It is lower for short names, which resemble others by chance.
-    const nearest = nearestWord(given, folded, name.length > 5 ? 2 : 1) ?? withoutSuffix
+    const nearest = nearestWord(foldedName, foldedKnownNames, name.length > 5 ? 2 : 1) ?? withoutSuffix
     if (nearest === undefined) return []
-    const message = `unknown option, did you mean ${known[folded.indexOf(nearest)]}?`
+    const message = `unknown option, did you mean ${knownNames[foldedKnownNames.indexOf(nearest)]}?`
     return {
       code,
       severity: 'warning',

@@ -61,8 +61,10 @@ export function printProblem(problem: Problem): string {
   const { position, object, path, message, fallback, code, severity } = problem
   const column = position?.column === undefined ? '' : `:${position.column}`
   const prefix = position ? `${position.file}:${position.line}${column}: ` : ''
-  const where = path === '' ? printRef(object) : `${printRef(object)} ${path}`
-  return escapeLine(`${prefix}${severity}: ${where}: ${message}${fallback === '' ? '' : `; ${fallback}`} (${code})`)
+  const objectAndPath = path === '' ? printRef(object) : `${printRef(object)} ${path}`
+  return escapeLine(
+    `${prefix}${severity}: ${objectAndPath}: ${message}${fallback === '' ? '' : `; ${fallback}`} (${code})`,
+  )
 }
 
 /**

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { manifestSnapshot } from './infer/index.ts'
-import { receivedObjects, withoutNulls } from './received.ts'
+import { normalizeObjects, withoutNulls } from './received.ts'
 import { snapshotOf } from './snapshot.ts'
 
 it('null fields go at every depth, and the argument stays as it is', () => {
@@ -21,6 +21,6 @@ it('an item of a client-node list gets the kind of its class', () => {
 
 it('what has no kind is an error', () => {
   const given = [{ metadata: { name: 'tea' } }, null, 'text']
-  expect(receivedObjects(given).problems.map(({ object }) => object.name)).toEqual(['tea', 'number 1', 'number 2'])
+  expect(normalizeObjects(given).problems.map(({ object }) => object.name)).toEqual(['tea', 'number 1', 'number 2'])
   expect(manifestSnapshot(given).problems.map(({ severity }) => severity)).toEqual(['error', 'error', 'error'])
 })

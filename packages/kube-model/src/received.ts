@@ -1,6 +1,6 @@
 // Normalizes objects from an API server or a client library to match this package's types. It removes null fields,
 // restores a missing `kind`, and repairs null or undefined values in string maps such as labels. It also rejects
-// objects that are circular or too large. The entry points are `receivedObject` and `receivedObjects`.
+// objects that are circular or too large. The entry points are `normalizeObject` and `normalizeObjects`.
 
 import { manifestLimits } from './decode/document.ts'
 import type { AnyObject, KubeObject } from './objects/meta.ts'
@@ -24,17 +24,20 @@ export function withoutNulls<T>(value: T, depth = 0): T {
     return (items ?? value) as T
   }
   // The new value of each field that changes, or null for a field to remove.
-  let changed: Map<string, unknown> | undefined
+  let changedFields: Map<string, unknown> | undefined
   for (const key in value) {
     const field = value[key]
     if (typeof field !== 'object') continue
     const clean = withoutNulls(field, depth + 1)
     if (field !== null && clean === field) continue
-    changed ??= new Map()
-    changed.set(key, clean)
+    changedFields ??= new Map()
+    changedFields.set(key, clean)
   }
-  if (changed === undefined) return value
-  const fields = Object.entries(value).map(([key, field]) => [key, changed.has(key) ? changed.get(key) : field])
+  if (changedFields === undefined) return value
+  const fields = Object.entries(value).map(([key, field]) => [
+    key,
+    changedFields.has(key) ? changedFields.get(key) : field,
+  ])
   return Object.fromEntries(fields.filter(([, field]) => field !== null)) as T
 }
 
@@ -63,7 +66,7 @@ export function whyTooLarge(root: object): string | undefined {
 }
 
 /** Reports whether an ingress-nginx annotation or ConfigMap key configures an IP allow list or authentication. */
-export function isAccessRule(key: string): boolean {
+export function isAccessControlKey(key: string): boolean {
   return /(?:^|\/)(?:(?:white|allow)list-source-range|auth-(?:type|secret|url|tls-secret|tls-match-cn)|global-auth-url)$/.test(
     key,
   )
@@ -79,12 +82,12 @@ export function kindOf(object: AnyObject): string | undefined {
 }
 
 /** Returns the object with its `kind` set, its string maps normalized and its null fields removed. */
-export function receivedObject(object: AnyObject): KubeObject {
+export function normalizeObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
   const paths = [...commonStringMaps, ...(stringMapsByKind.get(kind) ?? [])]
   const clean = withoutNulls(paths.reduce<unknown>(withNormalizedMap, typed) as KubeObject)
-  return kind === 'NetworkPolicy' ? withRenamedFrom(clean) : clean
+  return kind === 'NetworkPolicy' ? withIngressFromRestored(clean) : clean
 }
 
 /**
@@ -114,33 +117,33 @@ function withNormalizedMap(value: unknown, path: readonly string[]): unknown {
 
 /**
  * Replaces null with an empty string, and removes `undefined` entries. The exception is an allow list or authentication
- * setting (`isAccessRule`), whose removal would let everyone in. If that is `undefined`, it becomes the string
+ * setting (`isAccessControlKey`), whose removal would let everyone in. If that is `undefined`, it becomes the string
  * `(undefined)`, which is not a valid setting and so denies access.
  */
 function normalizeStringMap(map: object): object {
   if (Object.values(map).every((text) => text != null)) return map
-  const kept = Object.entries(map).filter(([key, text]) => text !== undefined || isAccessRule(key))
+  const kept = Object.entries(map).filter(([key, text]) => text !== undefined || isAccessControlKey(key))
   return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
 /** Renames `_from` to `from` in a NetworkPolicy's ingress rules. @kubernetes/client-node uses the former name. */
-function withRenamedFrom(policy: KubeObject): KubeObject {
+function withIngressFromRestored(policy: KubeObject): KubeObject {
   const { spec } = policy as { readonly spec?: { readonly ingress?: readonly { readonly _from?: unknown }[] } }
   if (!Array.isArray(spec?.ingress) || spec.ingress.every((rule) => rule?._from === undefined)) return policy
-  const ingress = spec.ingress.map((given) => {
-    const { _from: from, ...rule } = given ?? {}
+  const ingress = spec.ingress.map((rawRule) => {
+    const { _from: from, ...rule } = rawRule ?? {}
     // If a rule has both, keep `_from` so that it is reported as an unknown field.
-    return from === undefined || rule.from !== undefined ? given : { ...rule, from }
+    return from === undefined || rule.from !== undefined ? rawRule : { ...rule, from }
   })
   return { ...policy, spec: { ...spec, ingress } } as KubeObject
 }
 
 /**
- * Normalizes objects with `receivedObject`, and returns an error for each one that has no kind or is too large. An
+ * Normalizes objects with `normalizeObject`, and returns an error for each one that has no kind or is too large. An
  * error identifies an unnamed object by its index, counted from `firstIndex`.
  */
-export function receivedObjects(
-  given: Iterable<AnyObject>,
+export function normalizeObjects(
+  rawObjects: Iterable<AnyObject>,
   firstIndex = 0,
 ): {
   readonly objects: readonly KubeObject[]
@@ -148,11 +151,11 @@ export function receivedObjects(
 } {
   const objects: KubeObject[] = []
   const problems: Problem[] = []
-  for (const item of given) {
+  for (const item of rawObjects) {
     const object = typeof item === 'object' && item !== null ? item : {}
     const kind = kindOf(object)
     const sizeError = whyTooLarge(object)
-    if (kind !== undefined && sizeError === undefined) objects.push(receivedObject(object))
+    if (kind !== undefined && sizeError === undefined) objects.push(normalizeObject(object))
     else {
       const { name, namespace } = object.metadata ?? {}
       const index = firstIndex + objects.length + problems.length

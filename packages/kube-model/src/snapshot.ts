@@ -2,7 +2,7 @@
 // functions that compute DNS records, Service proxy rules and nginx configuration. An informer's cache implements
 // `ObjectCollection`, so a controller can use its caches as a snapshot without copying them.
 
-import { isOtherGroup } from './api-groups.ts'
+import { isCustomWithBuiltInKind } from './api-groups.ts'
 import { compareText } from './deep-equal.ts'
 import type { ConfigMap } from './objects/config-map.ts'
 import type { EndpointSlice } from './objects/endpoint-slice.ts'
@@ -26,7 +26,7 @@ import type { Service } from './objects/service.ts'
 import type { ServiceCidr } from './objects/service-cidr.ts'
 import type { ServiceImport } from './objects/service-import.ts'
 import type { Problem } from './problem.ts'
-import { receivedObjects } from './received.ts'
+import { normalizeObjects } from './received.ts'
 
 /**
  * The objects of one kind, by name and namespace. The iteration order is undefined; use `sortedObjects` for
@@ -73,7 +73,9 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
  * third-party StatefulSet creates Pods just as the built-in one does, so it can be treated as one.
  */
 export function isLookalikeResource(object: KubeObject): boolean {
-  return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
+  return (
+    isCustomWithBuiltInKind(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
+  )
 }
 
 /** A snapshot that may also have Gateway API objects. Any `ClusterSnapshot` is assignable to it. */
@@ -128,39 +130,39 @@ export function withoutGatewayKinds(snapshot: GatewaySnapshot): ClusterSnapshot 
  * The key under which a snapshot stores the errors for objects that `snapshotOf` skipped. It is a symbol, so that the
  * errors survive `{ ...snapshot }` but are not listed among the collections by `Object.keys`.
  */
-const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
+const skippedErrorsKey: unique symbol = Symbol.for('kubewire.skippedObjects')
 
 /**
  * Indexes the objects of a running cluster by kind and name. Nothing is inferred: for manifest files, which lack
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`.
  *
  * Null fields are dropped, and the last of duplicate objects wins. Kinds that `GatewaySnapshot` lacks are ignored. An
- * object that has no `kind` or is too large is skipped; `skippedObjects` returns the errors. Although the return type
+ * object that has no `kind` or is too large is skipped; `skippedObjectErrors` returns the errors. Although the return type
  * does not show it, the result also has a collection for each Gateway API kind that occurs in the input.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
-  const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
-  // `receivedObjects` does the dropping of null fields and the skipping described above.
-  const { objects: received, problems } = receivedObjects(objects)
-  for (const object of received) {
+  const objectsByCollection = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
+  // `normalizeObjects` does the dropping of null fields and the skipping described above.
+  const { objects: normalizedObjects, problems } = normalizeObjects(objects)
+  for (const object of normalizedObjects) {
     const gatewayKind = gatewayKindOf(object)
     const name = gatewayKind === undefined ? snapshotKinds[object.kind ?? ''] : gatewayKinds[gatewayKind]
-    // `isOtherGroup` detects a custom resource that only shares its `kind` with a built-in one.
-    if (name === undefined || isOtherGroup(object)) continue
-    const map = maps.get(name) ?? new Map<ObjectKey, KubeObject>()
-    maps.set(name, map.set(keyOf(object), object))
+    // `isCustomWithBuiltInKind` detects a custom resource that only shares its `kind` with a built-in one.
+    if (name === undefined || isCustomWithBuiltInKind(object)) continue
+    const map = objectsByCollection.get(name) ?? new Map<ObjectKey, KubeObject>()
+    objectsByCollection.set(name, map.set(keyOf(object), object))
   }
   // The collections of a `ClusterSnapshot` exist even if they are empty.
-  const entries = [...Object.values(snapshotKinds), ...maps.keys()].map((name) => [
+  const entries = [...Object.values(snapshotKinds), ...objectsByCollection.keys()].map((name) => [
     name,
-    collectionOf(maps.get(name) ?? new Map()),
+    collectionOf(objectsByCollection.get(name) ?? new Map()),
   ])
-  return { ...Object.fromEntries(entries), ...(problems.length > 0 && { [skipped]: problems }) }
+  return { ...Object.fromEntries(entries), ...(problems.length > 0 && { [skippedErrorsKey]: problems }) }
 }
 
 /** Returns an error for each object that `snapshotOf` skipped because it had no kind or was too large. */
-export function skippedObjects(snapshot: object): readonly Problem[] {
-  return Reflect.get(snapshot, skipped) ?? []
+export function skippedObjectErrors(snapshot: object): readonly Problem[] {
+  return Reflect.get(snapshot, skippedErrorsKey) ?? []
 }
 
 /** A snapshot without any objects. */

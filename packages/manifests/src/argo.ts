@@ -2,11 +2,11 @@
 // becomes a `Release`: one directory or chart, with the settings to render it with.
 // Source: the Application specification reference of argoproj.io/v1alpha1.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
-import { type Fields, fieldsOf, isEmpty, listOf, nonEmptyFields, stringsOf, textOf } from './fields.ts'
-import { escapeCommas, isRoot, type Owner, type Release } from './release.ts'
+import { fieldsOf, isEmpty, listOf, nonEmptyFields, stringsOf, textOf, type UnvalidatedFields } from './fields.ts'
+import { escapeCommas, isRootPath, type Release, type ReleaseOwner } from './release.ts'
 
 /** Returns one release for each of the Application's sources that has a path or a chart. */
-export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
+export function translateArgoApplication(owner: ReleaseOwner, spec: UnvalidatedFields): readonly Release[] {
   const destination = fieldsOf(spec['destination'])
   const namespace = textOf(destination['namespace'])
   const clusterName = textOf(destination['name'] ?? destination['server'])
@@ -24,29 +24,29 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   return sources
     .filter(({ path, chart }) => path !== undefined || chart !== undefined)
     .map((source, at) => ({
-      ...sourceRelease(owner, source),
+      ...translateSource(owner, source),
       namespace,
       cluster,
-      origin: cluster === undefined ? origin : `${origin} to ${cluster}`,
+      sourceDescription: cluster === undefined ? origin : `${origin} to ${cluster}`,
       // Objects to add to the rendered ones. Only the first release has the Namespace, so that it appears once.
-      extra: at === 0 ? managedNamespace(spec, namespace) : [],
+      extraObjects: at === 0 ? managedNamespace(spec, namespace) : [],
     }))
 }
 
 /** Returns the Namespace that Argo CD creates for an Application, if the Application sets metadata on it. */
-function managedNamespace(spec: Fields, name: string | undefined): NonNullable<Release['extra']> {
+function managedNamespace(spec: UnvalidatedFields, name: string | undefined): NonNullable<Release['extraObjects']> {
   if (!name || !hasSyncOption(spec, 'CreateNamespace')) return []
   const metadata = nonEmptyFields(fieldsOf(fieldsOf(spec['syncPolicy'])['managedNamespaceMetadata']))
   return metadata ? [{ apiVersion: 'v1', kind: 'Namespace', metadata: { ...metadata, name } }] : []
 }
 
 /** Reports whether an Application's `syncPolicy.syncOptions` contains `NAME=true`. */
-export function hasSyncOption(spec: Fields, name: string): boolean {
+export function hasSyncOption(spec: UnvalidatedFields, name: string): boolean {
   return listOf(fieldsOf(spec['syncPolicy'])['syncOptions']).includes(`${name}=true`)
 }
 
 /** Returns why a source cannot be rendered as Argo CD would render it, or `undefined` if it can. */
-function whyNotRenderable(source: Fields, inlineValues: string | undefined): string | undefined {
+function whyNotRenderable(source: UnvalidatedFields, inlineValues: string | undefined): string | undefined {
   const { parameters, valueFiles } = fieldsOf(source['helm'])
   if (source['plugin'] !== undefined) return 'it uses a plugin'
   if (![...decodeDocuments(inlineValues ?? '')].every((document) => 'value' in document))
@@ -55,12 +55,12 @@ function whyNotRenderable(source: Fields, inlineValues: string | undefined): str
   if (stringsOf(parameters).some((text) => /\$[\w{$]/.test(text))) return 'its parameters use the build environment'
   // Reject values files that are URLs or globs, or have a variable other than a leading `$ref/`, which names another
   // source. With `ignoreMissingValueFiles`, they would otherwise be mistaken for missing files and skipped.
-  const indirect = stringsOf(valueFiles).find((file) => /:\/\/|[*?[]|\$\{?ARGOCD_|.\$/.test(file))
-  return indirect && `the values file ${indirect} is a URL or a pattern, or has a variable`
+  const unsupportedValuesFile = stringsOf(valueFiles).find((file) => /:\/\/|[*?[]|\$\{?ARGOCD_|.\$/.test(file))
+  return unsupportedValuesFile && `the values file ${unsupportedValuesFile} is a URL or a pattern, or has a variable`
 }
 
 /** Converts one source. `ref` identifies the Application, as `Application NAMESPACE/NAME`. */
-function sourceRelease({ ref, name }: Owner, source: Fields): Release {
+function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields): Release {
   const helm = fieldsOf(source['helm'])
   const kustomize = fieldsOf(source['kustomize'])
   const { recurse, include, exclude } = fieldsOf(source['directory'])
@@ -71,41 +71,41 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const inlineValues = isEmpty(helm['valuesObject']) ? textOf(helm['values']) : JSON.stringify(helm['valuesObject'])
   const parameters = listOf(helm['parameters']).map(fieldsOf)
   // Argo CD writes the URL of an OCI registry with the scheme `oci://` or without any.
-  const remote = /^https?:/.test(repo)
+  const remoteChart = /^https?:/.test(repo)
     ? { chart: chart ?? '', repo, version }
     : { chart: `oci://${repo.replace(/^oci:\/\//, '')}/${chart}`, version }
   // With `helm` options, the path must be a chart. Without them, its files determine how it is rendered.
   const isChart = !isEmpty(helm)
   // `repoURL` is not compared with the local checkout: a path that exists there is assumed to be the source. That is
   // unsafe for the root, which every repository has, unless the root must also be a chart.
-  const mayBeOtherRepository = chart === undefined && !isChart && isRoot(path ?? '')
+  const mayBeOtherRepository = chart === undefined && !isChart && isRootPath(path ?? '')
   return {
     name: ref,
     path: chart !== undefined || mayBeOtherRepository ? undefined : path,
     isChart,
-    remote: chart === undefined ? undefined : remote,
+    remoteChart: chart === undefined ? undefined : remoteChart,
     isRecursive: recurse === true,
-    include: textOf(include),
-    exclude: textOf(exclude),
-    edits: kustomizeEdits(kustomize),
-    ignoresMissing: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
+    includeGlob: textOf(include),
+    excludeGlob: textOf(exclude),
+    kustomizeEdits: kustomizeEdits(kustomize),
+    ignoresMissingFiles: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
     // The reason why the release cannot be rendered, if any.
-    obstacle: mayBeOtherRepository
+    whyNotRenderable: mayBeOtherRepository
       ? 'its path is the root, which may be that of another repository'
       : whyNotRenderable(source, inlineValues),
     helm: {
       release: textOf(helm['releaseName']) ?? name,
       namespace: textOf(helm['namespace']),
-      files: listOf(helm['valueFiles']).map((file) => pathFromRoot(String(file), path)),
+      valuesFiles: listOf(helm['valueFiles']).map((file) => pathFromRoot(String(file), path)),
       values: inlineValues === undefined ? [] : [inlineValues],
-      set: parameters.filter(({ forceString }) => forceString !== true).map(setArgument),
-      setString: parameters.filter(({ forceString }) => forceString === true).map(setArgument),
+      set: parameters.filter(({ forceString }) => forceString !== true).map(printSetArgument),
+      setString: parameters.filter(({ forceString }) => forceString === true).map(printSetArgument),
     },
   }
 }
 
 /** Formats a Helm parameter for `--set` or `--set-string`. Commas are escaped, except in a list such as `{a,b}`. */
-function setArgument({ name, value }: Fields): string {
+function printSetArgument({ name, value }: UnvalidatedFields): string {
   const isList = /^\{.*\}$/.test(String(value))
   return `${name}=${isList ? value : escapeCommas(value)}`
 }
@@ -120,7 +120,7 @@ function pathFromRoot(valuesFile: string, sourcePath = '.'): string {
 }
 
 /** Converts a source's `kustomize` options to fields of a kustomization. Returns `undefined` if there are none. */
-function kustomizeEdits(kustomize: Fields): Fields | undefined {
+function kustomizeEdits(kustomize: UnvalidatedFields): UnvalidatedFields | undefined {
   const { namePrefix, nameSuffix, namespace, patches, components, commonLabels, commonAnnotations } = kustomize
   const includeTemplates = kustomize['labelIncludeTemplates'] === true
   const labels =

@@ -5,7 +5,7 @@ import { basename, join, relative } from 'node:path'
 import type { Input, ManifestFile } from '@kubewire/analysis'
 import { groupBy } from '@kubewire/kube-model'
 import { isInside } from './kustomizations.ts'
-import { filesAt, isDirectory, readFileText } from './read-file.ts'
+import { isDirectory, listFilesAt, readFileText } from './read-file.ts'
 
 /** Matches `# Source: CHART/PATH`, and captures `PATH`. */
 const sourceLine = /^# Source: [^/]+\/(.+)$/
@@ -15,33 +15,38 @@ const sourceLine = /^# Source: [^/]+\/(.+)$/
  * file's path from `root` (`id`), whether it produced more than comments in `output` (`hasOutput`), and the named
  * templates that it uses (`includes`). The list is empty if `chart` is not a directory, as for a packaged chart.
  */
-export function templatesOf(chart: string, root: string, output: string): NonNullable<Input['templates']> {
+export function listChartTemplates(chart: string, root: string, output: string): NonNullable<Input['templates']> {
   if (!isDirectory(chart)) return []
-  const rendered = new Set(
+  const pathsWithOutput = new Set(
     output
       .split(/^---\n/m)
       .filter((document) => /^\s*[^#\s]/m.test(document))
       .map((document) => sourceLine.exec(document.split('\n', 1)[0] ?? '')?.[1]),
   )
-  const files = filesAt(chart)
+  const files = listFilesAt(chart)
     .map((file) => ({ file, path: relative(chart, file) }))
     .filter(({ path }) => /(?:^|\/)templates\/(?!tests\/)/.test(path))
     .map(({ file, path }) => ({ path, id: relative(root, file), text: readFileText(file) }))
-  const definitions = groupBy(files.flatMap(definitionsIn), ({ name }) => name)
+  const definitions = groupBy(files.flatMap(parseNamedTemplates), ({ name }) => name)
   return files
     .filter(({ path }) => !/^(?:_|NOTES\.txt)/.test(basename(path)))
-    .map(({ path, id, text }) => ({ id, text, hasOutput: rendered.has(path), includes: includedBy(text, definitions) }))
+    .map(({ path, id, text }) => ({
+      id,
+      text,
+      hasOutput: pathsWithOutput.has(path),
+      includes: findIncludedTemplates(text, definitions),
+    }))
 }
 
 /** A named template (`{{ define "NAME" }}`). `id` is the path of the file that defines it. */
-interface Definition {
+interface NamedTemplate {
   readonly id: string
   readonly name: string
   readonly text: string
 }
 
 /** Returns the named templates of a file. Each is taken to extend to the next `define`. */
-function definitionsIn({ id, text }: Omit<Definition, 'name'>): readonly Definition[] {
+function parseNamedTemplates({ id, text }: Omit<NamedTemplate, 'name'>): readonly NamedTemplate[] {
   return text.split(/(?=\{\{-?\s*define\s)/).flatMap((part) => {
     const [, name] = /^\{\{-?\s*define\s+"([^"]+)"/.exec(part) ?? []
     return name === undefined ? [] : { id, name, text: part }
@@ -49,13 +54,16 @@ function definitionsIn({ id, text }: Omit<Definition, 'name'>): readonly Definit
 }
 
 /** Returns the named templates that `text` includes by a literal name, directly or indirectly. */
-function includedBy(text: string, definitions: ReadonlyMap<string, readonly Definition[]>): readonly Definition[] {
-  const direct = (source: string): readonly Definition[] =>
+function findIncludedTemplates(
+  text: string,
+  definitions: ReadonlyMap<string, readonly NamedTemplate[]>,
+): readonly NamedTemplate[] {
+  const directIncludesOf = (source: string): readonly NamedTemplate[] =>
     [...source.matchAll(/\b(?:include|template)\s+"([^"]+)"/g)].flatMap(([, name = '']) => definitions.get(name) ?? [])
-  const found = new Set(direct(text))
+  const included = new Set(directIncludesOf(text))
   // Iterating over a Set also visits the entries that are added on the way.
-  for (const definition of found) for (const next of direct(definition.text)) found.add(next)
-  return [...found]
+  for (const definition of included) for (const next of directIncludesOf(definition.text)) included.add(next)
+  return [...included]
 }
 
 /**
@@ -63,19 +71,19 @@ function includedBy(text: string, definitions: ReadonlyMap<string, readonly Defi
  * has the same YAML key, that line is used, and otherwise line 1. If the template file is not found, the position is in
  * Chart.yaml, or in `chart` itself if that is not a directory. Lines are counted from 1.
  */
-export function templateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
+export function createTemplateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
   if (!isDirectory(chart)) return () => ({ file: chart, line: 1 })
   const lines = output.split('\n')
   // Read the templates now: `chart` may be in a temporary checkout that is removed before the function is called.
-  const documents = documentsIn(lines, chart)
+  const documents = mapDocumentsToTemplates(lines, chart)
   return (line) => {
     const document = documents.findLast(({ firstLine }) => firstLine <= line)
-    const { file = join(chart, 'Chart.yaml'), keys = [] } = document ?? {}
+    const { templateFile = join(chart, 'Chart.yaml'), templateKeysByLine = [] } = document ?? {}
     const key = yamlKeyOf(lines[line - 1])
-    if (key === undefined) return { file, line: 1 }
-    const index = keys.indexOf(key)
-    const isUnique = index >= 0 && index === keys.lastIndexOf(key)
-    return { file, line: isUnique ? index + 1 : 1 }
+    if (key === undefined) return { file: templateFile, line: 1 }
+    const index = templateKeysByLine.indexOf(key)
+    const isUnique = index >= 0 && index === templateKeysByLine.lastIndexOf(key)
+    return { file: templateFile, line: isUnique ? index + 1 : 1 }
   }
 }
 
@@ -84,12 +92,12 @@ interface OutputDocument {
   /** The line of the `---` above its `# Source` comment, counted from 1. */
   readonly firstLine: number
   /** Its template, if that is a file in the chart. */
-  readonly file: string | undefined
+  readonly templateFile: string | undefined
   /** The YAML key on each line of the template. */
-  readonly keys: readonly (string | undefined)[]
+  readonly templateKeysByLine: readonly (string | undefined)[]
 }
 
-function documentsIn(lines: readonly string[], chart: string): readonly OutputDocument[] {
+function mapDocumentsToTemplates(lines: readonly string[], chart: string): readonly OutputDocument[] {
   const documents: OutputDocument[] = []
   for (const [index, line] of lines.entries()) {
     const [, path] = sourceLine.exec(line) ?? []
@@ -99,8 +107,8 @@ function documentsIn(lines: readonly string[], chart: string): readonly OutputDo
     documents.push({
       // The comment's 0-based index is the 1-based number of the line above it.
       firstLine: index,
-      file: isTemplateFile ? file : undefined,
-      keys: isTemplateFile ? readFileText(file).split('\n').map(yamlKeyOf) : [],
+      templateFile: isTemplateFile ? file : undefined,
+      templateKeysByLine: isTemplateFile ? readFileText(file).split('\n').map(yamlKeyOf) : [],
     })
   }
   return documents

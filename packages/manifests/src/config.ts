@@ -9,10 +9,10 @@ import { isInside, repositoryRoot } from './kustomizations.ts'
 import { isDirectory, readFileText } from './read-file.ts'
 import { readYamlFile, type SchemaError } from './schema.ts'
 
-export const configName = 'kubewire.yaml'
+export const configFileName = 'kubewire.yaml'
 
 /** A parsed kubewire.yaml and its location. */
-export interface Config {
+export interface RepositoryConfig {
   /** The file's directory, which the paths in it are relative to. */
   readonly directory: string
   /** The absolute path of the repository root. */
@@ -21,7 +21,10 @@ export interface Config {
 }
 
 /** An environment of kubewire.yaml, with its name and the file that declares it. */
-export type Environment = ProjectSettings['environments'][string] & { readonly name: string; readonly config: Config }
+export type Environment = ProjectSettings['environments'][string] & {
+  readonly name: string
+  readonly config: RepositoryConfig
+}
 
 /**
  * Reads the kubewire.yaml at `path`, which is the file itself or its directory. Returns `undefined` if there is none,
@@ -29,27 +32,27 @@ export type Environment = ProjectSettings['environments'][string] & { readonly n
  *
  * @throws InputError when the file does not match the schema, or names a path outside the repository
  */
-export function configAt(path: string): Config | undefined {
-  const directory = basename(path) === configName ? dirname(path) : path
-  const file = join(directory, configName)
+export function readConfigAt(path: string): RepositoryConfig | undefined {
+  const directory = basename(path) === configFileName ? dirname(path) : path
+  const file = join(directory, configFileName)
   // A Kubernetes manifest, such as the one that installs Kubewire, may also be called kubewire.yaml.
   if (!existsSync(file) || /^apiVersion:|^\s*\{[^{]*"apiVersion"/m.test(readFileText(file))) return undefined
   const location = { directory, root: repositoryRoot(directory) }
   const checkPathsInside = (settings: ProjectSettings): readonly SchemaError[] =>
-    namedPaths(settings)
-      .filter(({ path }) => !staysInside(location, path))
-      .map(({ field, path }) => ({
-        path: field,
+    pathsInSettings(settings)
+      .filter(({ path }) => !staysInsideRepository(location, path))
+      .map(({ yamlField, path }) => ({
+        path: yamlField,
         message: `expected a path in the repository, found ${quoteFound(path)}`,
       }))
   return { ...location, settings: readYamlFile(configSchema, file, checkPathsInside) }
 }
 
 /** Reads the kubewire.yaml in `start`, or the nearest one above it within the repository. */
-export function configAbove(start: string): Config | undefined {
+export function readNearestConfig(start: string): RepositoryConfig | undefined {
   const root = repositoryRoot(start)
   for (let directory = start; ; directory = join(directory, '..')) {
-    const config = configAt(directory)
+    const config = readConfigAt(directory)
     if (config !== undefined || resolve(directory) === root) return config
   }
 }
@@ -59,9 +62,13 @@ export function configAbove(start: string): Config | undefined {
  * kubewire.yaml. Sources and values files that do not exist there, or that lead out of that checkout, are dropped.
  * Of the other settings, only `exclude` is kept.
  */
-export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
+export function adaptConfigToCheckout(
+  { settings: { environments, exclude = [] } }: RepositoryConfig,
+  directory: string,
+): RepositoryConfig {
   const location = { directory, root: repositoryRoot(directory) }
-  const existsInCheckout = (path: string): boolean => existsSync(join(directory, path)) && staysInside(location, path)
+  const existsInCheckout = (path: string): boolean =>
+    existsSync(join(directory, path)) && staysInsideRepository(location, path)
   const entries = Object.entries(environments).map(([name, environment]) => {
     const sources = environment.sources
       .filter((source) => existsInCheckout(pathOfSource(source)))
@@ -72,7 +79,7 @@ export function borrowedConfig({ settings: { environments, exclude = [] } }: Con
 }
 
 /** Returns the environments in the order of their declaration. */
-export function environmentsOf(config: Config): readonly Environment[] {
+export function environmentsOf(config: RepositoryConfig): readonly Environment[] {
   return Object.entries(config.settings.environments).map(([name, declared]) => ({ ...declared, name, config }))
 }
 
@@ -81,13 +88,13 @@ export function environmentsOf(config: Config): readonly Environment[] {
  *
  * @throws ArgumentError when there is no such environment, or `name` is empty and there are several
  */
-export function chooseEnvironment(config: Config, name = ''): Environment {
+export function chooseEnvironment(config: RepositoryConfig, name = ''): Environment {
   const all = environmentsOf(config)
   const found = name === '' && all.length === 1 ? all[0] : all.find((environment) => environment.name === name)
   if (found !== undefined) return found
   const names = all.map((environment) => environment.name).join(', ')
-  const given = name === '' ? '' : `, found ${quoteFound(name)}`
-  throw new ArgumentError(`expected --env (env, in a program) with one of ${names}${given}`)
+  const foundSuffix = name === '' ? '' : `, found ${quoteFound(name)}`
+  throw new ArgumentError(`expected --env (env, in a program) with one of ${names}${foundSuffix}`)
 }
 
 /** Returns the path of a source, whichever kind it is. */
@@ -102,36 +109,39 @@ export function declaredPaths({ sources, config }: Environment): readonly string
 }
 
 /** A file path as it is written in the settings, and the YAML field that has it, such as `['lint', 'baseline']`. */
-interface NamedPath {
-  readonly field: SchemaError['path']
+interface DeclaredPath {
+  readonly yamlField: SchemaError['path']
   readonly path: string
 }
 
-function namedPaths({ environments, diff, lint }: ProjectSettings): readonly NamedPath[] {
-  const named: NamedPath[] = []
+function pathsInSettings({ environments, diff, lint }: ProjectSettings): readonly DeclaredPath[] {
+  const paths: DeclaredPath[] = []
   for (const [name, { sources }] of Object.entries(environments))
     for (const [at, source] of sources.entries()) {
-      const field = ['environments', name, 'sources', at]
-      for (const path of [pathOfSource(source), ...(source.values ?? [])]) named.push({ field, path })
+      const yamlField = ['environments', name, 'sources', at]
+      for (const path of [pathOfSource(source), ...(source.values ?? [])]) paths.push({ yamlField, path })
     }
-  if (diff?.accepted !== undefined) named.push({ field: ['diff', 'accepted'], path: diff.accepted })
-  if (lint?.baseline !== undefined) named.push({ field: ['lint', 'baseline'], path: lint.baseline })
-  return named
+  if (diff?.accepted !== undefined) paths.push({ yamlField: ['diff', 'accepted'], path: diff.accepted })
+  if (lint?.baseline !== undefined) paths.push({ yamlField: ['lint', 'baseline'], path: lint.baseline })
+  return paths
 }
 
 /**
  * Reports whether a path stays inside the repository and outside `.git`, after resolving symbolic links. For a path
  * that does not exist yet, its nearest existing ancestor is resolved.
  */
-function staysInside({ directory, root }: Omit<Config, 'settings'>, path: string): boolean {
-  const wanted = resolve(directory, path)
-  let existing = wanted
+function staysInsideRepository({ directory, root }: Omit<RepositoryConfig, 'settings'>, path: string): boolean {
+  const absolutePath = resolve(directory, path)
+  let existingAncestor = absolutePath
   // Check the parent first, because `lstatSync` throws for a path below a regular file.
-  while (!isDirectory(dirname(existing)) || lstatSync(existing, { throwIfNoEntry: false }) === undefined)
-    existing = dirname(existing)
+  while (
+    !isDirectory(dirname(existingAncestor)) ||
+    lstatSync(existingAncestor, { throwIfNoEntry: false }) === undefined
+  )
+    existingAncestor = dirname(existingAncestor)
   // `existsSync` follows links, so it is false here only for a link that does not resolve.
-  if (!isInside(wanted, root) || !existsSync(existing)) return false
-  const real = realpathSync(existing)
+  if (!isInside(absolutePath, root) || !existsSync(existingAncestor)) return false
+  const real = realpathSync(existingAncestor)
   const realRoot = realpathSync(root)
   return isInside(real, realRoot) && !isInside(real, join(realRoot, '.git'))
 }

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { chooseEnvironment, configAt } from './config.ts'
-import { indexFiles } from './environment-files.ts'
+import { chooseEnvironment, readConfigAt } from './config.ts'
+import { createFileIndex } from './environment-files.ts'
 import { loadManifests } from './load-manifests.ts'
-import { inRepository } from './testing/repository.ts'
+import { withTempRepository } from './testing/repository.ts'
 import { isInstalled } from './workspace.ts'
 
 const hasRenderers = isInstalled('helm') && isInstalled('kubectl')
@@ -52,17 +52,17 @@ it.skipIf(!hasRenderers).each(
     ],
     ['an Argo CD chart', 'file: top.yaml', { 'top.yaml': argo('{path: web, helm: {valueFiles: [../envs/v.yaml]}}') }],
     ['a path with a variable', 'directory: top', { 'top/k.yaml': flux(`{path: "./\${DIRECTORY}"}`) }, 'every file'],
-  ].map(([title, source, more, isComputed]) => ({ title, source, more, isComputed })),
-)('the digest of $title follows the files that it renders', ({ source, more, isComputed }) => {
-  inRepository(
+  ].map(([title, source, more, isComputed]) => ({ title, source, more, hasDynamicPath: isComputed })),
+)('the digest of $title follows the files that it renders', ({ source, more, hasDynamicPath: isComputed }) => {
+  withTempRepository(
     {
       ...files,
       ...more,
       'kubewire.yaml': `environments: {a: {sources: [{${source}}], variables: {DIRECTORY: plain}}}`,
     },
     (root) => {
-      const config = configAt(root)
-      const digest = () => indexFiles(config).digestOf(chooseEnvironment(config))
+      const config = readConfigAt(root)
+      const digest = () => createFileIndex(config).environmentDigestOf(chooseEnvironment(config))
       const rendered = [...loadManifests(root).snapshot.services].map(({ metadata }) => metadata.name)
       expect(rendered).not.toEqual([])
       for (const [file, text] of Object.entries(named)) {

@@ -8,34 +8,34 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { overrideFiles } from './argo-overrides.ts'
-import { absentDependencies } from './chart-dependencies.ts'
-import { type Config, declaredPaths, type Environment } from './config.ts'
+import { listArgoOverrideFiles } from './argo-overrides.ts'
+import { findUnvendoredDependencies } from './chart-dependencies.ts'
+import { declaredPaths, type Environment, type RepositoryConfig } from './config.ts'
 import { stringsOf } from './fields.ts'
 import { isInside, type Kustomization } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { isChart, isDirectory, memoized, readFileText } from './read-file.ts'
-import { releasesIn } from './releases.ts'
-import { type UnreadFile, unreadFiles } from './unread-files.ts'
+import { parseReleases } from './releases.ts'
+import { findUnreadYamlFiles, type UnreadFile } from './unread-files.ts'
 import { createWorkspace } from './workspace.ts'
 
 /** An index of the files of one checkout, which caches their content. */
 export interface FileIndex {
   /** Returns the absolute paths of the files that the environment may be rendered from. */
-  filesOf(environment: Environment): ReadonlySet<string>
+  findInputFiles(environment: Environment): ReadonlySet<string>
   /** Returns a digest of the environment's declaration and files. Two checkouts with equal digests render the same. */
-  digestOf(environment: Environment): string
+  environmentDigestOf(environment: Environment): string
   /** Returns the hash of a file, given its path from the repository root, or `undefined` if it does not exist. */
-  hashOf(pathFromRoot: string): string | undefined
+  fileHashOf(pathFromRoot: string): string | undefined
   /**
    * Returns the YAML files that rendering did not read and that `isWanted` accepts. `readPaths` are the files and
    * directories that it did read.
    */
-  unread(readPaths: readonly string[], isWanted: (pathFromRoot: string) => boolean): readonly UnreadFile[]
+  findUnreadFiles(readPaths: readonly string[], isWanted: (pathFromRoot: string) => boolean): readonly UnreadFile[]
 }
 
 /** Creates the index. Files are read on demand. */
-export function indexFiles(config: Config): FileIndex {
+export function createFileIndex(config: RepositoryConfig): FileIndex {
   const { root } = config
   // The kustomizer only parses kustomizations here. It runs no program and creates no temporary files, so its workspace
   // does not need to be closed.
@@ -45,62 +45,62 @@ export function indexFiles(config: Config): FileIndex {
   const textAt = memoized((file) => readFileSync(file, 'latin1'))
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
   const filesAtOrBelow = memoized((path) => listFiles(path, []))
-  const pathsIn = memoized((file) => namedPaths(readFileText(file), file))
-  const filesOf = (environment: Environment): ReadonlySet<string> => {
+  const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
+  const findInputFiles = (environment: Environment): ReadonlySet<string> => {
     const files = new Set<string>()
     const visited = new Set<string>()
     // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
-    const add = (path: string): void => {
+    const addInputsAt = (path: string): void => {
       if (visited.has(path) || !existsSync(path)) return
       visited.add(path)
-      const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
+      const isKustomization = isDirectory(path) && kustomizer.kustomizationAt(path) !== undefined
       if (isKustomization) {
-        // `overrideFiles` are Argo CD's .argocd-source*.yaml files.
-        for (const usedPath of [...kustomizer.pathsOf(path), ...overrideFiles(path)]) add(usedPath)
-        const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.at(path))
+        // `listArgoOverrideFiles` are Argo CD's .argocd-source*.yaml files.
+        for (const usedPath of [...kustomizer.inputPathsOf(path), ...listArgoOverrideFiles(path)]) addInputsAt(usedPath)
+        const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
         if (!mayReadOtherFiles) return
       }
       for (const file of filesAtOrBelow(path)) {
         files.add(file)
-        if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) add(dirname(file))
+        if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
         // A chart's dependency has a `path` if it is elsewhere in the repository.
         if (basename(file) === 'Chart.yaml')
-          for (const dependency of absentDependencies(dirname(file), root))
-            if (dependency.path !== undefined) add(dependency.path)
+          for (const dependency of findUnvendoredDependencies(dirname(file), root))
+            if (dependency.localChartPath !== undefined) addInputsAt(dependency.localChartPath)
       }
     }
-    for (const path of declaredPaths(environment)) add(resolve(path))
+    for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
     const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
     if (!hasReleases) return files
     // Flux leaves out the files that match the patterns in .sourceignore.
-    add(join(root, '.sourceignore'))
+    addInputsAt(join(root, '.sourceignore'))
     // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
-    // template or variable (`isComputed`), it could be any file of the repository.
+    // template or variable (`hasDynamicPath`), it could be any file of the repository.
     let previousSize = 0
     while (previousSize < files.size) {
       previousSize = files.size
-      const named = [...files].filter(mayHaveManifests).map(pathsIn)
-      if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...filesAtOrBelow(root)])
-      for (const path of resolveNamedPaths(named, root)) add(path)
+      const named = [...files].filter(mayHaveManifests).map(releasePathsIn)
+      if (named.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
+      for (const path of resolveReleasePathRefs(named, root)) addInputsAt(path)
     }
     return files
   }
   return {
-    filesOf,
-    hashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
-    digestOf: (environment) => {
+    findInputFiles,
+    fileHashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
+    environmentDigestOf: (environment) => {
       // `config` has the checkout's location and the other environments, which must not affect the digest.
-      const { config: _, ...declared } = environment
-      const files = [...filesOf(environment)].sort().map((file) => [relative(root, file), hashAt(file)])
+      const { config: _, ...declaration } = environment
+      const files = [...findInputFiles(environment)].sort().map((file) => [relative(root, file), hashAt(file)])
       return createHash('sha256')
-        .update(JSON.stringify([declared, config.settings.exclude ?? [], files]))
+        .update(JSON.stringify([declaration, config.settings.exclude ?? [], files]))
         .digest('hex')
     },
-    unread: (readPaths, isWanted) => {
+    findUnreadFiles: (readPaths, isWanted) => {
       const absolutePaths = new Set(readPaths.map((path) => resolve(root, path)))
       const readFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
-      // In `used`, each directory of `named` is expanded to the files below it.
-      return unreadFiles(config, { used: readFiles, named: absolutePaths }, textAt, isWanted)
+      // In `expandedFiles`, each directory of `named` is expanded to the files below it.
+      return findUnreadYamlFiles(config, { expandedFiles: readFiles, readPaths: absolutePaths }, textAt, isWanted)
     },
   }
 }
@@ -119,39 +119,39 @@ function hasPlugins(kustomization: Kustomization | undefined): boolean {
 }
 
 /** The paths in one file that a Flux or Argo CD release may read. */
-interface NamedPaths {
+interface ReleasePathRefs {
   /** Paths relative to the repository root, such as a release's source directory. */
-  readonly fromRoot: readonly string[]
+  readonly relativeToRoot: readonly string[]
   /** Paths relative to a release's source directory, such as components and values files. */
-  readonly fromSource: readonly string[]
+  readonly relativeToSource: readonly string[]
   /** Whether a path may come from a template or variable. */
-  readonly isComputed: boolean
+  readonly hasDynamicPath: boolean
 }
 
 /** Returns the absolute paths inside the repository. Each `fromSource` path is tried in every source directory. */
-function resolveNamedPaths(named: readonly NamedPaths[], root: string): readonly string[] {
-  const fromRoot = [...new Set(named.flatMap(({ fromRoot }) => fromRoot))]
-  const fromSource = named.flatMap(({ fromSource }) => fromSource)
+function resolveReleasePathRefs(pathRefs: readonly ReleasePathRefs[], root: string): readonly string[] {
+  const fromRoot = [...new Set(pathRefs.flatMap(({ relativeToRoot }) => relativeToRoot))]
+  const fromSource = pathRefs.flatMap(({ relativeToSource }) => relativeToSource)
   const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
   const inSources = sources.filter(isDirectory).flatMap((source) => fromSource.map((path) => resolve(source, path)))
   return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
 }
 
 /** Finds the paths that a file may name for a release, either by declaring the release or by patching it. */
-function namedPaths(text: string, file: string): NamedPaths {
+function findReleasePathRefs(text: string, file: string): ReleasePathRefs {
   // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
   const isCrd = /^kind: CustomResourceDefinition/m.test(text)
   const isRelease = !isCrd && releasePattern.test(text)
   // A patch or replacement names the field that it changes, as in `/spec/path` or `spec.chart`.
   const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
-  const releases = isRelease ? releasesIn(text, file) : []
-  // `helm.files` are a release's values files, and `edits` are the fields that it sets in its kustomization.yaml.
-  const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.files ?? []].flat())
-  const components = releases.flatMap(({ edits }) => stringsOf(edits?.['components']))
+  const releases = isRelease ? parseReleases(text, file) : []
+  // `helm.files` are a release's values files, and `kustomizeEdits` are the fields that it sets in its kustomization.yaml.
+  const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.valuesFiles ?? []].flat())
+  const components = releases.flatMap(({ kustomizeEdits }) => stringsOf(kustomizeEdits?.['components']))
 
-  // A patch is not a whole release, so `releasesIn` misses its paths. Also take any text that looks like a path.
+  // A patch is not a whole release, so `parseReleases` misses its paths. Also take any text that looks like a path.
   const isKustomizationFile = (path: string): boolean => /kustomization\.ya?ml$/.test(path)
-  const possiblePaths = [...text.matchAll(possiblePath)].map(([, value, fileName]) => value ?? fileName ?? '')
+  const possiblePaths = [...text.matchAll(possiblePathPattern)].map(([, value, fileName]) => value ?? fileName ?? '')
   const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)
   const parentPaths = mayNameParentPaths ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []
 
@@ -161,9 +161,9 @@ function namedPaths(text: string, file: string): NamedPaths {
   const hasVariable = [...releasePaths, ...components].some((path) => path.includes('$'))
   const isIndirectPatch = isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)
   return {
-    fromRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
-    fromSource: [...components, ...parentPaths],
-    isComputed: isTemplate || hasVariable || isIndirectPatch,
+    relativeToRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
+    relativeToSource: [...components, ...parentPaths],
+    hasDynamicPath: isTemplate || hasVariable || isIndirectPatch,
   }
 }
 
@@ -171,7 +171,7 @@ function namedPaths(text: string, file: string): NamedPaths {
  * Captures either the value of a key `path`, `chart` or `value` (`./apps` in `path: ./apps`), or the path of any YAML
  * file, without a leading reference to an Argo CD source (`prod.yaml` in `$values/prod.yaml`).
  */
-const possiblePath =
+const possiblePathPattern =
   /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g
 
 /**

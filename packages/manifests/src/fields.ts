@@ -1,11 +1,11 @@
 // Safe accessors for unvalidated YAML, such as kustomizations and the specs of Flux and Argo CD objects.
 
 /** An object of unknown shape. */
-export type Fields = { readonly [field: string]: unknown }
+export type UnvalidatedFields = { readonly [field: string]: unknown }
 
 /** Returns the value if it is an object or an array, and otherwise `{}`. */
-export const fieldsOf = (value: unknown): Fields =>
-  typeof value === 'object' && value !== null ? (value as Fields) : {}
+export const fieldsOf = (value: unknown): UnvalidatedFields =>
+  typeof value === 'object' && value !== null ? (value as UnvalidatedFields) : {}
 
 /** Returns the value if it is an array, and otherwise `[]`. */
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : [])
@@ -19,7 +19,7 @@ export const isEmpty = (value: unknown): boolean =>
   !value || (typeof value === 'object' && Object.keys(value).length === 0)
 
 /** Returns the non-empty fields, or `undefined` if there are none. */
-export function nonEmptyFields(fields: Fields): Fields | undefined {
+export function nonEmptyFields(fields: UnvalidatedFields): UnvalidatedFields | undefined {
   const entries = Object.entries(fields).filter(([, value]) => !isEmpty(value))
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }

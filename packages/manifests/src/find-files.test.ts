@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { findFiles } from './find-files.ts'
-import { find } from './testing/fake-programs.ts'
-import { argo, chart, helmRelease, service } from './testing/objects.ts'
-import { inRepository } from './testing/repository.ts'
+import { collectManifests } from './find-files.ts'
+import { collectWithFakePrograms } from './testing/fake-programs.ts'
+import { argoApplication, chartFiles, helmRelease, service } from './testing/objects.ts'
+import { withTempRepository } from './testing/repository.ts'
 
 const idsOf = ({ files }) => files.map(({ id }) => id)
 const empty = (...names) => Object.fromEntries(names.map((name) => [name, '']))
@@ -25,12 +25,19 @@ describe('a directory', () => {
     [false, ['Z.yaml', 'a.yaml', 'b.yml', 'c.json'], true],
     [true, ['Z.yaml', 'a.yaml', 'b.yml', 'c.json', 'more/d.yaml'], false],
   ])('with -R %s gives %j', (recursive, ids, hasSubdirectories) => {
-    const found = find(files, { recursive })
-    expect([idsOf(found), found.hasSubdirectories, found.files[0].isDiscovered]).toEqual([ids, hasSubdirectories, true])
+    const found = collectWithFakePrograms(files, { recursive })
+    expect([idsOf(found), found.hasSkippedSubdirectories, found.files[0].isDiscovered]).toEqual([
+      ids,
+      hasSubdirectories,
+      true,
+    ])
   })
 
   it('is not rendered without -R', () => {
-    expect(find({ 'r.yaml': argo() }, { recursive: false })).toMatchObject({ skips: [], hasSubdirectories: false })
+    expect(collectWithFakePrograms({ 'r.yaml': argoApplication() }, { recursive: false })).toMatchObject({
+      skipSummaries: [],
+      hasSkippedSubdirectories: false,
+    })
   })
 
   it.each([
@@ -42,23 +49,23 @@ describe('a directory', () => {
     ['ROOT/a.yaml', ['old/a.yaml', 'old/b.yaml']],
     ['./ROOT/old', ['a.yaml']],
   ])('with --exclude %s gives %j', (pattern, ids) => {
-    const found = inRepository(empty('a.yaml', 'old/a.yaml', 'old/b.yaml'), (root) =>
-      findFiles({ filename: [root], recursive: true, exclude: [pattern.replace('ROOT', root)] }, {}),
+    const found = withTempRepository(empty('a.yaml', 'old/a.yaml', 'old/b.yaml'), (root) =>
+      collectManifests({ filename: [root], recursive: true, exclude: [pattern.replace('ROOT', root)] }, {}),
     )
     expect(idsOf(found)).toEqual(ids)
   })
 
   it('has the sources of generators among the skipped files, but no link', () => {
-    const found = find({ 'lib/a.jsonnet': 'ingress', 'b.jsonnet': { linkTo: 'absent' } })
-    expect(found.skips).toEqual(['not-manifest lib/a.jsonnet'])
+    const found = collectWithFakePrograms({ 'lib/a.jsonnet': 'ingress', 'b.jsonnet': { linkTo: 'absent' } })
+    expect(found.skipSummaries).toEqual(['not-manifest lib/a.jsonnet'])
   })
 })
 
 it('a file that is named is read whatever its ending, and standard input is taken as it was read', () => {
-  const texts = new Map([['-', 'piped']])
-  inRepository({ 'a.txt': 'a' }, (root) => {
+  const preloadedTexts = new Map([['-', 'piped']])
+  withTempRepository({ 'a.txt': 'a' }, (root) => {
     const name = join(root, 'a.txt')
-    expect(findFiles({ filename: [name, '-'], recursive: true }, { texts })).toMatchObject({
+    expect(collectManifests({ filename: [name, '-'], recursive: true }, { preloadedTexts })).toMatchObject({
       files: [
         { name, text: 'a' },
         { name: 'standard input', text: 'piped' },
@@ -82,7 +89,11 @@ describe('a chart', () => {
   )
 
   it('that is named is rendered with the flags', () => {
-    const { services, runs, files, progress } = find(chart(), { filename: ['chart'], release: 'shop', set: ['a=1'] })
+    const { services, runs, files, progress } = collectWithFakePrograms(chartFiles(), {
+      filename: ['chart'],
+      release: 'shop',
+      set: ['a=1'],
+    })
     expect([services, files[0].name, progress]).toEqual([
       'shop',
       'chart/(rendered)',
@@ -95,7 +106,7 @@ describe('a chart', () => {
     ['chart', ''],
     ['.', 'chart/'],
   ])('under -f %s has the values files that helm does not read among the skipped files', (path, prefix) => {
-    expect(find({ ...chart(), ...others }, { filename: [path] }).skips).toEqual(
+    expect(collectWithFakePrograms({ ...chartFiles(), ...others }, { filename: [path] }).skipSummaries).toEqual(
       ['my-ci/values.yaml', 'tests-eu/values.yaml', 'values/eu.yml', 'values-prod.yaml'].map(
         (name) => `not-manifest ${prefix}${name}`,
       ),
@@ -106,23 +117,28 @@ describe('a chart', () => {
     [[], ['chart/r.yml']],
     [['r.yml'], []],
   ])('with --exclude %j gives its own files %j, which hold a release', (exclude, ids) => {
-    const release = argo({ path: 'far' })
+    const release = argoApplication({ path: 'far' })
     const files = {
       'chart/r.yml': release,
       'chart/r.yaml.md': release,
       'chart/a.yaml/r.yaml': release,
       'chart/values.yaml': 'a: argoproj.io',
     }
-    expect(idsOf(find({ ...chart(), ...files }, { exclude }))).toEqual([...ids, 'chart/(rendered)'])
+    expect(idsOf(collectWithFakePrograms({ ...chartFiles(), ...files }, { exclude }))).toEqual([
+      ...ids,
+      'chart/(rendered)',
+    ])
   })
 
   it('that is excluded is not rendered', () => {
-    expect(find(chart(), { exclude: ['chart/'] }).runs).toEqual([])
+    expect(collectWithFakePrograms(chartFiles(), { exclude: ['chart/'] }).runs).toEqual([])
   })
 
   it('has none there that a release uses', () => {
-    const release = argo({ path: 'chart', helm: { valueFiles: ['values-prod.yaml'] } })
-    expect(find({ ...chart(), ...empty('chart/values-prod.yaml'), 'r.yaml': release }).skips).toEqual([])
+    const release = argoApplication({ path: 'chart', helm: { valueFiles: ['values-prod.yaml'] } })
+    expect(
+      collectWithFakePrograms({ ...chartFiles(), ...empty('chart/values-prod.yaml'), 'r.yaml': release }).skipSummaries,
+    ).toEqual([])
   })
 })
 
@@ -131,7 +147,7 @@ describe('a kustomization that is named', () => {
   const named = { filename: [], kustomize: ['app'] }
 
   it('is rendered without its remote parts if downloads are forbidden', () => {
-    expect(find(files, { ...named, 'allow-downloads': false })).toMatchObject({
+    expect(collectWithFakePrograms(files, { ...named, 'allow-downloads': false })).toMatchObject({
       services: 'a',
       files: [{ name: 'app/(rendered)' }],
       skipped: [{ name: 'example.test/base in app', id: 'example.test/base', reason: 'remote' }],
@@ -140,11 +156,11 @@ describe('a kustomization that is named', () => {
   })
 
   it('gets them otherwise', () => {
-    const found = find(
+    const found = collectWithFakePrograms(
       { ...files, 'app/kustomization.yaml': 'helmCharts: [{name: a, repo: "https://charts.test"}]' },
       named,
     )
-    expect([found.skips, found.runs[0].fields.helmCharts.length]).toEqual([[], 1])
+    expect([found.skipSummaries, found.runs[0].fields.helmCharts.length]).toEqual([[], 1])
   })
 })
 
@@ -155,11 +171,11 @@ it.each([
   [{ filename: [], kustomize: ['app'] }],
 ])('--var applies under %j', (values) => {
   const files = { 'app/a.yaml': service(`$\{NAME}`), 'app/kustomization.yaml': 'resources: [a.yaml]' }
-  expect(find(files, { ...values, variables: { NAME: 'given' } }).services).toBe('given')
+  expect(collectWithFakePrograms(files, { ...values, variables: { NAME: 'given' } }).services).toBe('given')
 })
 
 it('removes its temporary files, which may hold values from Secrets', () => {
-  const [{ args }] = find({ ...chart(), 'r.yaml': helmRelease() }).runs
+  const [{ args }] = collectWithFakePrograms({ ...chartFiles(), 'r.yaml': helmRelease() }).runs
   const files = args.flatMap((arg) => /^--values=(.*)/.exec(arg)?.[1] ?? [])
   expect(files.map((file) => existsSync(file))).toEqual([false])
 })

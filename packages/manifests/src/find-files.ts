@@ -10,24 +10,24 @@
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf, leafDigests, parseOrText } from '@kubewire/analysis/internal'
+import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { compareText, type Problem } from '@kubewire/kube-model'
 import ignore from 'ignore'
-import { templateLocator, templatesOf } from './chart-output.ts'
-import { substituted } from './flux.ts'
-import { generatorSources } from './generator-sources.ts'
-import { kustomizationFile, repositoryRoot } from './kustomizations.ts'
+import { createTemplateLocator, listChartTemplates } from './chart-output.ts'
+import { substituteVariables } from './flux.ts'
+import { findGeneratorSources } from './generator-sources.ts'
+import { findKustomizationFile, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer, sourcePositionsOf } from './kustomizer.ts'
-import { isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
-import { releasesIn } from './releases.ts'
-import { type ChartValues, startChart } from './render.ts'
+import { isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
+import { parseReleases } from './releases.ts'
+import { type HelmTemplateOptions, startHelmTemplate } from './render.ts'
 import { renderTree } from './render-repository.ts'
-import type { Tree } from './start-release.ts'
-import { isChartTest, isReadByHelm, knownKeyCount, valueKeysOf } from './values-files.ts'
+import type { ManifestTree } from './start-release.ts'
+import { isChartTest, isReadByHelm, readChartValueKeys, valuesMatchScore } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
 /** The values of the command-line flags that select files. The inherited `values` is Helm's `--values`. */
-export interface FileValues extends ChartValues {
+export interface FileFlags extends HelmTemplateOptions {
   readonly filename: readonly string[]
   readonly kustomize?: readonly string[]
   readonly recursive: boolean
@@ -44,18 +44,18 @@ export interface FileValues extends ChartValues {
 /** Hooks that only the command line uses. */
 export interface ReadHooks {
   /** Reports a step. `isSlow` is true for rendering, which may run helm or kubectl. */
-  readonly progress?: (text: string, isSlow?: boolean) => void
+  readonly onProgress?: (text: string, isSlow?: boolean) => void
   /** The text of paths that the caller has already read, such as standard input and pipes. */
-  readonly texts?: ReadonlyMap<string, string>
+  readonly preloadedTexts?: ReadonlyMap<string, string>
 }
 
 /** The collected manifest texts, and what was skipped. */
-export interface FoundFiles {
+export interface CollectedManifests {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
   /** The Flux and Argo CD objects, such as `HelmRelease shop/web`, that were rendered or are already in `skipped`. */
-  readonly followed: Set<string>
+  readonly followedReleases: Set<string>
   /**
    * How each directory, file and release is deployed, by its ID, so that a diff can report a change. Examples are
    * `included by nothing` for a file, and `./apps of GitRepository main` for a release.
@@ -64,63 +64,73 @@ export interface FoundFiles {
   /** The templates of the Helm charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
   /** Whether a subdirectory was skipped because `-R` was not given. */
-  hasSubdirectories: boolean
+  hasSkippedSubdirectories: boolean
 }
 
 /**
  * Reads the named files, and renders the named charts and kustomizations. With `recursive`, it also renders those found
  * in directories. `workspace` runs helm and kubectl and holds their temporary files. It is closed before this returns.
  */
-export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Workspace = createWorkspace()): FoundFiles {
-  const found: FoundFiles = {
+export function collectManifests(
+  flags: FileFlags,
+  hooks: ReadHooks,
+  workspace: Workspace = createWorkspace(),
+): CollectedManifests {
+  const collected: CollectedManifests = {
     files: [],
     skipped: [],
     problems: [],
-    followed: new Set(),
+    followedReleases: new Set(),
     origins: new Map(),
     templates: [],
-    hasSubdirectories: false,
+    hasSkippedSubdirectories: false,
   }
   const reportRendering = (path: string): void => {
     const isSlow = true
-    hooks.progress?.(`rendering ${path}`, isSlow)
+    hooks.onProgress?.(`rendering ${path}`, isSlow)
   }
   // Adds a file with the user's `${name}` variables replaced. The `undefined` means that there are no Flux variables.
   const addFile = (file: ManifestFile): void => {
-    found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
+    collected.files.push({ ...file, text: substituteVariables(file.text, undefined, flags.variables) })
   }
   const addChart = (chart: string): void => {
     reportRendering(chart)
-    const waitForOutput = startChart(workspace, chart, values)
+    const waitForOutput = startHelmTemplate(workspace, chart, flags)
     const text = waitForOutput()
-    addFile({ name: join(chart, '(rendered)'), text, locate: templateLocator(chart, text) })
+    addFile({ name: join(chart, '(rendered)'), text, locate: createTemplateLocator(chart, text) })
     // The chart is the directory that was given, so IDs are relative to it.
     const root = chart
-    found.templates.push(...templatesOf(chart, root, text))
-    const usedValuesFiles = (values.values ?? []).map((file) => resolve(file))
-    found.skipped.push(...otherValuesFiles(chart, root).filter(({ name }) => !usedValuesFiles.includes(resolve(name))))
+    collected.templates.push(...listChartTemplates(chart, root, text))
+    const usedValuesFiles = (flags.values ?? []).map((file) => resolve(file))
+    collected.skipped.push(
+      ...findExtraValuesFiles(chart, root).filter(({ name }) => !usedValuesFiles.includes(resolve(name))),
+    )
   }
   const addKustomization = (directory: string): void => {
     reportRendering(directory)
-    const allowsDownloads = values['allow-downloads'] !== false
+    const allowsDownloads = flags['allow-downloads'] !== false
     const kustomizer = createKustomizer(workspace, repositoryRoot(directory), allowsDownloads)
-    const { text: waitForOutput, omitted, resources } = kustomizer.start(directory)
+    const { waitForOutput, omittedRemotes, resourcePaths } = kustomizer.startRendering(directory)
     const text = waitForOutput()
-    addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resources }, directory) })
-    // Each `part` is a remote resource or chart that was not downloaded.
-    for (const { part, digest } of omitted)
-      found.skipped.push({ name: `${part} in ${directory}`, id: part, reason: 'remote', digest })
+    addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resourcePaths }, directory) })
+    // Each `remoteRef` is a remote resource or chart that was not downloaded.
+    for (const { remoteRef, digest } of omittedRemotes)
+      collected.skipped.push({ name: `${remoteRef} in ${directory}`, id: remoteRef, reason: 'remote', digest })
   }
   try {
-    for (const path of values.filename) {
+    for (const path of flags.filename) {
       if (!isDirectory(path))
-        addFile({ name: path === '-' ? 'standard input' : path, text: hooks.texts?.get(path) ?? readFileText(path) })
+        addFile({
+          name: path === '-' ? 'standard input' : path,
+          text: hooks.preloadedTexts?.get(path) ?? readFileText(path),
+        })
       else if (isChart(path)) addChart(path)
-      else if (values.recursive) readRepository(workspace, walk(path, values, found), values, hooks, found)
-      else for (const file of walk(path, values, found).files) addFile(file)
+      else if (flags.recursive)
+        addRenderedTree(workspace, scanDirectory(path, flags, collected), flags, hooks, collected)
+      else for (const file of scanDirectory(path, flags, collected).files) addFile(file)
     }
-    for (const directory of values.kustomize ?? []) addKustomization(directory)
-    return found
+    for (const directory of flags.kustomize ?? []) addKustomization(directory)
+    return collected
   } finally {
     workspace.close()
   }
@@ -132,8 +142,8 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
  * @throws ArgumentError when `values`, `set` or a `release` other than Helm's default `release-name` is given, and none
  * of the paths is a chart
  */
-export function checkChartValues(
-  { values = [], set = [], release = 'release-name' }: ChartValues,
+export function rejectUnusedHelmOptions(
+  { values = [], set = [], release = 'release-name' }: HelmTemplateOptions,
   paths: readonly string[],
 ): void {
   const hasHelmOptions = values.length > 0 || set.length > 0 || release !== 'release-name'
@@ -143,40 +153,40 @@ export function checkChartValues(
     )
 }
 
-/** Renders a directory tree as it would be deployed, and adds the result to `found`. */
-function readRepository(
+/** Renders a directory tree as it would be deployed, and adds the result to `collected`. */
+function addRenderedTree(
   workspace: Workspace,
-  tree: Tree,
-  values: FileValues,
-  { progress }: ReadHooks,
-  found: FoundFiles,
+  tree: ManifestTree,
+  flags: FileFlags,
+  { onProgress }: ReadHooks,
+  collected: CollectedManifests,
 ): void {
-  const { namespace, variables, 'allow-downloads': allowsDownloads = false } = values
-  const { files, skipped, problems, followed, origins, valuesFiles, templates } = renderTree(workspace, tree, {
+  const { namespace, variables, 'allow-downloads': allowsDownloads = false } = flags
+  const { files, skipped, problems, followedReleases, origins, valuesFiles, templates } = renderTree(workspace, tree, {
     allowsDownloads,
     namespace,
     variables,
-    progress,
+    onProgress,
   })
   // A values file that a Flux or Argo CD object passes to Helm is neither a manifest nor skipped input.
   const isNotUsedAsValues = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
-  const otherValues = tree.charts.flatMap((chart) => otherValuesFiles(chart, tree.directory))
-  for (const file of files.filter(isNotUsedAsValues)) found.files.push(file)
-  for (const entry of [...skipped, ...otherValues.filter(isNotUsedAsValues)]) found.skipped.push(entry)
-  found.problems.push(...problems)
-  for (const entry of templates) found.templates.push(entry)
-  for (const name of followed) found.followed.add(name)
-  for (const [id, origin] of origins) found.origins.set(id, origin)
+  const otherValues = tree.charts.flatMap((chart) => findExtraValuesFiles(chart, tree.directory))
+  for (const file of files.filter(isNotUsedAsValues)) collected.files.push(file)
+  for (const entry of [...skipped, ...otherValues.filter(isNotUsedAsValues)]) collected.skipped.push(entry)
+  collected.problems.push(...problems)
+  for (const entry of templates) collected.templates.push(entry)
+  for (const name of followedReleases) collected.followedReleases.add(name)
+  for (const [id, origin] of origins) collected.origins.set(id, origin)
 }
 
 /**
  * Returns the extra values files in a chart, such as values-prod.yaml, as skipped input. Helm does not read them by
  * default, but a deployment that is not visible here may use them.
  */
-export function otherValuesFiles(chart: string, root: string): readonly Skipped[] {
-  const keys = valueKeysOf(chart)
+export function findExtraValuesFiles(chart: string, root: string): readonly Skipped[] {
+  const keys = readChartValueKeys(chart)
   const yamlFilesIn = (directory: string): readonly string[] =>
-    entriesOf(directory).flatMap((entry) => {
+    readDirectoryEntries(directory).flatMap((entry) => {
       const name = join(directory, entry.name)
       const path = relative(chart, name) + (entry.isDirectory() ? '/' : '')
       if (isReadByHelm(path) || isChartTest(path) || ['.git', 'node_modules'].includes(entry.name)) return []
@@ -186,28 +196,28 @@ export function otherValuesFiles(chart: string, root: string): readonly Skipped[
   return yamlFilesIn(chart).flatMap((name) => {
     const text = readFileText(name)
     // A file counts as a values file if its path says so, or if its keys resemble those of the chart's values.
-    if (!relative(chart, name).includes('values') && knownKeyCount(text, keys) === 0) return []
+    if (!relative(chart, name).includes('values') && valuesMatchScore(text, keys) === 0) return []
     // A diff compares these hashes, one for each value, in place of rendered objects.
-    const values = leafDigests(parseOrText(text))
+    const values = leafDigests(parseYamlOrKeepText(text))
     return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
   })
 }
 
 /**
  * Lists the manifests, kustomizations and charts in a directory. Sources of other generators, such as Jsonnet, are
- * added to `found.skipped`.
+ * added to `collected.skipped`.
  */
-export function walk(
+export function scanDirectory(
   root: string,
-  values: Pick<FileValues, 'exclude' | 'recursive'>,
-  found: Pick<FoundFiles, 'skipped' | 'hasSubdirectories'>,
-): Tree {
+  flags: Pick<FileFlags, 'exclude' | 'recursive'>,
+  collected: Pick<CollectedManifests, 'skipped' | 'hasSkippedSubdirectories'>,
+): ManifestTree {
   const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
-  const excluded = exclusionsOf(root, values.exclude ?? [])
+  const excluded = compileExclusions(root, flags.exclude ?? [])
   const otherFiles: string[] = []
   const visit = (directory: string): void => {
-    if (kustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
-    for (const entry of entriesOf(directory)) {
+    if (findKustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
+    for (const entry of readDirectoryEntries(directory)) {
       const name = join(directory, entry.name)
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (entry.isDirectory()) visitSubdirectory(name)
@@ -217,14 +227,16 @@ export function walk(
     }
   }
   const visitSubdirectory = (directory: string): void => {
-    if (!values.recursive) found.hasSubdirectories = true
+    if (!flags.recursive) collected.hasSkippedSubdirectories = true
     else if (isChart(directory)) {
       tree.charts.push(directory)
-      tree.files.push(...releaseFiles(directory, root).filter((file) => !excluded.ignores(relative(root, file.name))))
+      tree.files.push(
+        ...readReleaseManifests(directory, root).filter((file) => !excluded.ignores(relative(root, file.name))),
+      )
     } else visit(directory)
   }
   visit(root)
-  for (const entry of generatorSources(otherFiles, root)) found.skipped.push(entry)
+  for (const entry of findGeneratorSources(otherFiles, root)) collected.skipped.push(entry)
   return tree
 }
 
@@ -232,7 +244,7 @@ export function walk(
  * Compiles `.gitignore` patterns for paths relative to `root`. A pattern may also start with `root` itself: for
  * `-f deploy`, `deploy/old` excludes `/old`.
  */
-function exclusionsOf(root: string, patterns: readonly string[]): ReturnType<typeof ignore> {
+function compileExclusions(root: string, patterns: readonly string[]): ReturnType<typeof ignore> {
   const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
   const prefix = join(root, '/')
   for (const pattern of patterns.map((given) => given.replace(/^\.\//, '/'))) {
@@ -245,11 +257,11 @@ function exclusionsOf(root: string, patterns: readonly string[]): ReturnType<typ
 }
 
 /** Returns the YAML files next to a `Chart.yaml` that declare releases. Helm does not render them. */
-function releaseFiles(chart: string, root: string): readonly ManifestFile[] {
-  return entriesOf(chart)
+function readReleaseManifests(chart: string, root: string): readonly ManifestFile[] {
+  return readDirectoryEntries(chart)
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
     .map((entry) => readDiscoveredFile(join(chart, entry.name), root))
-    .filter(({ text, name }) => releasesIn(text, name).length > 0)
+    .filter(({ text, name }) => parseReleases(text, name).length > 0)
 }
 
 /** Reads a file that was found in a directory, as opposed to one that the user named. */
@@ -257,10 +269,10 @@ function readDiscoveredFile(name: string, root: string): ManifestFile {
   return { name, id: relative(root, name), text: readFileText(name), isDiscovered: true }
 }
 
-function entriesOf(directory: string): readonly Dirent[] {
+function readDirectoryEntries(directory: string): readonly Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true }).sort((a, b) => compareText(a.name, b.name))
   } catch (cause) {
-    throw unreadable(directory, cause)
+    throw unreadablePathError(directory, cause)
   }
 }

@@ -3,7 +3,7 @@ import { dirname, sep } from 'node:path'
 import { groupBy } from '@kubewire/kube-model'
 
 /**
- * Returns the root directory of each cluster. If the files of `entries` are in several subdirectories of `clusters/`,
+ * Returns the root directory of each cluster. If the files of `rootKustomizations` are in several subdirectories of `clusters/`,
  * those are the roots. Otherwise the roots are inferred from Kustomizations with the same name, which must belong to
  * different clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
  *
@@ -11,17 +11,17 @@ import { groupBy } from '@kubewire/kube-model'
  * @param root - the absolute path of the repository root
  * @returns an empty list if neither rule finds several clusters
  */
-export function clusterDirectories(
-  entries: readonly { readonly name: string; readonly file: string }[],
+export function findClusterDirectories(
+  rootKustomizations: readonly { readonly name: string; readonly file: string }[],
   root: string,
 ): readonly string[] {
-  const underClusters = entries.flatMap(({ file }) => {
+  const underClusters = rootKustomizations.flatMap(({ file }) => {
     const [pathFromRoot] = /^(?:.*\/)?clusters\/[^/]+(?=\/)/.exec(file.slice(root.length)) ?? []
     return pathFromRoot === undefined ? [] : root + pathFromRoot
   })
   if (new Set(underClusters).size > 1) return [...new Set(underClusters)]
-  const entriesByName = groupBy(entries, ({ name }) => name)
-  const roots = [...entriesByName.values()].flatMap((sameName) =>
+  const kustomizationsByName = groupBy(rootKustomizations, ({ name }) => name)
+  const roots = [...kustomizationsByName.values()].flatMap((sameName) =>
     divergingDirectories(sameName.map(({ file }) => file)),
   )
   // Shortest first, so that a search for the root that contains a file finds the outermost one.

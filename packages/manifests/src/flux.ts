@@ -1,37 +1,41 @@
 // Converts Flux Kustomizations and HelmReleases into releases (the directories and charts to render, see release.ts),
 // and implements Flux's variable substitution.
-// `owner` is the Flux object itself, and `Fields` is a YAML mapping that has not been validated.
+// `owner` is the Flux object itself, and `UnvalidatedFields` is a YAML mapping that has not been validated.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
-import { parseOrText } from '@kubewire/analysis/internal'
-import { type Fields, fieldsOf, isEmpty, listOf, nonEmptyFields, textOf } from './fields.ts'
-import { escapeCommas, isRoot, type ObjectLookup, type Owner, type Release } from './release.ts'
+import { parseYamlOrKeepText } from '@kubewire/analysis/internal'
+import { fieldsOf, isEmpty, listOf, nonEmptyFields, textOf, type UnvalidatedFields } from './fields.ts'
+import { escapeCommas, isRootPath, type ObjectLookup, type Release, type ReleaseOwner } from './release.ts'
 
 /** Returns the release of a Flux Kustomization. `find` looks up the objects that it refers to. */
-export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find: ObjectLookup): Release {
+export function translateFluxKustomization(
+  { ref, namespace }: ReleaseOwner,
+  spec: UnvalidatedFields,
+  findObject: ObjectLookup,
+): Release {
   const { targetNamespace, patches, components, namePrefix, nameSuffix, postBuild, commonMetadata } = spec
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
   // By default, Flux skips substitution if no variable is configured, so `${name:=default}` stays as it is.
   const isSubstituting = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
   const referencedVariables = listOf(substituteFrom)
     .map(fieldsOf)
-    .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
+    .map(({ kind, name }) => dataOf(findObject(kind, name, namespace)))
   const { kind, name, namespace: sourceNamespace = namespace } = fieldsOf(spec['sourceRef'])
   const path = textOf(spec['path']) ?? '.'
   // The source may be another repository. The path `.` exists in every repository, so it is assumed to mean the local
   // one only if the source is Flux's bootstrap GitRepository, `flux-system`.
   const isBootstrapSource = kind === 'GitRepository' && name === 'flux-system'
-  const mayBeOtherRepository = isRoot(path) && !isBootstrapSource
+  const mayBeOtherRepository = isRootPath(path) && !isBootstrapSource
   return {
     name: ref,
     path: mayBeOtherRepository ? undefined : path,
-    origin: `${path} of ${kind} ${name}`,
+    sourceDescription: `${path} of ${kind} ${name}`,
     isRecursive: true,
     // The source's patterns of files to leave out. The empty string means that the repository's .sourceignore applies.
-    sourceIgnore: textOf(fieldsOf(find(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
+    sourceIgnore: textOf(fieldsOf(findObject(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
     namespace: textOf(targetNamespace),
     // The fields that Flux sets in the directory's kustomization.yaml before it builds it.
-    edits: nonEmptyFields({
+    kustomizeEdits: nonEmptyFields({
       namespace: targetNamespace,
       patches,
       components,
@@ -39,21 +43,21 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
       nameSuffix,
       ...metadataEdits(commonMetadata),
     }),
-    ignoresMissing: spec['ignoreMissingComponents'] === true,
+    ignoresMissingFiles: spec['ignoreMissingComponents'] === true,
     variables: isSubstituting ? Object.assign({}, ...referencedVariables, substitute) : undefined,
   }
 }
 
 /** Returns the release of a HelmRelease. `find` looks up the objects that it refers to. */
-export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Release {
+export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedFields, findObject: ObjectLookup): Release {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec'])
   const { kind, name, namespace = owner.namespace } = fieldsOf(spec['chartRef'] ?? chart['sourceRef'])
   const chartName = textOf(chart['chart']) ?? ''
   // A chart in a GitRepository is assumed to be in this checkout, and its name is its path.
   const isLocal = kind === 'GitRepository'
-  const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, find))
-  const files = listOf(chart['valuesFiles']).map(String)
-  const target = textOf(spec['targetNamespace'])
+  const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, findObject))
+  const valuesFiles = listOf(chart['valuesFiles']).map(String)
+  const targetNamespace = textOf(spec['targetNamespace'])
   // Of a post-renderer, only the kustomize `patches` are applied.
   const renderers = listOf(spec['postRenderers']).map((entry) => ({
     patches: fieldsOf(fieldsOf(entry)['kustomize'])['patches'],
@@ -62,27 +66,30 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
     name: owner.ref,
     path: isLocal ? chartName : undefined,
     isChart: true,
-    origin: `${chartName} of ${kind} ${name}`,
-    remote: isLocal ? undefined : remoteChart(chartName, chart['version'], fieldsOf(find(kind, name, namespace)?.spec)),
-    namespace: target ?? owner.namespace,
+    sourceDescription: `${chartName} of ${kind} ${name}`,
+    remoteChart: isLocal
+      ? undefined
+      : resolveRemoteChart(chartName, chart['version'], fieldsOf(findObject(kind, name, namespace)?.spec)),
+    namespace: targetNamespace ?? owner.namespace,
     postRenderers: [...renderers, metadataEdits(spec['commonMetadata'])]
       .map(nonEmptyFields)
       .filter((fields) => fields !== undefined),
-    ignoresMissing: chart['ignoreMissingValuesFiles'] === true,
+    ignoresMissingFiles: chart['ignoreMissingValuesFiles'] === true,
     // The reason why the release cannot be rendered, if any.
-    obstacle:
-      valuesFrom.find(({ obstacle }) => obstacle)?.obstacle ??
-      (files.length > 0 && !isLocal ? 'it names values files of a remote chart' : undefined),
+    whyNotRenderable:
+      valuesFrom.find(({ whyNotRenderable }) => whyNotRenderable)?.whyNotRenderable ??
+      (valuesFiles.length > 0 && !isLocal ? 'it names values files of a remote chart' : undefined),
     helm: {
       release: shortenReleaseName(
-        textOf(spec['releaseName']) ?? (target === undefined ? owner.name : `${target}-${owner.name}`),
+        textOf(spec['releaseName']) ??
+          (targetNamespace === undefined ? owner.name : `${targetNamespace}-${owner.name}`),
       ),
-      files,
+      valuesFiles,
       values: [
         ...valuesFrom.filter(({ targetPath }) => targetPath === undefined).flatMap(({ text }) => text ?? []),
         JSON.stringify(spec['values'] ?? {}),
       ],
-      ...setArguments(valuesFrom),
+      ...buildSetArguments(valuesFrom),
     },
   }
 }
@@ -91,7 +98,7 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
  * Converts the `valuesFrom` entries that have a `targetPath` into `--set` arguments, so that they override the inline
  * `spec.values`, as in Flux. A quoted value is a string, and so goes to `--set-string`.
  */
-function setArguments(valuesFrom: readonly ValuesFrom[]): { set: string[]; setString: string[] } {
+function buildSetArguments(valuesFrom: readonly ValuesFrom[]): { set: string[]; setString: string[] } {
   const set: string[] = []
   const setString: string[] = []
   for (const { text, targetPath } of valuesFrom) {
@@ -117,7 +124,7 @@ function shortenReleaseName(name: string): string {
  *
  * @param source - the `spec` of the HelmRepository or OCIRepository. An OCIRepository's URL includes the chart name.
  */
-function remoteChart(name: string, chartVersion: unknown, source: Fields): Release['remote'] {
+function resolveRemoteChart(name: string, chartVersion: unknown, source: UnvalidatedFields): Release['remoteChart'] {
   const url = textOf(source['url'])
   const { tag, semver } = fieldsOf(source['ref'])
   const version = textOf(chartVersion ?? tag ?? semver)
@@ -131,15 +138,15 @@ interface ValuesFrom {
   readonly text: string | undefined
   readonly targetPath: string | undefined
   /** If a required value is missing, why the release cannot be rendered as it would be deployed. */
-  readonly obstacle: string | undefined
+  readonly whyNotRenderable: string | undefined
 }
 
 function readValuesFrom(
-  { kind, name, valuesKey = 'values.yaml', targetPath, optional }: Fields,
-  { namespace }: Owner,
-  find: ObjectLookup,
+  { kind, name, valuesKey = 'values.yaml', targetPath, optional }: UnvalidatedFields,
+  { namespace }: ReleaseOwner,
+  findObject: ObjectLookup,
 ): ValuesFrom {
-  const source = find(kind, name, namespace)
+  const source = findObject(kind, name, namespace)
   const text = dataOf(source)[String(valuesKey)]
   // `optional` allows a missing object, but not a missing key.
   const mayBeMissing = optional === true && source === undefined
@@ -147,7 +154,7 @@ function readValuesFrom(
   return {
     text,
     targetPath: textOf(targetPath),
-    obstacle: lacksRequiredValue ? `its values come from ${kind} ${name}` : undefined,
+    whyNotRenderable: lacksRequiredValue ? `its values come from ${kind} ${name}` : undefined,
   }
 }
 
@@ -155,7 +162,7 @@ function readValuesFrom(
  * Converts `commonMetadata` into kustomization fields. Its labels are set on the objects, not on their selectors or Pod
  * templates.
  */
-function metadataEdits(commonMetadata: unknown): Fields {
+function metadataEdits(commonMetadata: unknown): UnvalidatedFields {
   const { labels: pairs, annotations } = fieldsOf(commonMetadata)
   return { labels: isEmpty(pairs) ? undefined : [{ pairs }], commonAnnotations: annotations }
 }
@@ -178,19 +185,19 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
  * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
  * @param userVariables - the user's variables, which also apply where no Kustomization substitutes
  */
-export function substituted(
+export function substituteVariables(
   text: string,
-  variables: Release['variables'],
+  fluxVariables: Release['variables'],
   userVariables: Release['variables'] = {},
 ): string {
-  if (variables === undefined && isEmpty(userVariables)) return text
-  const all = { ...userVariables, ...variables }
+  if (fluxVariables === undefined && isEmpty(userVariables)) return text
+  const allVariables = { ...userVariables, ...fluxVariables }
   // `$${name}` is Flux's escape for a literal `${name}`, so the pattern skips it.
   const replace = (document: string): string =>
     document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
-      const value = Object.hasOwn(all, name) ? String(all[name]) : undefined
+      const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
       // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
-      if (value === undefined && variables === undefined) return whole
+      if (value === undefined && fluxVariables === undefined) return whole
       return expandVariable(value, operation) ?? whole
     })
   const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
@@ -217,14 +224,14 @@ function expandVariable(value: string | undefined, operation: string): string | 
 }
 
 /** Returns the names of the `${…}` variables that remain in the networking objects of a rendered text. */
-export function unresolvedVariables(text: string): readonly string[] {
+export function findUnresolvedVariables(text: string): readonly string[] {
   // Skip snippet annotations, which use the same syntax for nginx variables.
   const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
   if (!text.includes('${')) return []
   const names: string[] = []
   for (const document of text.split(/^---/m)) {
     if (!document.includes('${') || !networkingKind.test(document)) continue
-    const json = JSON.stringify(parseOrText(document), withoutSnippets)
+    const json = JSON.stringify(parseYamlOrKeepText(document), withoutSnippets)
     for (const [, name = ''] of json.matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g)) names.push(name)
   }
   return names

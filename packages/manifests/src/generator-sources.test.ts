@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { generatorSources } from './generator-sources.ts'
-import { inRepository } from './testing/repository.ts'
+import { findGeneratorSources } from './generator-sources.ts'
+import { withTempRepository } from './testing/repository.ts'
 
 const sourcesOf = (files) =>
-  inRepository(files, (root) =>
-    generatorSources(
+  withTempRepository(files, (root) =>
+    findGeneratorSources(
       Object.keys(files).map((name) => join(root, name)),
       root,
     ),

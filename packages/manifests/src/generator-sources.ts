@@ -7,37 +7,48 @@ import { readFileText } from './read-file.ts'
 
 interface Language {
   /** Matches the paths of the language's files. */
-  readonly names: RegExp
+  readonly pathPattern: RegExp
   /** Patterns that must all occur in a file that generates networking objects. */
-  readonly markers: readonly RegExp[]
+  readonly contentPatterns: readonly RegExp[]
   /**
-   * Whether a file commonly takes settings from other files. If so, one file that matches `markers` causes all files of
+   * Whether a file commonly takes settings from other files. If so, one file that matches `contentPatterns` causes all files of
    * the language to be reported, because any of them may hold a setting such as `public: true`.
    */
   readonly hasImports: boolean
 }
 
-const networking = /ingress|route|gateway|network_?polic|LoadBalancer|NodePort|\bService\b/i
+const networkingPattern = /ingress|route|gateway|network_?polic|LoadBalancer|NodePort|\bService\b/i
 
 const languages: readonly Language[] = [
   // Configuration languages: Jsonnet, CUE, Dhall, Pkl, KCL and Nickel.
-  ...[/\.(?:jsonnet|libsonnet)$/, /\.cue$/, /\.dhall$/, /\.pkl$/, /\.k$/, /\.ncl$/].map((names) => ({
-    names,
-    markers: [networking],
+  ...[/\.(?:jsonnet|libsonnet)$/, /\.cue$/, /\.dhall$/, /\.pkl$/, /\.k$/, /\.ncl$/].map((pathPattern) => ({
+    pathPattern,
+    contentPatterns: [networkingPattern],
     hasImports: true,
   })),
   {
-    names: /\.(?:tf|tfvars)$/,
-    markers: [
+    pathPattern: /\.(?:tf|tfvars)$/,
+    contentPatterns: [
       /^resource "(?:helm_release|kubectl_manifest|kubernetes_(?:manifest|ingress|network_policy|service(?:_v1)?"))/m,
     ],
     hasImports: true,
   },
-  { names: /\.nix$/, markers: [/kubenix|nixidy|kubernetes\.resources|k3s\.manifests/, networking], hasImports: false },
-  { names: /\.(?:j2|jinja2?|gotmpl|tmpl|tpl|tftpl|ya?ml\.\w+)$/, markers: [networking], hasImports: false },
   {
-    names: /\.(?:[jt]s|py|go|java|cs)$/,
-    markers: [/^\s*(?:import|from|using|\} from|"github\.com\/).*(?:cdk8s|pulumi[-_/.]kubernetes)/im, networking],
+    pathPattern: /\.nix$/,
+    contentPatterns: [/kubenix|nixidy|kubernetes\.resources|k3s\.manifests/, networkingPattern],
+    hasImports: false,
+  },
+  {
+    pathPattern: /\.(?:j2|jinja2?|gotmpl|tmpl|tpl|tftpl|ya?ml\.\w+)$/,
+    contentPatterns: [networkingPattern],
+    hasImports: false,
+  },
+  {
+    pathPattern: /\.(?:[jt]s|py|go|java|cs)$/,
+    contentPatterns: [
+      /^\s*(?:import|from|using|\} from|"github\.com\/).*(?:cdk8s|pulumi[-_/.]kubernetes)/im,
+      networkingPattern,
+    ],
     hasImports: false,
   },
 ]
@@ -46,13 +57,13 @@ const languages: readonly Language[] = [
  * Returns a skipped entry, with a digest of the content, for each file that may generate networking objects or hold
  * their settings. The entry's `id` is the path from `root`, by which a diff matches the file across revisions.
  */
-export function generatorSources(paths: readonly string[], root: string): readonly Skipped[] {
-  return languages.flatMap(({ names, markers, hasImports }) => {
+export function findGeneratorSources(paths: readonly string[], root: string): readonly Skipped[] {
+  return languages.flatMap(({ pathPattern, contentPatterns, hasImports }) => {
     const files = paths
-      .filter((name) => names.test(name))
+      .filter((name) => pathPattern.test(name))
       .map((name) => {
         const text = readFileText(name)
-        const hasMarkers = markers.every((marker) => marker.test(text))
+        const hasMarkers = contentPatterns.every((marker) => marker.test(text))
         return { name, hasMarkers, digest: hasMarkers || hasImports ? digestOf(text) : '' }
       })
     const generating = files.filter(({ hasMarkers }) => hasMarkers)

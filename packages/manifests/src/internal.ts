@@ -2,33 +2,33 @@
 // are not public API, and may change in any release.
 
 export {
-  borrowedConfig,
-  type Config,
+  adaptConfigToCheckout,
   chooseEnvironment,
-  configAbove,
-  configAt,
-  configName,
+  configFileName,
   declaredPaths,
   type Environment,
   environmentsOf,
   pathOfSource,
+  type RepositoryConfig,
+  readConfigAt,
+  readNearestConfig,
 } from './config.ts'
 export { configSchema, diffSections, type ProjectSettings, severities } from './config-schema.ts'
-export { type FileIndex, indexFiles } from './environment-files.ts'
-export type { FileValues } from './find-files.ts'
-export { checkChartValues } from './find-files.ts'
+export { createFileIndex, type FileIndex } from './environment-files.ts'
+export type { FileFlags } from './find-files.ts'
+export { rejectUnusedHelmOptions } from './find-files.ts'
 export { repositoryRoot } from './kustomizations.ts'
 export {
-  checkedWhole,
+  buildExclusionFilter,
   controllerOptionsIn,
-  excludedBy,
   loadEnvironment,
-  loadWholeEnvironment,
+  loadEnvironmentStrictly,
+  requireRenderedEnvironment,
 } from './load-environment.ts'
 export { loadFiles } from './load-files.ts'
 export { loadPaths } from './load-manifests.ts'
 export { proposeEnvironments } from './propose-environments.ts'
-export { checkSize, isChart, isDirectory, readFileText, unreadable } from './read-file.ts'
+export { checkManifestSize, isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
 export {
   decodeValue,
   isMapping,

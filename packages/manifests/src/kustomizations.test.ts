@@ -1,14 +1,14 @@
 import { rmSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { expect, it } from 'vitest'
-import { isInside, kustomizationOf, readKustomization, repositoryRoot, withEdits } from './kustomizations.ts'
-import { inRepository } from './testing/repository.ts'
+import { buildKustomization, isInside, readKustomization, repositoryRoot, withEdits } from './kustomizations.ts'
+import { withTempRepository } from './testing/repository.ts'
 
 /** The kustomization of a directory that has these files, with paths that count from there. */
 const read = (fields, ...names) =>
-  inRepository(Object.fromEntries(names.map((name) => [name, ''])), (root) => {
-    const one = kustomizationOf(join(root, 'kustomization.yaml'), fields)
-    return { ...one, uses: one.uses.map((path) => relative(root, path)) }
+  withTempRepository(Object.fromEntries(names.map((name) => [name, ''])), (root) => {
+    const one = buildKustomization(join(root, 'kustomization.yaml'), fields)
+    return { ...one, localPaths: one.localPaths.map((path) => relative(root, path)) }
   })
 
 it.each([
@@ -31,11 +31,11 @@ it.each([
   { helmCharts: [null, { name: 'web', valuesFile: 'a' }] },
   { helmCharts: [{ name: 'web', additionalValuesFiles: ['a'] }] },
 ])('%j uses the file a', (fields) => {
-  expect(read({ namePrefix: 'b', ...fields }, 'a', 'b')).toMatchObject({ uses: ['a'], remote: [] })
+  expect(read({ namePrefix: 'b', ...fields }, 'a', 'b')).toMatchObject({ localPaths: ['a'], remoteRefs: [] })
 })
 
 it('only what stands before the first = of a generator is a key', () => {
-  expect(read({ configMapGenerator: [{ files: ['env/a=b'] }] }, 'env/a=b').uses).toEqual(['env/a=b'])
+  expect(read({ configMapGenerator: [{ files: ['env/a=b'] }] }, 'env/a=b').localPaths).toEqual(['env/a=b'])
 })
 
 it.each([
@@ -49,18 +49,18 @@ it.each([
   ['absent/git@a', false],
   ['local.d/a.yaml', false],
 ])('the resource %j is remote: %s', (path, isRemote) => {
-  const { remote, offline } = read({ resources: ['a.yaml', path], namespace: 'shop' }, 'local.d/a.yaml')
-  expect(remote).toEqual(isRemote ? [path] : [])
-  expect(offline).toMatchObject({ resources: isRemote ? ['a.yaml'] : ['a.yaml', path], namespace: 'shop' })
+  const { remoteRefs, offlineFields } = read({ resources: ['a.yaml', path], namespace: 'shop' }, 'local.d/a.yaml')
+  expect(remoteRefs).toEqual(isRemote ? [path] : [])
+  expect(offlineFields).toMatchObject({ resources: isRemote ? ['a.yaml'] : ['a.yaml', path], namespace: 'shop' })
 })
 
 it('an inline patch with a URL is not remote', () => {
-  expect(read({ patchesStrategicMerge: ['kind: Ingress\nurl: https://example.test'] }).remote).toEqual([])
+  expect(read({ patchesStrategicMerge: ['kind: Ingress\nurl: https://example.test'] }).remoteRefs).toEqual([])
 })
 
 it('a remote patch keeps a kustomization from rendering, so it is named before a remote resource', () => {
   const [resource, path] = ['https://example.test/a.yaml', 'https://example.test/patch.yaml']
-  expect(read({ resources: [resource], patches: [{ path }] }).remote).toEqual([path, resource])
+  expect(read({ resources: [resource], patches: [{ path }] }).remoteRefs).toEqual([path, resource])
 })
 
 const repo = 'https://charts.test'
@@ -74,12 +74,12 @@ it.each([
 ])('the chart %j with the globals %j is at %s, and is downloaded only from a repo', (entry, helmGlobals, path) => {
   const fields = { helmCharts: [entry], helmGlobals }
   expect(read(fields, `${path}/Chart.yaml`)).toMatchObject({
-    uses: [path],
-    remote: [],
-    offline: { helmCharts: [entry] },
+    localPaths: [path],
+    remoteRefs: [],
+    offlineFields: { helmCharts: [entry] },
   })
   expect(read(fields)).toMatchObject(
-    entry.repo ? { remote: ['chart web'], offline: { helmCharts: [] } } : { remote: [] },
+    entry.repo ? { remoteRefs: ['chart web'], offlineFields: { helmCharts: [] } } : { remoteRefs: [] },
   )
 })
 
@@ -90,7 +90,7 @@ it.each([
   [{ helmCharts: [{ name: 'web', repo }], generators: ['a'] }, false],
   [{ helmCharts: [{ name: 'web', repo }], helmChartInflationGenerator: [{}] }, false],
 ])('%j renders without downloads: %s', (fields, renders) => {
-  expect(read(fields).offline !== undefined).toBe(renders)
+  expect(read(fields).offlineFields !== undefined).toBe(renders)
 })
 
 it.each([
@@ -98,7 +98,7 @@ it.each([
   ['kustomization.yml', '', {}],
   ['Kustomization', 'resources: [', {}],
 ])('the file %s with %j has the fields %j', (name, text, fields) => {
-  const [own, none] = inRepository({ [`app/${name}`]: text }, (root) =>
+  const [own, none] = withTempRepository({ [`app/${name}`]: text }, (root) =>
     [join(root, 'app'), root].map(readKustomization),
   )
   expect([basename(own.file), own.fields, none]).toEqual([name, fields, undefined])
@@ -127,7 +127,7 @@ it.each([
 })
 
 it('the root is the nearest work tree, or else the directory itself', () => {
-  inRepository({ 'a/b/c.yaml': '', 'module/.git': '', 'module/a/b.yaml': '' }, (root) => {
+  withTempRepository({ 'a/b/c.yaml': '', 'module/.git': '', 'module/a/b.yaml': '' }, (root) => {
     const rootOf = (path) => relative(root, repositoryRoot(join(root, path)))
     expect(['a/b', 'module/a'].map(rootOf)).toEqual(['', 'module'])
     rmSync(join(root, '.git'), { recursive: true })

@@ -4,26 +4,26 @@
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
-import { type Fields, fieldsOf, listOf, stringsOf } from './fields.ts'
+import { fieldsOf, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
 import { readFileText } from './read-file.ts'
 
 /** A parsed kustomization file. */
 export interface Kustomization {
   readonly file: string
-  readonly fields: Fields
+  readonly fields: UnvalidatedFields
   /** The existing local files and directories that its fields name, as absolute paths. */
-  readonly uses: readonly string[]
+  readonly localPaths: readonly string[]
   /**
    * Everything that kustomize would download: URLs, and charts as `chart NAME`. URLs that cannot be omitted, such as
    * those of patches, come first, because an error message quotes the first entry.
    */
-  readonly remote: readonly string[]
+  readonly remoteRefs: readonly string[]
   /** The fields without the remote resources and charts, or `undefined` if rendering may still need a download. */
-  readonly offline: Fields | undefined
+  readonly offlineFields: UnvalidatedFields | undefined
 }
 
 /** Returns the path of a directory's kustomization file, if it has one. */
-export function kustomizationFile(directory: string): string | undefined {
+export function findKustomizationFile(directory: string): string | undefined {
   return ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
     .map((name) => join(directory, name))
     .find(existsSync)
@@ -56,26 +56,26 @@ const pathFields = [
  * Reads a directory's kustomization. A file that does not parse gives no fields, and kubectl reports the error later.
  */
 export function readKustomization(directory: string): Kustomization | undefined {
-  const file = kustomizationFile(directory)
+  const file = findKustomizationFile(directory)
   if (file === undefined) return undefined
   const [document] = decodeDocuments(readFileText(file))
-  return kustomizationOf(file, fieldsOf(document !== undefined && 'value' in document ? document.value : {}))
+  return buildKustomization(file, fieldsOf(document !== undefined && 'value' in document ? document.value : {}))
 }
 
 /**
  * Adds `edits` to a kustomization. These are the fields that a Flux or Argo CD object sets on top of the file, such as
  * `namespace` and `patches`. Lists are appended to, maps are merged, and other fields are replaced.
  */
-export function withEdits({ file, fields }: Kustomization, edits: Fields): Kustomization {
+export function withEdits({ file, fields }: Kustomization, edits: UnvalidatedFields): Kustomization {
   const merged = Object.entries(edits).map(([key, value]) => {
     if (Array.isArray(value)) return [key, [...listOf(fields[key]), ...value]]
     return [key, typeof value === 'object' ? { ...fieldsOf(fields[key]), ...value } : value]
   })
-  return kustomizationOf(file, { ...fields, ...Object.fromEntries(merged) })
+  return buildKustomization(file, { ...fields, ...Object.fromEntries(merged) })
 }
 
 /** Analyses the fields of a kustomization. `file` only locates its relative paths, and need not exist. */
-export function kustomizationOf(file: string, fields: Fields): Kustomization {
+export function buildKustomization(file: string, fields: UnvalidatedFields): Kustomization {
   const directory = dirname(file)
   const paths = pathsIn(fields)
   const isRemote = (path: unknown): boolean => isRemotePath(path, directory)
@@ -95,9 +95,9 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
   return {
     file,
     fields,
-    uses: absolutePaths.filter((path) => existsSync(path)),
-    remote: [...otherRemotes, ...remoteResources, ...remoteCharts],
-    offline: needsDownload ? undefined : withoutRemotes,
+    localPaths: absolutePaths.filter((path) => existsSync(path)),
+    remoteRefs: [...otherRemotes, ...remoteResources, ...remoteCharts],
+    offlineFields: needsDownload ? undefined : withoutRemotes,
   }
 }
 
@@ -110,24 +110,27 @@ function isRemotePath(path: unknown, directory: string): boolean {
 }
 
 /** An `entry` of `helmCharts`. `path` is where kustomize looks for the chart before it downloads it. */
-interface Chart {
+interface HelmChartEntry {
   readonly entry: unknown
   readonly path: string
   readonly name: string
   readonly isRemote: boolean
 }
 
-function chartsOf(fields: Fields, directory: string): readonly Chart[] {
-  const chartHome = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
+function chartsOf(fields: UnvalidatedFields, directory: string): readonly HelmChartEntry[] {
+  const chartHome = resolve(
+    directory,
+    String((fields['helmGlobals'] as UnvalidatedFields | undefined)?.['chartHome'] ?? 'charts'),
+  )
   return listOf(fields['helmCharts']).map((entry) => {
-    const { name, version, repo } = (entry ?? {}) as Fields
+    const { name, version, repo } = (entry ?? {}) as UnvalidatedFields
     const path = join(chartHome, repo && version ? `${name}-${version}/${name}` : String(name))
     return { entry, path, name: `chart ${name}`, isRemote: Boolean(repo) && !existsSync(path) }
   })
 }
 
 /** Returns the paths and URLs in a kustomization's fields, as they are written. */
-function pathsIn(fields: Fields): readonly string[] {
+function pathsIn(fields: UnvalidatedFields): readonly string[] {
   const generatorFiles = stringsInEntries(fields, ['configMapGenerator', 'secretGenerator'], ['files', 'envs', 'env'])
   const values = [
     ...pathFields.flatMap((key) => stringsOf(fields[key])),
@@ -142,7 +145,7 @@ function pathsIn(fields: Fields): readonly string[] {
 
 /** Returns the strings under `entryKeys` in each entry of the fields `fieldNames`, such as each `patches[].path`. */
 function stringsInEntries(
-  fields: Fields,
+  fields: UnvalidatedFields,
   fieldNames: readonly string[],
   entryKeys: readonly string[],
 ): readonly string[] {

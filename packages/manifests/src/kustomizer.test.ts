@@ -9,7 +9,7 @@ import { createWorkspace } from './workspace.ts'
 function scene(files, { allowsDownloads = false, failures = [] } = {}) {
   const workspace = createWorkspace()
   onTestFinished(() => workspace.close())
-  const root = join(workspace.directory(), 'repository')
+  const root = join(workspace.createTempDirectory(), 'repository')
   for (const [name, content] of Object.entries({ 'app/a.yaml': 'a', ...files })) {
     mkdirSync(dirname(join(root, name)), { recursive: true })
     writeFileSync(join(root, name), typeof content === 'string' ? content : JSON.stringify(content))
@@ -22,7 +22,7 @@ function scene(files, { allowsDownloads = false, failures = [] } = {}) {
     return () => ({ stdout: 'output', stderr: `${stderr} in ${target}`, failure: stderr && { code: 1, message: '' } })
   }
   const kustomizer = createKustomizer({ ...workspace, start }, root, allowsDownloads)
-  return { root, runs, kustomizer, start: (edits, name = 'app') => kustomizer.start(join(root, name), edits) }
+  return { root, runs, kustomizer, start: (edits, name = 'app') => kustomizer.startRendering(join(root, name), edits) }
 }
 
 const top = 'app/kustomization.yaml'
@@ -44,7 +44,7 @@ it.each([
   ['a transformer', { [top]: { transformers: ['a.yaml'] } }, false],
 ])("kustomize's load restriction, with %s", (_, files, isLifted) => {
   const { start, runs } = scene(files)
-  start().text()
+  start().waitForOutput()
   expect(runs[0].args.includes('--load-restrictor=LoadRestrictionsNone')).toBe(isLifted)
 })
 
@@ -66,7 +66,7 @@ it('renders a directory once for each set of edits, and leaves it as it is', () 
   const { root, start, runs } = scene({ [top]: written })
   const edits = { namePrefix: 'prod-', patches: [{ patch: 'b' }], commonLabels: { b: '2' } }
   for (const one of [undefined, edits, undefined, edits])
-    expect(start(one)).toMatchObject({ omitted: [], resources: [join(root, 'app/a.yaml')] })
+    expect(start(one)).toMatchObject({ omittedRemotes: [], resourcePaths: [join(root, 'app/a.yaml')] })
   expect(runs).toHaveLength(2)
   expect(runs[0].fields()).toEqual(written)
   expect(runs[1].fields()).toEqual({
@@ -92,7 +92,7 @@ it.each([
     { [top]: { resources: ['a.yaml', remote], helmCharts: [{ name: 'c', repo: 'https://charts.test' }] } },
     { allowsDownloads },
   )
-  expect(start().omitted.map(({ part }) => part)).toEqual(allowsDownloads ? [] : [remote, 'chart c'])
+  expect(start().omittedRemotes.map(({ remoteRef }) => remoteRef)).toEqual(allowsDownloads ? [] : [remote, 'chart c'])
   expect(runs[0].fields()).toMatchObject({ resources, helmCharts })
   expect(runs[0].env).toEqual(env)
   expect(runs[0].args.includes('--enable-helm')).toBe(allowsDownloads)
@@ -101,7 +101,7 @@ it.each([
 
 it('does not run kubectl for remote parts alone, or for a remote patch', () => {
   const alone = scene({ [top]: { resources: ['github.com/a/b'] } })
-  expect([alone.start().text(), alone.runs]).toEqual(['', []])
+  expect([alone.start().waitForOutput(), alone.runs]).toEqual(['', []])
   expect(() => scene({ [top]: { resources: ['a.yaml'], patches: [{ path: remote }] } }).start()).toThrow(
     '--allow-downloads',
   )
@@ -109,7 +109,7 @@ it('does not run kubectl for remote parts alone, or for a remote patch', () => {
 
 it('a remote part changes with its patches and values, and not with the local resources', () => {
   const fields = { resources: ['a.yaml', remote], patches: [{ path: 'p.yaml' }] }
-  const digest = (files) => scene({ [top]: fields, 'app/p.yaml': 'p', ...files }).start().omitted[0].digest
+  const digest = (files) => scene({ [top]: fields, 'app/p.yaml': 'p', ...files }).start().omittedRemotes[0].digest
   expect(digest({ 'app/a.yaml': 'other' })).toBe(digest({}))
   expect(digest({ 'app/p.yaml': 'other' })).not.toBe(digest({}))
   expect(digest({ [top]: { ...fields, namespace: 'a' } })).not.toBe(digest({}))
@@ -117,12 +117,16 @@ it('a remote part changes with its patches and values, and not with the local re
 
 it('leaves out the patches and replicas of remote objects, and only those', () => {
   const patch = 'apiVersion: v1\nkind: Service\nmetadata: {name: a.b}'
-  const fields = { resources: ['a.yaml', remote], patches: [{ patch }], replicas: [{ name: 'far' }, { name: 'near' }] }
+  const fields = {
+    resources: ['a.yaml', remote],
+    patches: [{ patch }],
+    replicas: [{ name: 'far' }, { name: 'near' }],
+  }
   const { start, runs } = scene(
     { [top]: fields },
     { failures: ['no matches for Id', 'resource with name far does not match a config'] },
   )
-  expect([start().text(), start().text()]).toEqual(['output', 'output'])
+  expect([start().waitForOutput(), start().waitForOutput()]).toEqual(['output', 'output'])
   expect(runs).toHaveLength(3)
   expect(runs[2].fields()).toMatchObject({
     replicas: [{ name: 'near' }],
@@ -136,7 +140,7 @@ it.each([
   [['resource with name a does not match', 'resource with name a does not match'], 2],
 ])('gives up after %j, and names the path of the repository', (failures, count) => {
   const { root, start, runs } = scene({ [top]: { resources: ['a.yaml', remote] } }, { failures })
-  expect(() => start().text()).toThrow(` in ${join(root, 'app')}`)
+  expect(() => start().waitForOutput()).toThrow(` in ${join(root, 'app')}`)
   expect(runs).toHaveLength(count)
 })
 
@@ -147,7 +151,7 @@ it('names the texts of a kustomization and of all that it uses, each kustomizati
     'base/crds/b.yaml': 'b',
     'base/unused.yaml': 'c',
   })
-  expect(kustomizer.textsOf(join(root, 'app')).toSorted()).toEqual([
+  expect(kustomizer.inputTextsOf(join(root, 'app')).toSorted()).toEqual([
     'a',
     'b',
     'resources: [../app]\ncrds: [crds]',
@@ -193,14 +197,17 @@ it('leaves out the remote part of a base', () => {
     },
     { failures: ['no resource matches strategic merge patch'] },
   )
-  expect([start().text(), start().omitted.map(({ part }) => part)]).toEqual(['output', [remote]])
+  expect([start().waitForOutput(), start().omittedRemotes.map(({ remoteRef }) => remoteRef)]).toEqual([
+    'output',
+    [remote],
+  ])
   expect(JSON.parse(readFileSync(join(runs[1].target, '../base/kustomization.yaml'), 'utf8')).resources).toEqual([])
   expect(runs[1].fields().patches).toMatchObject([{ target: { name: 'a' } }])
 })
 
 it('a patch without an object fails where nothing is left out', () => {
   const { start, runs } = scene({ [top]: { resources: ['a.yaml'] } }, { failures: ['no matches for Id'] })
-  expect(() => start({ namespace: 'shop' }).text()).toThrow('no matches for Id')
+  expect(() => start({ namespace: 'shop' }).waitForOutput()).toThrow('no matches for Id')
   expect(runs).toHaveLength(1)
 })
 

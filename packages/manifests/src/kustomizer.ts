@@ -3,61 +3,65 @@
 // is rendered from a temporary copy.
 //
 // A "remote part" is a resource or chart that kustomize would download, such as `github.com/org/repo//base`. Each
-// `Kustomization` has its parsed `fields`, the local paths that they name (`uses`), its remote parts (`remote`), and
-// its fields without those parts (`offline`). kubectl runs in the background: starting it returns a `Rendering`, a
+// `Kustomization` has its parsed `fields`, the local paths that they name (`localPaths`), its remote parts (`remoteRefs`), and
+// its fields without those parts (`offlineFields`). kubectl runs in the background: starting it returns a `WaitForOutput`, a
 // function that waits for the output.
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
 import { InputError } from '@kubewire/analysis/errors'
 import { digestOf } from '@kubewire/analysis/internal'
-import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
+import { fieldsOf, isEmpty, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
 import {
+  buildKustomization,
+  findKustomizationFile,
   isInside,
   type Kustomization,
-  kustomizationFile,
-  kustomizationOf,
   readKustomization,
   withEdits,
 } from './kustomizations.ts'
-import { filesAt, isDirectory, readFileText, textsAt } from './read-file.ts'
-import { parsedFiles } from './release-values.ts'
-import { type Rendering, startKustomize } from './render.ts'
+import { isDirectory, listFilesAt, readFileText, readTextsAt } from './read-file.ts'
+import { readAndParseFiles } from './release-values.ts'
+import { startKustomize, type WaitForOutput } from './render.ts'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { copyInto, type Workspace } from './workspace.ts'
 
 /** A kustomization whose rendering has started. */
-export interface Kustomized {
+export interface StartedKustomization {
   /** Returns the rendered YAML, or throws if kubectl fails. */
-  readonly text: Rendering
+  readonly waitForOutput: WaitForOutput
   /**
    * The remote parts that were omitted. Local patches and values for such a part do not show in the output, so
    * `kubewire diff` compares them separately. `digest` is one hash of all the kustomizations and their patch and values
-   * files. `settings` has the content of those that can affect this part, by path.
+   * files. `localOverrides` has the content of those that can affect this part, by path.
    */
-  readonly omitted: readonly { readonly part: string; readonly digest: string; readonly settings: Fields }[]
+  readonly omittedRemotes: readonly {
+    readonly remoteRef: string
+    readonly digest: string
+    readonly localOverrides: UnvalidatedFields
+  }[]
   /** The entries of the kustomizations' `resources` fields, resolved as absolute paths. Not all are existing files. */
-  readonly resources: readonly string[]
+  readonly resourcePaths: readonly string[]
 }
 
 /** Reads and renders the kustomizations of one repository. */
 export interface Kustomizer {
   /** Returns the directory's parsed kustomization, if it has one. */
-  at(directory: string): Kustomization | undefined
+  kustomizationAt(directory: string): Kustomization | undefined
   /**
    * Returns the paths of a directory's kustomization, of those that it includes, and of all files and charts that they
    * use.
    */
-  pathsOf(directory: string): readonly string[]
-  /** Returns the contents of the files at `pathsOf`. */
-  textsOf(directory: string): readonly string[]
+  inputPathsOf(directory: string): readonly string[]
+  /** Returns the contents of the files at `inputPathsOf`. */
+  inputTextsOf(directory: string): readonly string[]
   /**
    * Starts rendering a directory.
    *
    * @param edits - the fields that Flux or Argo CD set; if the directory has no kustomization, these are all its fields
    * @throws InputError when it needs a download, or a file outside the repository
    */
-  start(directory: string, edits?: Fields): Kustomized
+  startRendering(directory: string, edits?: UnvalidatedFields): StartedKustomization
 }
 
 /** What is needed to render a directory from a modified copy. */
@@ -66,13 +70,13 @@ interface CopyPlan {
   /** The directory's kustomization and those that it includes. */
   readonly kustomizations: readonly Kustomization[]
   /** The kustomizations whose remote resources or charts are omitted. */
-  readonly withRemoteParts: readonly Kustomization[]
+  readonly trimmedKustomizations: readonly Kustomization[]
   /** The directory's kustomization, if Flux or Argo CD has edited its fields. */
-  readonly edited: Kustomization | undefined
+  readonly editedKustomization: Kustomization | undefined
   /** Whether any of the kustomizations has `generators` or `transformers`. */
   readonly hasPlugins: boolean
   /** The options for `kubectl kustomize`. */
-  readonly options: Parameters<typeof startKustomize>[3]
+  readonly kustomizeOptions: Parameters<typeof startKustomize>[3]
 }
 
 /**
@@ -83,11 +87,11 @@ interface CopyPlan {
  * restriction is lifted if all files are inside `root` and no plugin (`generators` or `transformers`) is used.
  */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
-  const parsed = new Map<string, Kustomization | undefined>()
+  const kustomizationCache = new Map<string, Kustomization | undefined>()
   const kustomizationAt = (directory: string): Kustomization | undefined => {
     const path = resolve(directory)
-    if (!parsed.has(path)) parsed.set(path, readKustomization(path))
-    return parsed.get(path)
+    if (!kustomizationCache.has(path)) kustomizationCache.set(path, readKustomization(path))
+    return kustomizationCache.get(path)
   }
   /** Returns a kustomization and all that it includes, transitively. */
   const withIncluded = (
@@ -96,28 +100,28 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   ): readonly Kustomization[] => {
     if (kustomization !== undefined && !seen.has(kustomization)) {
       seen.add(kustomization)
-      for (const path of kustomization.uses.filter(isDirectory)) withIncluded(kustomizationAt(path), seen)
+      for (const path of kustomization.localPaths.filter(isDirectory)) withIncluded(kustomizationAt(path), seen)
     }
     return [...seen]
   }
   // Returns the files and charts that the kustomizations use, as opposed to other kustomizations.
   const usedFilesOf = (kustomizations: readonly Kustomization[]): readonly string[] =>
     kustomizations
-      .flatMap(({ uses }) => uses)
+      .flatMap(({ localPaths }) => localPaths)
       .filter((path) => !isDirectory(path) || kustomizationAt(path) === undefined)
 
-  // Builds `Kustomized.omitted`. `kustomizations` is the directory's kustomization and those that it includes, and
+  // Builds `StartedKustomization.omittedRemotes`. `kustomizations` is the directory's kustomization and those that it includes, and
   // `withRemoteParts` lists the ones among them whose remote resources or charts are omitted.
-  const describeOmitted = (
+  const describeOmittedRemotes = (
     directory: string,
     kustomizations: readonly Kustomization[],
     withRemoteParts: readonly Kustomization[],
     resources: readonly string[],
-  ): Kustomized['omitted'] => {
+  ): StartedKustomization['omittedRemotes'] => {
     if (withRemoteParts.length === 0) return []
-    const withoutResources = ({ fields }: Kustomization): Fields => ({ ...fields, resources: undefined })
+    const withoutResources = ({ fields }: Kustomization): UnvalidatedFields => ({ ...fields, resources: undefined })
     const patchesAndValues = usedFilesOf(kustomizations).filter((path) => !resources.includes(path))
-    const digest = digestOf([kustomizations.map(withoutResources), patchesAndValues.flatMap(textsAt)])
+    const digest = digestOf([kustomizations.map(withoutResources), patchesAndValues.flatMap(readTextsAt)])
     return withRemoteParts.flatMap((owner) => {
       // Only the kustomizations that include the remote part, and components, can modify it.
       const modifiers = kustomizations.filter(
@@ -125,8 +129,12 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       )
       const fields = modifiers.map((modifier) => [relative(directory, modifier.file), withoutResources(modifier)])
       const paths = usedFilesOf(modifiers).filter((path) => patchesAndValues.includes(path))
-      const files = parsedFiles(paths.flatMap(filesAt), directory)
-      return owner.remote.map((part) => ({ part, digest, settings: { ...Object.fromEntries(fields), ...files } }))
+      const files = readAndParseFiles(paths.flatMap(listFilesAt), directory)
+      return owner.remoteRefs.map((remoteRef) => ({
+        remoteRef,
+        digest,
+        localOverrides: { ...Object.fromEntries(fields), ...files },
+      }))
     })
   }
 
@@ -134,22 +142,27 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
    * Starts rendering a temporary copy. Each kustomization that includes an omitted part, directly or indirectly, is
    * rewritten in the copy with the fields that `newFieldsOf` returns.
    */
-  const startCopy = (plan: CopyPlan, newFieldsOf: (kustomization: Kustomization) => Fields): Rendering => {
-    const { directory, kustomizations, withRemoteParts, edited, hasPlugins, options } = plan
+  const startCopy = (
+    plan: CopyPlan,
+    newFieldsOf: (kustomization: Kustomization) => UnvalidatedFields,
+  ): WaitForOutput => {
+    const { directory, kustomizations, trimmedKustomizations, editedKustomization, hasPlugins, kustomizeOptions } = plan
     // Each file goes to its absolute path below `copy`, so that relative paths keep working.
-    const copy = workspace.directory()
+    const copy = workspace.createTempDirectory()
     for (const kustomization of kustomizations) {
       // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
-      for (const path of hasPlugins ? kustomization.uses : usedFilesOf([kustomization]))
+      for (const path of hasPlugins ? kustomization.localPaths : usedFilesOf([kustomization]))
         copyInto(copy, requireInsideRepository(path, kustomization, root))
       const target = join(copy, kustomization.file)
       mkdirSync(dirname(target), { recursive: true })
-      const includesOmittedPart = withIncluded(kustomization).some((included) => withRemoteParts.includes(included))
+      const includesOmittedPart = withIncluded(kustomization).some((included) =>
+        trimmedKustomizations.includes(included),
+      )
       if (includesOmittedPart) writeFileSync(target, JSON.stringify(newFieldsOf(kustomization)))
-      else if (kustomization === edited) writeFileSync(target, JSON.stringify(kustomization.fields))
+      else if (kustomization === editedKustomization) writeFileSync(target, JSON.stringify(kustomization.fields))
       else copyInto(copy, kustomization.file)
     }
-    const waitForOutput = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
+    const waitForOutput = startKustomize(workspace, directory, join(copy, resolve(directory)), kustomizeOptions)
     return () => {
       try {
         return waitForOutput()
@@ -161,81 +174,93 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   }
 
   /** Starts rendering a copy without the remote parts. If that fails on patches for those parts, it is retried. */
-  const startOfflineCopy = (plan: CopyPlan, fieldsToRender: (kustomization: Kustomization) => Fields): Rendering => {
+  const startOfflineCopy = (
+    plan: CopyPlan,
+    fieldsToRender: (kustomization: Kustomization) => UnvalidatedFields,
+  ): WaitForOutput => {
     const firstAttempt = startCopy(plan, fieldsToRender)
-    const retry = (absentWorkloads: readonly string[]): Rendering =>
+    const retry = (absentWorkloads: readonly string[]): WaitForOutput =>
       startCopy(plan, (kustomization) => {
         const replicas = listOf(kustomization.fields['replicas']).filter(
           (entry) => !absentWorkloads.includes(String(fieldsOf(entry)['name'])),
         )
         return { ...withTargetedPatches(dirname(kustomization.file), fieldsToRender(kustomization)), replicas }
       })
-    return once(() => withoutAbsentTargets(firstAttempt, retry))
+    return once(() => retryWithoutAbsentTargets(firstAttempt, retry))
   }
 
-  const start = (directory: string, edits: Fields | undefined): Kustomized => {
+  const startRendering = (directory: string, edits: UnvalidatedFields | undefined): StartedKustomization => {
     const onDisk = kustomizationAt(directory)
     // Do not edit a file that does not parse, so that kubectl reports its error.
     const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
     const isEdited = edits !== undefined && !isUnparsable
-    const own = isEdited
-      ? withEdits(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
+    const topKustomization = isEdited
+      ? withEdits(onDisk ?? buildKustomization(resolve(directory, 'kustomization.yaml'), {}), edits)
       : onDisk
-    const kustomizations = withIncluded(own)
-    const withRemoteParts = allowsDownloads ? [] : kustomizations.filter(({ remote }) => remote.length > 0)
-    // `offline` is `undefined` if kustomize might still download something that cannot be omitted, such as a patch.
-    const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
-    if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
-    const staysInside = kustomizations.every(({ uses }) =>
-      uses.every((path) => isInside(realpathSync(path), realpathSync(root))),
+    const kustomizations = withIncluded(topKustomization)
+    const trimmedKustomizations = allowsDownloads
+      ? []
+      : kustomizations.filter(({ remoteRefs }) => remoteRefs.length > 0)
+    // `offlineFields` is `undefined` if kustomize might still download something that cannot be omitted, such as a patch.
+    const needsDownload = trimmedKustomizations.find(({ offlineFields }) => offlineFields === undefined)
+    if (needsDownload !== undefined)
+      throw new InputError(`it needs ${needsDownload.remoteRefs[0]} (see --allow-downloads)`)
+    const staysInsideRepository = kustomizations.every(({ localPaths }) =>
+      localPaths.every((path) => isInside(realpathSync(path), realpathSync(root))),
     )
     const hasPlugins = kustomizations.some(
       ({ fields }) => fields['generators'] !== undefined || fields['transformers'] !== undefined,
     )
-    const fieldsToRender = (kustomization: Kustomization): Fields =>
-      withRemoteParts.includes(kustomization) ? (kustomization.offline ?? {}) : kustomization.fields
-    const options = {
+    const fieldsToRender = (kustomization: Kustomization): UnvalidatedFields =>
+      trimmedKustomizations.includes(kustomization) ? (kustomization.offlineFields ?? {}) : kustomization.fields
+    const kustomizeOptions = {
       usesHelm: kustomizations.some((kustomization) => listOf(fieldsToRender(kustomization)['helmCharts']).length > 0),
-      allowsAnyPath: staysInside && !hasPlugins,
+      allowsAnyPath: staysInsideRepository && !hasPlugins,
       allowsDownloads,
     }
-    const resources = kustomizations.flatMap(({ file, fields }) =>
+    const resourcePaths = kustomizations.flatMap(({ file, fields }) =>
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
     )
-    const omitted = describeOmitted(directory, kustomizations, withRemoteParts, resources)
+    const omittedRemotes = describeOmittedRemotes(directory, kustomizations, trimmedKustomizations, resourcePaths)
     // With nothing to edit, omit or download, the directory is rendered in place.
-    if (!isEdited && kustomizations.every(({ remote }) => remote.length === 0))
-      return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
+    if (!isEdited && kustomizations.every(({ remoteRefs }) => remoteRefs.length === 0))
+      return {
+        waitForOutput: startKustomize(workspace, directory, resolve(directory), kustomizeOptions),
+        omittedRemotes,
+        resourcePaths,
+      }
     // Without the remote parts, nothing is left to render.
-    if (withRemoteParts.length > 0 && usedFilesOf(kustomizations).length === 0)
-      return { text: () => '', omitted, resources }
+    if (trimmedKustomizations.length > 0 && usedFilesOf(kustomizations).length === 0)
+      return { waitForOutput: () => '', omittedRemotes, resourcePaths }
 
     const copyPlan = {
       directory,
       kustomizations,
-      withRemoteParts,
-      edited: isEdited ? own : undefined,
+      trimmedKustomizations,
+      editedKustomization: isEdited ? topKustomization : undefined,
       hasPlugins,
-      options,
+      kustomizeOptions,
     }
-    const text =
-      withRemoteParts.length === 0 ? startCopy(copyPlan, fieldsToRender) : startOfflineCopy(copyPlan, fieldsToRender)
-    return { text, omitted, resources }
+    const waitForOutput =
+      trimmedKustomizations.length === 0
+        ? startCopy(copyPlan, fieldsToRender)
+        : startOfflineCopy(copyPlan, fieldsToRender)
+    return { waitForOutput, omittedRemotes, resourcePaths }
   }
 
-  const started = new Map<string, Kustomized>()
-  const pathsOf = (directory: string): readonly string[] => {
+  const renderingCache = new Map<string, StartedKustomization>()
+  const inputPathsOf = (directory: string): readonly string[] => {
     const kustomizations = withIncluded(kustomizationAt(directory))
     return [...kustomizations.map(({ file }) => file), ...usedFilesOf(kustomizations)]
   }
   return {
-    at: kustomizationAt,
-    pathsOf,
-    textsOf: (directory) => pathsOf(directory).flatMap(textsAt),
-    start: (directory, edits) => {
+    kustomizationAt,
+    inputPathsOf,
+    inputTextsOf: (directory) => inputPathsOf(directory).flatMap(readTextsAt),
+    startRendering: (directory, edits) => {
       const key = JSON.stringify([resolve(directory), edits])
-      const kustomized = started.get(key) ?? start(directory, edits)
-      started.set(key, kustomized)
+      const kustomized = renderingCache.get(key) ?? startRendering(directory, edits)
+      renderingCache.set(key, kustomized)
       return kustomized
     },
   }
@@ -257,9 +282,9 @@ function requireInsideRepository(path: string, { file }: Kustomization, root: st
  * `retry` drops the `replicas` entries that are named in `absentWorkloads`. It also gives each patch a `target`,
  * because kustomize lets a patch with a target match nothing.
  */
-function withoutAbsentTargets(
-  firstAttempt: Rendering,
-  retry: (absentWorkloads: readonly string[]) => Rendering,
+function retryWithoutAbsentTargets(
+  firstAttempt: WaitForOutput,
+  retry: (absentWorkloads: readonly string[]) => WaitForOutput,
 ): string {
   const absentWorkloads: string[] = []
   let attempt = firstAttempt
@@ -278,7 +303,7 @@ function withoutAbsentTargets(
   }
 }
 
-function once(waitForOutput: Rendering): Rendering {
+function once(waitForOutput: WaitForOutput): WaitForOutput {
   let result: string | undefined
   return () => {
     result ??= waitForOutput()
@@ -291,13 +316,13 @@ function once(waitForOutput: Rendering): Rendering {
  * (`sources`). If none defines it, `locate` gives the first line of the kustomization file.
  */
 export function sourcePositionsOf(
-  { resources }: Pick<Kustomized, 'resources'>,
+  { resourcePaths }: Pick<StartedKustomization, 'resourcePaths'>,
   directory: string,
 ): Pick<ManifestFile, 'sources' | 'locate'> {
   const displayPath = (path: string): string => join(directory, relative(directory, path))
-  const file = kustomizationFile(directory) ?? directory
+  const file = findKustomizationFile(directory) ?? directory
   return {
-    sources: resources
+    sources: resourcePaths
       .filter((path) => existsSync(path) && !isDirectory(path))
       .map((path) => ({ name: displayPath(path), text: readFileText(path) })),
     locate: () => ({ file, line: 1 }),

@@ -5,15 +5,15 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { type IngressOptions, type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
 import { optionsOfControllerFlags } from '@kubewire/analysis/internal'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
-import { type Config, configName, type Environment, pathOfSource } from './config.ts'
+import { configFileName, type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource } from './config-schema.ts'
-import { type ReadHooks, walk } from './find-files.ts'
-import { unresolvedVariables } from './flux.ts'
-import { kustomizationFile } from './kustomizations.ts'
+import { type ReadHooks, scanDirectory } from './find-files.ts'
+import { findUnresolvedVariables } from './flux.ts'
+import { findKustomizationFile } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
-import { readFound } from './load-files.ts'
+import { decodeCollectedManifests } from './load-files.ts'
 import { isChart, isDirectory } from './read-file.ts'
 import { escapeCommas, type Release } from './release.ts'
 import { renderSources } from './render-repository.ts'
@@ -38,13 +38,13 @@ export interface EnvironmentOptions {
  * An environment declares the settings of ingress-nginx in `controller.config`. The controller takes its settings from
  * a ConfigMap, so `loadEnvironment` generates one with this name.
  */
-const configMapName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
+const configMapMetadata = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
 
 /** Returns the ingress controller options that the environment declares. */
 export function controllerOptionsIn({ controller: { flags = {}, config } = {} }: Environment): IngressOptions {
   return {
     ...optionsOfControllerFlags(flags),
-    ...(config && { configMap: `${configMapName.namespace}/${configMapName.name}` }),
+    ...(config && { configMap: `${configMapMetadata.namespace}/${configMapMetadata.name}` }),
   }
 }
 
@@ -52,12 +52,12 @@ export function controllerOptionsIn({ controller: { flags = {}, config } = {} }:
  * Returns a predicate for the paths to skip: kubewire.yaml itself, and matches of its `exclude` patterns or of
  * `extraPatterns`.
  */
-export function excludedBy(
-  { directory, settings }: Config,
+export function buildExclusionFilter(
+  { directory, settings }: RepositoryConfig,
   extraPatterns: readonly string[] = [],
 ): (path: string) => boolean {
   const patterns = ignore({ ignorecase: false, allowRelativePaths: true }).add([
-    `/${configName}`,
+    `/${configFileName}`,
     ...(settings.exclude ?? []),
     ...extraPatterns,
   ])
@@ -78,31 +78,36 @@ export function loadEnvironment(
   const { config, controller } = environment
   const { root } = config
   const { allowsDownloads = false } = options
-  const namespace = environment.namespace ?? options.namespace
+  const defaultNamespace = environment.namespace ?? options.namespace
   const workspace = createWorkspace()
-  const isExcluded = excludedBy(config, options.exclude)
-  const { tree, files, explore, generatorSources } = createLazyTree(config, isExcluded)
+  const isExcluded = buildExclusionFilter(config, options.exclude)
+  const { tree, filesByPath, addDirectoryToTree, generatorSources } = createLazyTree(config, isExcluded)
   try {
     const kustomizer = createKustomizer(workspace, root, allowsDownloads)
     const output = renderSources(
-      { tree, files, root, workspace, kustomizer, allowsDownloads, namespace, explore },
-      environment.sources.map((source) => releaseOf(source, config)),
+      { tree, filesByPath, root, workspace, kustomizer, allowsDownloads, defaultNamespace, addDirectoryToTree },
+      environment.sources.map((source) => translateEnvironmentSource(source, config)),
       {
         allowsDownloads,
-        variables: { ...environment.variables, ...definedOptions(options.variables) },
-        progress: hooks.progress,
+        variables: { ...environment.variables, ...withoutUndefined(options.variables) },
+        onProgress: hooks.onProgress,
       },
     )
     output.skipped.push(...generatorSources.filter(({ name }) => !isExcluded(name)))
     if (controller?.config)
       output.files.push({
-        name: join(config.directory, configName),
-        text: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: configMapName, data: controller.config }),
+        name: join(config.directory, configFileName),
+        text: JSON.stringify({
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: configMapMetadata,
+          data: controller.config,
+        }),
       })
     // Decode the rendered texts, except the files that turned out to be Helm values.
-    const input = readFound(
+    const input = decodeCollectedManifests(
       { ...output, files: output.files.filter(({ name }) => !output.valuesFiles.has(resolve(name))) },
-      namespace,
+      defaultNamespace,
       hooks,
     )
     // `readPaths` lists the files and charts that the environment is rendered from. A file that is not a manifest
@@ -113,7 +118,7 @@ export function loadEnvironment(
     return {
       ...input,
       readPaths: output.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
-      unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
+      unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => findUnresolvedVariables(text)))].sort(),
       // The Helm values whose changes `diff` ignores.
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
@@ -128,32 +133,37 @@ export function loadEnvironment(
 }
 
 /** The files of a repository. It starts empty, so that only the directories that are deployed are read. */
-interface LazyTree extends Pick<Repository, 'tree' | 'files'> {
+interface LazyTree extends Pick<Repository, 'tree' | 'filesByPath'> {
   /** Adds the files and kustomizations below a directory. Rendering calls it for each plain directory deployed. */
-  readonly explore: (directory: string) => void
-  /** The files that `explore` has found and that another tool turns into manifests, such as Jsonnet files. */
+  readonly addDirectoryToTree: (directory: string) => void
+  /** The files that `addDirectoryToTree` has found and that another tool turns into manifests, such as Jsonnet files. */
   readonly generatorSources: readonly Skipped[]
 }
 
-function createLazyTree(config: Config, isExcluded: (path: string) => boolean): LazyTree {
+function createLazyTree(config: RepositoryConfig, isExcluded: (path: string) => boolean): LazyTree {
   const { root } = config
   // The root, written in the same style (relative or absolute) as the path of kubewire.yaml, for messages.
   const shownRoot = join(config.directory, relative(config.directory, root))
-  const files = new Map<string, ManifestFile>()
+  const filesByPath = new Map<string, ManifestFile>()
   const kustomizations: string[] = []
   const generatorSources: Skipped[] = []
-  const explore = (directory: string): void => {
-    // The last argument receives what `walk` skips. Its `hasSubdirectories` is unused in a recursive walk.
-    const found = walk(
+  const addDirectoryToTree = (directory: string): void => {
+    // The last argument receives what `scanDirectory` skips. Its `hasSkippedSubdirectories` is unused in a recursive walk.
+    const subtree = scanDirectory(
       join(shownRoot, relative(root, directory)),
       { recursive: true },
-      { skipped: generatorSources, hasSubdirectories: false },
+      { skipped: generatorSources, hasSkippedSubdirectories: false },
     )
-    for (const file of found.files)
-      if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
-    kustomizations.push(...found.kustomizations.filter((path) => !isExcluded(path) && !kustomizations.includes(path)))
+    for (const file of subtree.files)
+      if (!isExcluded(file.name)) filesByPath.set(resolve(file.name), { ...file, id: relative(root, file.name) })
+    kustomizations.push(...subtree.kustomizations.filter((path) => !isExcluded(path) && !kustomizations.includes(path)))
   }
-  return { tree: { directory: shownRoot, files: [], kustomizations, charts: [] }, files, explore, generatorSources }
+  return {
+    tree: { directory: shownRoot, files: [], kustomizations, charts: [] },
+    filesByPath,
+    addDirectoryToTree,
+    generatorSources,
+  }
 }
 
 /**
@@ -162,18 +172,18 @@ function createLazyTree(config: Config, isExcluded: (path: string) => boolean): 
  * @throws InputError also when a declared chart failed for lack of a dependency, or when there are no objects. Having
  * no objects is accepted if a problem is reported, or a remote source or a Flux or Argo CD object was skipped.
  */
-export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
+export function loadEnvironmentStrictly(...args: Parameters<typeof loadEnvironment>): Input {
   const [environment] = args
-  return checkedWhole(environment, loadEnvironment(...args))
+  return requireRenderedEnvironment(environment, loadEnvironment(...args))
 }
 
-/** Applies the checks of `loadWholeEnvironment` to an input that is already rendered, and returns it. */
-export function checkedWhole({ name }: Environment, input: Input): Input {
+/** Applies the checks of `loadEnvironmentStrictly` to an input that is already rendered, and returns it. */
+export function requireRenderedEnvironment({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
   // The reason `chart` means a missing dependency here: any other failure of a declared chart has already thrown.
-  const chart = skipped.find(({ reason }) => reason === 'chart')
-  if (chart !== undefined)
-    throw new InputError(`environment ${name}: ${chart.why}; its dependencies need --allow-downloads`)
+  const failedChart = skipped.find(({ reason }) => reason === 'chart')
+  if (failedChart !== undefined)
+    throw new InputError(`environment ${name}: ${failedChart.why}; its dependencies need --allow-downloads`)
   const hasSkippedSource = skipped.some(({ reason }) => reason === 'release' || reason === 'remote')
   if (objects.length + problems.length === 0 && !hasSkippedSource)
     throw new InputError(`environment ${name}: expected Kubernetes objects, found none`)
@@ -181,7 +191,7 @@ export function checkedWhole({ name }: Environment, input: Input): Input {
 }
 
 /** Converts a source of kubewire.yaml to a `Release`: a path to render, with its parameters. */
-function releaseOf(source: EnvironmentSource, { directory, root }: Config): Release {
+function translateEnvironmentSource(source: EnvironmentSource, { directory, root }: RepositoryConfig): Release {
   const { chart, kustomization, file, values = [], set = {}, release = 'release-name', namespace } = source
   const name = pathOfSource(source)
   const path = resolve(directory, name)
@@ -195,10 +205,10 @@ function releaseOf(source: EnvironmentSource, { directory, root }: Config): Rele
       path: fromRoot(name),
       namespace,
       isChart: true,
-      helm: { release, files: values.map(fromRoot), values: [], set: pairs, setString: [] },
+      helm: { release, valuesFiles: values.map(fromRoot), values: [], set: pairs, setString: [] },
     }
   }
-  if (kustomization !== undefined && kustomizationFile(path) === undefined)
+  if (kustomization !== undefined && findKustomizationFile(path) === undefined)
     throw new InputError(`${name} has no kustomization.yaml`)
   const expectedType = file === undefined ? 'directory' : 'file'
   const actualType = isDirectory(path) ? 'directory' : 'file'

@@ -4,12 +4,19 @@ import { InputError } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
 import { loadFiles } from './load-files.ts'
 import { loadManifests } from './load-manifests.ts'
-import { argo, flux, object, remoteRelease, service, varsConfigMap } from './testing/objects.ts'
-import { inRepository } from './testing/repository.ts'
+import {
+  argoApplication,
+  fluxKustomization,
+  object,
+  remoteHelmRelease,
+  service,
+  varsConfigMap,
+} from './testing/objects.ts'
+import { withTempRepository } from './testing/repository.ts'
 import { isInstalled } from './workspace.ts'
 
 const load = (files, values = {}, hooks = undefined) =>
-  inRepository(files, (root) => loadFiles({ filename: [root], recursive: true, ...values }, hooks))
+  withTempRepository(files, (root) => loadFiles({ filename: [root], recursive: true, ...values }, hooks))
 const onlyRemote = { 'kustomization.yaml': 'resources: ["file:///absent/base"]' }
 
 it.each([
@@ -23,9 +30,13 @@ it.each([
 })
 
 it.each([
-  ['a release that is followed', { 'apps/a.yaml': service('a'), 'r.yaml': flux() }, []],
-  ['a release that is not rendered', { 'r.yaml': remoteRelease(), 'notes.yaml': 'a: 1' }, ['release', 'not-manifest']],
-  ['a field that is not evaluated', { 'apps/a.yaml': '', 'r.yaml': argo({}, { future: 1 }) }, ['field']],
+  ['a release that is followed', { 'apps/a.yaml': service('a'), 'r.yaml': fluxKustomization() }, []],
+  [
+    'a release that is not rendered',
+    { 'r.yaml': remoteHelmRelease(), 'notes.yaml': 'a: 1' },
+    ['release', 'not-manifest'],
+  ],
+  ['a field that is not evaluated', { 'apps/a.yaml': '', 'r.yaml': argoApplication({}, { future: 1 }) }, ['field']],
   ['an encrypted object', { 'a.yaml': object('v1 Secret', 'a', undefined, { sops: { mac: 'a' } }) }, ['encrypted']],
   ['an object without a problem', { 'a.yaml': varsConfigMap({}) }, []],
 ])('%s gives the skips %j, and no error', (_, files, reasons) => {
@@ -54,7 +65,7 @@ it.each([
 it('shows progress at once only for a large file', () => {
   const calls = []
   const progress = (text, isSlow) => calls.push([text.split('/').at(-1), isSlow])
-  load({ 'a.yaml': service('a'), 'b.json': `{}${' '.repeat(1_000_000)}` }, {}, { progress })
+  load({ 'a.yaml': service('a'), 'b.json': `{}${' '.repeat(1_000_000)}` }, {}, { onProgress: progress })
   expect(calls).toEqual([
     ['a.yaml', false],
     ['b.json', true],
@@ -67,7 +78,7 @@ it('a program names paths or URLs, and a kustomization among them is only render
     'far/kustomization.yaml': onlyRemote['kustomization.yaml'],
     'far/b.yaml': service('b'),
   }
-  const { objects, skipped } = inRepository(files, (root) =>
+  const { objects, skipped } = withTempRepository(files, (root) =>
     loadManifests([pathToFileURL(join(root, 'apps')), join(root, 'far')], { namespace: 'shop' }),
   )
   expect([objects.map(({ metadata }) => metadata), skipped.map(({ reason }) => reason)]).toEqual([

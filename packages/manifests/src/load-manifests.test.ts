@@ -5,22 +5,22 @@ import { diff, explain } from '@kubewire/analysis'
 import { describe, expect, it } from 'vitest'
 import { loadManifests } from './index.ts'
 import {
-  argo,
-  chart as chartOf,
-  flux,
+  argoApplication,
+  chartFiles as chartOf,
+  fluxKustomization,
   object,
   helmRelease as release,
-  remoteRelease as remote,
+  remoteHelmRelease as remote,
   service,
   varsConfigMap,
 } from './testing/objects.ts'
-import { inRepository } from './testing/repository.ts'
+import { withTempRepository } from './testing/repository.ts'
 import { isInstalled } from './workspace.ts'
 
 const hasRenderers = ['helm', 'kubectl'].every(isInstalled)
 
 const load = (files, options = {}, path = '.') =>
-  inRepository(files, (root) => loadManifests(join(root, path), options))
+  withTempRepository(files, (root) => loadManifests(join(root, path), options))
 
 const chart = { ...chartOf('chart', service('{{ .Values.name }}')), 'chart/values.yaml': 'name: plain' }
 const named = `web-$\{NAME}`
@@ -39,7 +39,7 @@ it.runIf(hasRenderers).each([
     {
       ...plain,
       'apps/kustomization.yaml': 'namePrefix: dev-\nresources: [a.yaml, more/c.yaml]',
-      'flux.yaml': flux({ namePrefix: 'prod-' }),
+      'flux.yaml': fluxKustomization({ namePrefix: 'prod-' }),
     },
     'prod-a prod-c',
   ],
@@ -49,7 +49,7 @@ it.runIf(hasRenderers).each([
       ...plain,
       'apps/more/kustomization.yaml': 'resources: [c.yaml]',
       'apps/notes.yaml': 'a: 1',
-      'flux.yaml': flux({ targetNamespace: 'shop' }),
+      'flux.yaml': fluxKustomization({ targetNamespace: 'shop' }),
     },
     'shop/a shop/b shop/c',
   ],
@@ -60,7 +60,7 @@ it.runIf(hasRenderers).each([
       'apps/kustomization.yaml': 'namespace: shop\nresources: [a.yaml]',
       'part/kustomization.yaml': 'apiVersion: kustomize.config.k8s.io/v1alpha1\nkind: Component\nresources: [b.yaml]',
       'part/b.yaml': service('b'),
-      'flux.yaml': flux({ components: ['../part', '../absent'], ignoreMissingComponents: true }),
+      'flux.yaml': fluxKustomization({ components: ['../part', '../absent'], ignoreMissingComponents: true }),
     },
     'shop/a shop/b',
   ],
@@ -107,7 +107,7 @@ it.runIf(hasRenderers).each([
 })
 
 it.runIf(hasRenderers)('renders a packaged chart', () => {
-  const input = inRepository({ ...chartOf('../web'), 'flux.yaml': release({}, './web-1.0.0.tgz') }, (root) => {
+  const input = withTempRepository({ ...chartOf('../web'), 'flux.yaml': release({}, './web-1.0.0.tgz') }, (root) => {
     execFileSync('helm', ['package', '../web'], { cwd: root })
     return loadManifests(root)
   })
@@ -115,7 +115,7 @@ it.runIf(hasRenderers)('renders a packaged chart', () => {
 })
 
 it('takes variables that the repository lacks', () => {
-  const files = { 'apps/a.yaml': service(named), 'flux.yaml': flux({ postBuild }) }
+  const files = { 'apps/a.yaml': service(named), 'flux.yaml': fluxKustomization({ postBuild }) }
   for (const path of ['.', 'apps/a.yaml'])
     expect(servicesOf(load(files, { variables: { NAME: 'given' } }, path))).toBe('web-given')
 })
@@ -131,10 +131,13 @@ it.runIf(hasRenderers)('downloads nothing for a kustomization that is named', ()
 it.runIf(hasRenderers)("labels a Namespace by commonMetadata and by Argo CD's managedNamespaceMetadata", () => {
   const labels = { team: 'a' }
   const inputs = [
-    load({ 'apps/a.yaml': object('v1 Namespace', 'shop'), 'flux.yaml': flux({ commonMetadata: { labels } }) }),
+    load({
+      'apps/a.yaml': object('v1 Namespace', 'shop'),
+      'flux.yaml': fluxKustomization({ commonMetadata: { labels } }),
+    }),
     load({
       'apps/a.yaml': service('a'),
-      'argo.yaml': argo(
+      'argo.yaml': argoApplication(
         {},
         { syncPolicy: { managedNamespaceMetadata: { labels }, syncOptions: ['CreateNamespace=true'] } },
       ),
@@ -154,8 +157,8 @@ describe('what is not evaluated', () => {
   ]
 
   it.each([
-    [flux({}), 'reaches'],
-    [flux({ future: true }), 'unknown'],
+    [fluxKustomization({}), 'reaches'],
+    [fluxKustomization({ future: true }), 'unknown'],
     [remote({ values: { image: 'a' } }), 'reaches'],
     [remote({ values: { networkPolicy: { enabled: true } } }), 'unknown'],
     [remote({ values: { networkPolicy: { enabled: true } }, targetNamespace: 'other' }), 'reaches'],
@@ -195,17 +198,17 @@ describe('what is not evaluated', () => {
     ],
     [
       'a field that is not evaluated',
-      { 'f.yaml': flux({ future: 1 }) },
-      { 'f.yaml': flux({ future: 2 }) },
+      { 'f.yaml': fluxKustomization({ future: 1 }) },
+      { 'f.yaml': fluxKustomization({ future: 2 }) },
       'Kustomization default/apps (changed)',
     ],
     [
       'the revision of a source',
-      { 'f.yaml': argo({ targetRevision: 'v1' }) },
-      { 'f.yaml': argo({ targetRevision: 'v2' }) },
+      { 'f.yaml': argoApplication({ targetRevision: 'v1' }) },
+      { 'f.yaml': argoApplication({ targetRevision: 'v2' }) },
       'Application default/apps (was',
     ],
-    ['a release for a directory', {}, { 'f.yaml': flux({}) }, 'apps/a.yaml (was included by nothing'],
+    ['a release for a directory', {}, { 'f.yaml': fluxKustomization({}) }, 'apps/a.yaml (was included by nothing'],
     [
       'a file that a kustomization no longer lists',
       listing('a.yaml, policies/b.yaml'),
@@ -230,7 +233,7 @@ describe('what is not evaluated', () => {
       ...['a: 1', 'a: 2'].map((text) => ({
         ...chart,
         'values.yaml': text,
-        'f.yaml': argo({ path: 'chart', helm: { valueFiles: ['../values.yaml'] } }),
+        'f.yaml': argoApplication({ path: 'chart', helm: { valueFiles: ['../values.yaml'] } }),
       })),
       undefined,
     ],

@@ -1,10 +1,10 @@
 // `loadManifests`, the package's main function: turns paths into the `Input` that `@kubewire/analysis` takes.
 import { fileURLToPath } from 'node:url'
 import { ArgumentError, type Input } from '@kubewire/analysis'
-import { chooseEnvironment, configAt, type Environment } from './config.ts'
-import { checkChartValues } from './find-files.ts'
-import { kustomizationFile } from './kustomizations.ts'
-import { loadWholeEnvironment } from './load-environment.ts'
+import { chooseEnvironment, type Environment, readConfigAt } from './config.ts'
+import { rejectUnusedHelmOptions } from './find-files.ts'
+import { findKustomizationFile } from './kustomizations.ts'
+import { loadEnvironmentStrictly } from './load-environment.ts'
 import { loadFiles } from './load-files.ts'
 
 /** The options of `loadManifests`. */
@@ -51,21 +51,21 @@ export function loadPaths(
   paths: string | URL | readonly (string | URL)[],
   options: ManifestOptions,
 ): { readonly input: Input; readonly environment?: Environment } {
-  const all = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
-  const config = all.length === 1 ? configAt(all[0] ?? '') : undefined
+  const filePaths = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
+  const config = filePaths.length === 1 ? readConfigAt(filePaths[0] ?? '') : undefined
   // Throws if `values`, `set` or `release` is given and none of the listed paths is a chart. With a kubewire.yaml the
   // list is empty, because that file sets the values of its charts.
-  checkChartValues(options, config ? [] : all)
+  rejectUnusedHelmOptions(options, config ? [] : filePaths)
   if (config !== undefined) {
     const environment = chooseEnvironment(config, options.env)
-    return { input: loadWholeEnvironment(environment, options), environment }
+    return { input: loadEnvironmentStrictly(environment, options), environment }
   }
   if (options.env !== undefined) throw new ArgumentError('env needs one path: a kubewire.yaml, or its directory')
-  const kustomize = all.filter((path) => kustomizationFile(path) !== undefined)
+  const kustomize = filePaths.filter((path) => findKustomizationFile(path) !== undefined)
   // `loadFiles` takes options that are named after command-line flags: `--filename`, `--kustomize` and so on.
   const input = loadFiles({
     ...options,
-    filename: all.filter((path) => !kustomize.includes(path)),
+    filename: filePaths.filter((path) => !kustomize.includes(path)),
     kustomize,
     recursive: true,
     'allow-downloads': options.allowsDownloads,

@@ -1,11 +1,11 @@
-import { isReadKind } from '@kubewire/analysis/internal'
+import { isAnalysedKind } from '@kubewire/analysis/internal'
 import { printProblem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { describe, expect, it } from 'vitest'
-import { shapeObject } from './object-shape.ts'
+import { checkFieldTypes } from './object-shape.ts'
 
-const shaped = (text: string): ReturnType<typeof shapeObject>[] =>
-  parseManifests(text, 'tea.yaml').placed.map(shapeObject)
+const shaped = (text: string): ReturnType<typeof checkFieldTypes>[] =>
+  parseManifests(text, 'tea.yaml').placed.map(checkFieldTypes)
 
 describe('an object that no API server would take is left out', () => {
   it.each([
@@ -93,7 +93,7 @@ it.each([
   ['multicluster.x-k8s.io/v1alpha1', 'ServiceImport', true],
   ['policy/v1', 'PodDisruptionBudget', false],
 ])('%s %s is read: %s', (apiVersion, kind, isRead) => {
-  expect(isReadKind({ apiVersion, kind })).toBe(isRead)
+  expect(isAnalysedKind({ apiVersion, kind })).toBe(isRead)
 })
 
 it.each([

@@ -1,7 +1,7 @@
 // Checks the field types of a manifest against the schema of its kind, before any other code reads it. An object with a
 // type error is skipped, with a problem for each field. Null fields count as absent.
 
-import { builtInVersions, parseFieldPath } from '@kubewire/analysis/internal'
+import { builtInApiVersions, parseFieldPath } from '@kubewire/analysis/internal'
 import {
   type KubeObject,
   type ObjectRef,
@@ -22,9 +22,9 @@ import type { ManifestObject } from '@kubewire/kube-model/manifest'
  * workload, such as an Argo Rollout, `metadata`, `replicas` and `template` are checked as a Deployment's, and the copy
  * omits `status` and the rest of `spec`. In any other kind, only `metadata` is checked, as a Namespace's.
  */
-function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
+function checkAgainstKindSchema(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
-  const version = builtInVersions.get(kind)
+  const version = builtInApiVersions.get(kind)
   if (version !== undefined) {
     // A schema's name begins with the first label of its API group, as in `networking.Ingress`.
     const group = version === 'v1' ? 'core' : version.split(/[./]/)[0]
@@ -44,11 +44,11 @@ function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
  * Returns the object without null fields, with a warning for each unknown field. If it has a type error, or neither
  * `name` nor `generateName`, returns only the problems. A problem's `fallback` tells the user its consequence.
  */
-export function shapeObject({ object, positionOf }: ManifestObject): {
+export function checkFieldTypes({ object, positionOf }: ManifestObject): {
   readonly object?: KubeObject
   readonly problems: readonly Problem[]
 } {
-  const { object: decoded, misfits: typeErrors, unknown } = checkKind(object)
+  const { object: decoded, misfits: typeErrors, unknown } = checkAgainstKindSchema(object)
   const { name, namespace } = nameAndNamespaceOf(decoded['metadata'])
   const problem = (path: string, message: string): Problem => ({
     code: 'CLI_OBJECT_SHAPE',

@@ -3,19 +3,25 @@
 // the proposed kubewire.yaml.
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
-import { isRejection } from '@kubewire/analysis/internal'
+import { isFailingProblem } from '@kubewire/analysis/internal'
 import { compareText, groupBy } from '@kubewire/kube-model'
-import { type Config, type Environment, pathOfSource } from './config.ts'
+import { type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
-import { indexFiles } from './environment-files.ts'
-import { otherValuesFiles, walk } from './find-files.ts'
-import { isInside, type Kustomization, kustomizationFile, readKustomization, repositoryRoot } from './kustomizations.ts'
-import { checkedWhole, loadEnvironment } from './load-environment.ts'
+import { createFileIndex } from './environment-files.ts'
+import { findExtraValuesFiles, scanDirectory } from './find-files.ts'
+import {
+  findKustomizationFile,
+  isInside,
+  type Kustomization,
+  readKustomization,
+  repositoryRoot,
+} from './kustomizations.ts'
+import { loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
 import { isChart, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
-import { mentionsRelease, releasesIn } from './releases.ts'
-import { sourcePath, type Tree } from './start-release.ts'
-import { knownKeyCount, valueKeysOf } from './values-files.ts'
+import { fluxOrArgoPattern, parseReleases } from './releases.ts'
+import { type ManifestTree, resolveReleaseSource } from './start-release.ts'
+import { readChartValueKeys, valuesMatchScore } from './values-files.ts'
 
 /**
  * `.gitignore` patterns for hidden directories, except two that often hold manifests, and for test or vendored files.
@@ -25,7 +31,7 @@ const ignoredDirectories = ['.*/', 'testdata/', 'fixtures/', 'vendor/', '!.helm/
 const chartContents = ['/templates/', '/charts/', '/crds/']
 
 /** A possible source of an environment. */
-interface Candidate {
+interface SourceCandidate {
   readonly source: EnvironmentSource
   /**
    * The paths that identify this source, such as its kustomization.yaml. If rendering another source reads all of them,
@@ -48,10 +54,10 @@ export function proposeEnvironments(
 ): ProjectSettings['environments'] {
   const root = repositoryRoot(directory)
   const exclude = [...ignoredDirectories, ...(isChart(directory) ? chartContents : [])]
-  const tree = walk(directory, { recursive: true, exclude }, { skipped: [], hasSubdirectories: false })
+  const tree = scanDirectory(directory, { recursive: true, exclude }, { skipped: [], hasSkippedSubdirectories: false })
   const relativePath = (path: string): string => relative(directory, path) || '.'
-  const config: Config = { directory, root, settings: { environments: {} } }
-  const index = indexFiles(config)
+  const config: RepositoryConfig = { directory, root, settings: { environments: {} } }
+  const index = createFileIndex(config)
   const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
   const selection = new SourceSelection((source) => pathsReadBy(environmentOf(source), render))
   const manifests = tree.files.filter(
@@ -59,14 +65,14 @@ export function proposeEnvironments(
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
   // First the directories that Flux or Argo CD starts from, such as `clusters/prod`, which are always kept.
-  for (const path of bootstrapDirectories(root, manifests, kustomizations))
+  for (const path of findBootstrapDirectories(root, manifests, kustomizations))
     selection.add({ source: { directory: relativePath(path) }, definingFiles: [] })
 
   // Then kustomizations and manifests, those with the most files first. They may include smaller ones, which then need
   // not be rendered.
-  const candidates = topLevelCandidates(tree, manifests, kustomizations).map((candidate) => ({
+  const candidates = findTopLevelCandidates(tree, manifests, kustomizations).map((candidate) => ({
     ...candidate,
-    fileCount: index.filesOf(environmentOf(candidate.source)).size,
+    fileCount: index.findInputFiles(environmentOf(candidate.source)).size,
   }))
   for (const candidate of candidates.sort((a, b) => b.fileCount - a.fileCount)) selection.add(candidate)
 
@@ -78,11 +84,11 @@ export function proposeEnvironments(
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
     (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
-  const keysByChart = new Map(charts.map((chart) => [chart, valueKeysOf(chart)]))
-  const valuesByChart = groupBy(possibleValuesFiles, (file) => chartOfValues(file, keysByChart))
+  const keysByChart = new Map(charts.map((chart) => [chart, readChartValueKeys(chart)]))
+  const valuesByChart = groupBy(possibleValuesFiles, (file) => guessChartOfValuesFile(file, keysByChart))
   for (const chart of charts) {
     const valuesOutside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
-    const valuesInside = otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart))
+    const valuesInside = findExtraValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart))
     const valuesFiles = [...valuesInside, ...valuesOutside]
     const defaults = { chart: relativePath(chart) }
     if (valuesFiles.length === 0) {
@@ -94,12 +100,12 @@ export function proposeEnvironments(
     for (const { name } of valuesFiles)
       selection.add({ source: { ...defaults, values: [relativePath(name)] }, definingFiles: [name] })
   }
-  return withNames(selection.chosen.map(({ source }) => source))
+  return buildNamedEnvironments(selection.chosen.map(({ source }) => source))
 }
 
 /** The sources to propose. A source that another includes, as an overlay includes its base, is not among them. */
 class SourceSelection {
-  chosen: readonly Candidate[] = []
+  chosen: readonly SourceCandidate[] = []
   /** The absolute paths that were read while rendering the added sources. */
   readonly #readPaths = new Set<string>()
   readonly #pathsReadBy: (source: EnvironmentSource) => ReadonlySet<string>
@@ -109,10 +115,10 @@ class SourceSelection {
   }
 
   /** Adds a candidate, unless the chosen sources include it, and removes the chosen sources that it includes. */
-  add(candidate: Candidate): void {
-    if (isIncluded(candidate, this.#readPaths)) return
+  add(candidate: SourceCandidate): void {
+    if (isCoveredByReadPaths(candidate, this.#readPaths)) return
     const readPaths = this.#pathsReadBy(candidate.source)
-    this.chosen = [...this.chosen.filter((other) => !isIncluded(other, readPaths)), candidate]
+    this.chosen = [...this.chosen.filter((other) => !isCoveredByReadPaths(other, readPaths)), candidate]
     for (const path of readPaths) this.#readPaths.add(path)
   }
 
@@ -121,7 +127,7 @@ class SourceSelection {
   }
 }
 
-function isIncluded({ definingFiles }: Candidate, readPaths: ReadonlySet<string>): boolean {
+function isCoveredByReadPaths({ definingFiles }: SourceCandidate, readPaths: ReadonlySet<string>): boolean {
   return definingFiles.length > 0 && definingFiles.every((file) => readPaths.has(resolve(file)))
 }
 
@@ -130,15 +136,17 @@ function isIncluded({ definingFiles }: Candidate, readPaths: ReadonlySet<string>
  * that same directory, as `flux-system` does. A manifest does not count if a kustomization outside the directory lists
  * it.
  */
-function bootstrapDirectories(
+function findBootstrapDirectories(
   root: string,
   manifests: readonly ManifestFile[],
   kustomizations: readonly Kustomization[],
 ): ReadonlySet<string> {
   const isDeployedFromOutside = (manifest: string, path: string): boolean =>
-    kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
+    kustomizations.some(
+      ({ file, localPaths }) => !isInside(resolve(file), path) && localPaths.includes(resolve(manifest)),
+    )
   const paths = manifests.flatMap(({ text, name }) =>
-    releasesIn(text, name)
+    parseReleases(text, name)
       .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
       .filter((path) => !isDeployedFromOutside(name, path)),
   )
@@ -150,28 +158,28 @@ function bootstrapDirectories(
  * counts only if it has a networking, Flux or Argo CD object, a Deployment or a StatefulSet, and is not next to a
  * kustomization file.
  */
-function topLevelCandidates(
-  tree: Tree,
+function findTopLevelCandidates(
+  tree: ManifestTree,
   manifests: readonly ManifestFile[],
   kustomizations: readonly Kustomization[],
-): readonly Candidate[] {
+): readonly SourceCandidate[] {
   const relativePath = (path: string): string => relative(tree.directory, path) || '.'
-  const included = new Set(kustomizations.flatMap(({ uses }) => uses))
+  const included = new Set(kustomizations.flatMap(({ localPaths }) => localPaths))
   const overlays = kustomizations
     .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
     .map(({ file }) => ({ definingFiles: [file], source: { kustomization: relativePath(dirname(file)) } }))
   const standaloneManifests = manifests
     .filter(({ name }) => !included.has(resolve(name)) && !tree.kustomizations.includes(dirname(name)))
-    .filter(({ text }) => networkingOrWorkloadKind.test(text) || mentionsRelease.test(text))
+    .filter(({ text }) => networkingOrWorkloadKind.test(text) || fluxOrArgoPattern.test(text))
   const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
-  const plain = [...byDirectory].flatMap(([path, files]): readonly Candidate[] =>
+  const manifestCandidates = [...byDirectory].flatMap(([path, files]): readonly SourceCandidate[] =>
     // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
     // below it.
     [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
       ? files.map(({ name }) => ({ definingFiles: [name], source: { file: relativePath(name) } }))
       : [{ definingFiles: files.map(({ name }) => name), source: { directory: relativePath(path) } }],
   )
-  return [...overlays, ...plain]
+  return [...overlays, ...manifestCandidates]
 }
 
 /**
@@ -180,9 +188,9 @@ function topLevelCandidates(
  * not deploy itself.
  */
 function bootstrappedPath(root: string, release: Release, manifest: string): string | undefined {
-  const path = sourcePath({ root }, release)
+  const path = resolveReleaseSource({ root }, release)
   if (path === undefined || !isInside(resolve(manifest), path) || isChart(path)) return undefined
-  const readsSubdirectories = release.isRecursive || kustomizationFile(path) !== undefined
+  const readsSubdirectories = release.isRecursive || findKustomizationFile(path) !== undefined
   return readsSubdirectories || dirname(resolve(manifest)) === path ? path : undefined
 }
 
@@ -202,7 +210,7 @@ function pathsReadBy(environment: Environment, render: (environment: Environment
 /** Reports whether an environment renders objects that the API server would accept. */
 function isDeployable(environment: Environment, render: (environment: Environment) => Input): boolean {
   try {
-    return !checkedWhole(environment, render(environment)).problems.some(isRejection)
+    return !requireRenderedEnvironment(environment, render(environment)).problems.some(isFailingProblem)
   } catch (error) {
     if (error instanceof InputError) return false
     throw error
@@ -220,17 +228,17 @@ function isInInnerChart(path: string, chart: string): boolean {
  * keys. One whose name is in the file's path wins. Otherwise the one that defines the most keys wins. Returns
  * `undefined` if there is no candidate, if there is a tie, or if the file seems to be for a remote chart.
  */
-function chartOfValues(
+function guessChartOfValuesFile(
   { name, text }: ManifestFile,
   keysByChart: ReadonlyMap<string, ReadonlySet<string>>,
 ): string | undefined {
   const matchingCharts = [...keysByChart]
-    .map(([chart, keys]) => ({ chart, knownKeys: knownKeyCount(text, keys) }))
+    .map(([chart, keys]) => ({ chart, knownKeys: valuesMatchScore(text, keys) }))
     .filter(({ knownKeys }) => knownKeys > 0)
     .sort((a, b) => b.knownKeys - a.knownKeys)
   const [best, second] = matchingCharts
-  const named = matchingCharts.find(({ chart }) => name.includes(basename(resolve(chart))))
-  if (named !== undefined) return named.chart
+  const chartNamedInPath = matchingCharts.find(({ chart }) => name.includes(basename(resolve(chart))))
+  if (chartNamedInPath !== undefined) return chartNamedInPath.chart
   if (best === undefined || best.knownKeys === second?.knownKeys) return undefined
   // If `apps/a` and `apps/b` are charts, each application evidently has its own directory. `apps/c/values.yaml` is then
   // probably for a remote chart rather than for one of these.
@@ -242,11 +250,11 @@ function chartOfValues(
  * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
  * contains a chart's values.yaml joins that chart's environment. If no suffix is unique, a number is appended.
  */
-function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environments'] {
+function buildNamedEnvironments(allSources: readonly EnvironmentSource[]): ProjectSettings['environments'] {
   const companionDirectories = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
-    all.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
-  const joined = all.flatMap(companionDirectories)
-  const sources = all.filter((one) => !joined.includes(one))
+    allSources.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
+  const allCompanions = allSources.flatMap(companionDirectories)
+  const sources = allSources.filter((one) => !allCompanions.includes(one))
   const nameParts = sources.map(namePartsOf)
   const entries = sources.map((source, index) => {
     const parts = nameParts[index] ?? []
@@ -270,8 +278,11 @@ function suffixOf(parts: readonly string[], length: number): string {
   return parts.slice(-length).join('-') || 'default'
 }
 
-function shortestUniqueSuffix(parts: readonly string[], all: readonly (readonly string[])[]): string | undefined {
-  const others = all.filter((other) => other !== parts)
+function shortestUniqueSuffix(
+  parts: readonly string[],
+  allNameParts: readonly (readonly string[])[],
+): string | undefined {
+  const others = allNameParts.filter((other) => other !== parts)
   // `['prod']` and `['eu', 'prod']` both give `prod` at length 1. Going one past the end lets the first keep that name,
   // because at length 2 the second gives `eu-prod`.
   for (let length = 1; length <= parts.length + 1; length++) {

@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 import { expect, it } from 'vitest'
-import { checkSize, isDirectory, readFileText, textsAt, unreadable } from './read-file.ts'
-import { inRepository } from './testing/repository.ts'
+import { checkManifestSize, isDirectory, readFileText, readTextsAt, unreadablePathError } from './read-file.ts'
+import { withTempRepository } from './testing/repository.ts'
 
 it('reads a file without its byte order mark', () => {
-  expect(inRepository({ a: '\uFEFFtea: 茶' }, (root) => readFileText(join(root, 'a')))).toBe('tea: 茶')
+  expect(withTempRepository({ a: '\uFEFFtea: 茶' }, (root) => readFileText(join(root, 'a')))).toBe('tea: 茶')
 })
 
 it.each([
@@ -15,7 +15,7 @@ it.each([
   ['directory', /^expected a regular file at .*directory$/],
   ['large', /large is larger than the limit of 256 MiB/],
 ])('does not read the path %s', (name, message) => {
-  inRepository({ 'directory/a': '', large: '' }, (root) => {
+  withTempRepository({ 'directory/a': '', large: '' }, (root) => {
     truncateSync(join(root, 'large'), manifestLimits.maxBytes + 1)
     expect(() => readFileText(join(root, name))).toThrow(InputError)
     expect(() => readFileText(join(root, name))).toThrow(message)
@@ -23,7 +23,7 @@ it.each([
 })
 
 it('an input may be as large as the limit', () => {
-  expect(() => checkSize(manifestLimits.maxBytes, 'a')).not.toThrow()
+  expect(() => checkManifestSize(manifestLimits.maxBytes, 'a')).not.toThrow()
 })
 
 it.each([
@@ -31,7 +31,7 @@ it.each([
   ['ELOOP', 'what the system said'],
 ])('the error %s is told as %s', (code, why) => {
   const cause = Object.assign(new Error('what the system said'), { code })
-  expect(unreadable('a.yaml', cause)).toMatchObject({
+  expect(unreadablePathError('a.yaml', cause)).toMatchObject({
     cause,
     message: expect.stringMatching(new RegExp(`a.yaml: .*${why}$`)),
   })
@@ -39,11 +39,14 @@ it.each([
 
 it('the texts of a directory are in the order of their names, without links, .git and node_modules', () => {
   const files = { c: '3', 'a/b': '1', b: '2', link: { linkTo: 'c' }, '.git/config': 'x', 'node_modules/a': 'x' }
-  expect(inRepository(files, (root) => [textsAt(root), textsAt(join(root, 'b'))])).toEqual([['1', '2', '3'], ['2']])
+  expect(withTempRepository(files, (root) => [readTextsAt(root), readTextsAt(join(root, 'b'))])).toEqual([
+    ['1', '2', '3'],
+    ['2'],
+  ])
 })
 
 it('tells directories from files and absent paths', () => {
-  expect(inRepository({ 'a/b': '' }, (root) => ['a', 'a/b', 'c'].map((name) => isDirectory(join(root, name))))).toEqual(
-    [true, false, false],
-  )
+  expect(
+    withTempRepository({ 'a/b': '' }, (root) => ['a', 'a/b', 'c'].map((name) => isDirectory(join(root, name)))),
+  ).toEqual([true, false, false])
 })

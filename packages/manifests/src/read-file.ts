@@ -14,15 +14,15 @@ export function readFileText(path: string): string {
   try {
     const info = statSync(path)
     if (!info.isFile()) throw new InputError(`expected a regular file at ${path}`)
-    checkSize(info.size, path)
+    checkManifestSize(info.size, path)
     return decodeText(readFileSync(path))
   } catch (cause) {
-    throw cause instanceof InputError ? cause : unreadable(path, cause)
+    throw cause instanceof InputError ? cause : unreadablePathError(path, cause)
   }
 }
 
 /** Throws an InputError that names the input if `bytes` exceeds the size limit for manifests. */
-export function checkSize(bytes: number, name: string): void {
+export function checkManifestSize(bytes: number, name: string): void {
   if (bytes > manifestLimits.maxBytes)
     throw new InputError(
       `${name} is larger than the limit of ${manifestLimits.maxBytes / 2 ** 20} MiB; split it, for example by namespace`,
@@ -30,7 +30,7 @@ export function checkSize(bytes: number, name: string): void {
 }
 
 /** Converts a file system error into an InputError for `path`. */
-export function unreadable(path: string, cause: unknown): InputError {
+export function unreadablePathError(path: string, cause: unknown): InputError {
   const { code } = cause as NodeJS.ErrnoException
   let why = String(cause)
   if (code === 'ENOENT') why = 'it does not exist'
@@ -52,27 +52,27 @@ export function isChart(directory: string): boolean {
  * Returns the path itself if it is a file, or else all files below it, sorted by name. Symbolic links, `.git` and
  * `node_modules` below it are skipped.
  */
-export function filesAt(path: string): readonly string[] {
+export function listFilesAt(path: string): readonly string[] {
   if (!statSync(path).isDirectory()) return [path]
   return readdirSync(path, { withFileTypes: true })
     .filter((entry) => entry.isFile() || entry.isDirectory())
     .map(({ name }) => name)
     .filter((name) => name !== '.git' && name !== 'node_modules')
     .sort()
-    .flatMap((name) => filesAt(join(path, name)))
+    .flatMap((name) => listFilesAt(join(path, name)))
 }
 
-/** Returns the contents of the files that `filesAt` lists, decoded as Latin-1 so that any bytes are preserved. */
-export function textsAt(path: string): readonly string[] {
-  return filesAt(path).map((file) => readFileSync(file, 'latin1'))
+/** Returns the contents of the files that `listFilesAt` lists, decoded as Latin-1 so that any bytes are preserved. */
+export function readTextsAt(path: string): readonly string[] {
+  return listFilesAt(path).map((file) => readFileSync(file, 'latin1'))
 }
 
 /** Wraps `compute` so that its result is cached by key. `undefined` and `null` are computed again. */
 export function memoized<T>(compute: (key: string) => T): (key: string) => T {
-  const known = new Map<string, T>()
+  const cache = new Map<string, T>()
   return (key) => {
-    const value = known.get(key) ?? compute(key)
-    known.set(key, value)
+    const value = cache.get(key) ?? compute(key)
+    cache.set(key, value)
     return value
   }
 }

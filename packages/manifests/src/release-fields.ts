@@ -3,7 +3,7 @@
 // Any other field is "unread", and the user is told that it was not evaluated.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1, helm.toolkit.fluxcd.io/v2 and argoproj.io/v1alpha1.
 import { hasSyncOption } from './argo.ts'
-import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
+import { fieldsOf, isEmpty, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
 
 /** Dotted paths below `spec`, without list indexes. Each path covers all fields below it. */
 interface KnownFields {
@@ -12,53 +12,62 @@ interface KnownFields {
 }
 
 /** Expands space-separated names: `paths('chart.', 'name version')` gives `chart.name` and `chart.version`. */
-const paths = (prefix: string, names: string): readonly string[] => names.split(' ').map((name) => prefix + name)
+const fieldPaths = (prefix: string, names: string): readonly string[] => names.split(' ').map((name) => prefix + name)
 /** Returns the paths of fields in an Argo CD source, both under `source` and under `sources`. */
-const ofSources = (prefix: string, names: string): readonly string[] =>
-  ['source.', 'sources.'].flatMap((source) => paths(source + prefix, names))
+const argoSourcePaths = (prefix: string, names: string): readonly string[] =>
+  ['source.', 'sources.'].flatMap((source) => fieldPaths(source + prefix, names))
 
 const fieldsByKind: { readonly [kind: string]: KnownFields } = {
   Kustomization: {
     handled: [
-      ...paths('', 'path sourceRef targetNamespace namePrefix nameSuffix patches components ignoreMissingComponents'),
-      ...paths('commonMetadata.', 'labels annotations'),
-      ...paths('postBuild.', 'substitute substituteFrom substituteStrategy'),
+      ...fieldPaths(
+        '',
+        'path sourceRef targetNamespace namePrefix nameSuffix patches components ignoreMissingComponents',
+      ),
+      ...fieldPaths('commonMetadata.', 'labels annotations'),
+      ...fieldPaths('postBuild.', 'substitute substituteFrom substituteStrategy'),
     ],
-    harmless: paths(
+    harmless: fieldPaths(
       '',
       'interval retryInterval timeout prune deletionPolicy wait force dependsOn healthChecks healthCheckExprs serviceAccountName decryption validation images buildMetadata',
     ),
   },
   HelmRelease: {
     handled: [
-      ...paths('', 'chartRef releaseName targetNamespace values postRenderers.kustomize.patches'),
-      ...paths('chart.spec.', 'chart version sourceRef valuesFiles ignoreMissingValuesFiles'),
-      ...paths('valuesFrom.', 'kind name valuesKey targetPath optional'),
-      ...paths('commonMetadata.', 'labels annotations'),
+      ...fieldPaths('', 'chartRef releaseName targetNamespace values postRenderers.kustomize.patches'),
+      ...fieldPaths('chart.spec.', 'chart version sourceRef valuesFiles ignoreMissingValuesFiles'),
+      ...fieldPaths('valuesFrom.', 'kind name valuesKey targetPath optional'),
+      ...fieldPaths('commonMetadata.', 'labels annotations'),
     ],
     harmless: [
-      ...paths('', 'interval timeout dependsOn install upgrade rollback uninstall test driftDetection maxHistory'),
-      ...paths('', 'storageNamespace serviceAccountName persistentClient healthCheckExprs waitStrategy'),
-      ...paths('chart.', 'metadata spec.interval spec.reconcileStrategy spec.verify'),
+      ...fieldPaths('', 'interval timeout dependsOn install upgrade rollback uninstall test driftDetection maxHistory'),
+      ...fieldPaths('', 'storageNamespace serviceAccountName persistentClient healthCheckExprs waitStrategy'),
+      ...fieldPaths('chart.', 'metadata spec.interval spec.reconcileStrategy spec.verify'),
       'postRenderers.kustomize.images',
     ],
   },
   Application: {
     handled: [
-      ...paths('destination.', 'namespace server name'),
+      ...fieldPaths('destination.', 'namespace server name'),
       'syncPolicy.managedNamespaceMetadata',
-      ...ofSources('', 'repoURL targetRevision path chart ref'),
-      ...ofSources('directory.', 'recurse include exclude'),
-      ...ofSources('helm.', 'releaseName namespace valueFiles ignoreMissingValueFiles values valuesObject parameters'),
-      ...ofSources('kustomize.', 'namePrefix nameSuffix namespace patches components ignoreMissingComponents replicas'),
-      ...ofSources('kustomize.', 'commonLabels labelWithoutSelector labelIncludeTemplates commonAnnotations'),
+      ...argoSourcePaths('', 'repoURL targetRevision path chart ref'),
+      ...argoSourcePaths('directory.', 'recurse include exclude'),
+      ...argoSourcePaths(
+        'helm.',
+        'releaseName namespace valueFiles ignoreMissingValueFiles values valuesObject parameters',
+      ),
+      ...argoSourcePaths(
+        'kustomize.',
+        'namePrefix nameSuffix namespace patches components ignoreMissingComponents replicas',
+      ),
+      ...argoSourcePaths('kustomize.', 'commonLabels labelWithoutSelector labelIncludeTemplates commonAnnotations'),
     ],
     harmless: [
-      ...paths('', 'project ignoreDifferences ignoreDuplicateResources info revisionHistoryLimit'),
-      ...paths('syncPolicy.', 'automated syncOptions retry'),
-      ...ofSources('', 'name'),
-      ...ofSources('helm.', 'version passCredentials skipCrds skipTests skipSchemaValidation'),
-      ...ofSources('kustomize.', 'version images forceCommonLabels forceCommonAnnotations'),
+      ...fieldPaths('', 'project ignoreDifferences ignoreDuplicateResources info revisionHistoryLimit'),
+      ...fieldPaths('syncPolicy.', 'automated syncOptions retry'),
+      ...argoSourcePaths('', 'name'),
+      ...argoSourcePaths('helm.', 'version passCredentials skipCrds skipTests skipSchemaValidation'),
+      ...argoSourcePaths('kustomize.', 'version images forceCommonLabels forceCommonAnnotations'),
     ],
   },
 }
@@ -77,9 +86,9 @@ const altersRelease = (action: unknown): boolean =>
 const networkingKind = /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/
 
 /** The conditions under which a field that is listed as harmless does matter. */
-const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => boolean } = {
+const mattersWhen: { readonly [path: string]: (value: unknown, spec: UnvalidatedFields) => boolean } = {
   ...Object.fromEntries(
-    ['images', 'postRenderers.kustomize.images', ...ofSources('kustomize.', 'images')].map((path) => [
+    ['images', 'postRenderers.kustomize.images', ...argoSourcePaths('kustomize.', 'images')].map((path) => [
       path,
       namesIngressController,
     ]),
@@ -93,33 +102,33 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
 }
 
 /**
- * Reports whether the `unread` fields of a spec may change the deployed objects of `kind`. The list must not be empty.
+ * Reports whether the `unevaluatedFields` fields of a spec may change the deployed objects of `kind`. The list must not be empty.
  * `ignoreDifferences` is unread only if it names a networking kind, so on its own it counts only for those kinds. Any
  * other unread field may change every kind.
  */
-export function mayAlter(unread: readonly string[], kind: string): boolean {
-  return networkingKind.test(kind) || unread.some((path) => path !== 'spec.ignoreDifferences')
+export function mayAlterKind(unevaluatedFields: readonly string[], kind: string): boolean {
+  return networkingKind.test(kind) || unevaluatedFields.some((path) => path !== 'spec.ignoreDifferences')
 }
 
 /**
- * Classifies a spec's fields. `unread` has the paths of those that are set but neither handled nor harmless. `relevant`
+ * Classifies a spec's fields. `unevaluatedFields` has the paths of those that are set but neither handled nor harmless. `relevantSpec`
  * is the spec without the harmless and the empty fields.
  */
-export function classifyFields(
+export function classifySpecFields(
   kind: string,
-  spec: Fields,
-): { readonly unread: readonly string[]; readonly relevant: unknown } {
+  spec: UnvalidatedFields,
+): { readonly unevaluatedFields: readonly string[]; readonly relevantSpec: unknown } {
   const { handled = [], harmless = [] } = fieldsByKind[kind] ?? {}
-  const unread = new Set<string>()
-  // Returns the relevant part of a value, and adds the paths of its unread fields to `unread`.
+  const unevaluatedFields = new Set<string>()
+  // Returns the relevant part of a value, and adds the paths of its unread fields to `unevaluatedFields`.
   const visit = (value: unknown, path: string): unknown => {
-    const isHarmless = harmless.includes(path) && !exceptions[path]?.(value, spec)
+    const isHarmless = harmless.includes(path) && !mattersWhen[path]?.(value, spec)
     if (isHarmless || isEmpty(value)) return undefined
     if (handled.includes(path)) return value
     const hasKnownChildren =
       path === '' || [...handled, ...harmless].some((knownPath) => knownPath.startsWith(`${path}.`))
     if (!hasKnownChildren) {
-      unread.add(`spec.${path}`)
+      unevaluatedFields.add(`spec.${path}`)
       return value
     }
     if (Array.isArray(value)) return value.map((item) => visit(item, path))
@@ -127,6 +136,6 @@ export function classifyFields(
       Object.entries(fieldsOf(value)).map(([key, part]) => [key, visit(part, path ? `${path}.${key}` : key)]),
     )
   }
-  const relevant = visit(spec, '')
-  return { unread: [...unread], relevant }
+  const relevantSpec = visit(spec, '')
+  return { unevaluatedFields: [...unevaluatedFields], relevantSpec }
 }

@@ -4,7 +4,7 @@ import type { ManifestFile } from '@kubewire/analysis'
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import type { ObjectLookup, Release } from './release.ts'
-import { mentionsRelease, releasesOf } from './releases.ts'
+import { fluxOrArgoPattern, translateToReleases } from './releases.ts'
 
 /** A release that is ready to render, with the absolute path of the file or directory that defines it. */
 export interface ReadyRelease {
@@ -18,7 +18,7 @@ const firstRank = -1
 const lastRank = Number.MAX_VALUE
 
 /** A queued object, with the text that it was parsed from. */
-interface Entry {
+interface QueuedObject {
   readonly object: KubeObject
   readonly file: ManifestFile
   readonly definedIn: string
@@ -32,24 +32,24 @@ interface Entry {
  * belong to no cluster.
  */
 export class ReleaseQueue {
-  #waiting: Entry[] = []
+  #waiting: QueuedObject[] = []
   /** The known objects, keyed by a reference such as `ConfigMap shop/values`, and then by cluster. */
   readonly #objects = new Map<string, Map<string | undefined, KubeObject>>()
   /** Files that may contain ConfigMaps or Secrets. They are parsed only when a release looks something up. */
-  readonly #unparsed: ManifestFile[] = []
+  readonly #unparsedFiles: ManifestFile[] = []
 
   /**
    * Queues the releases in a file, and makes its ConfigMaps, Secrets and sources available to other releases.
    * `definedIn` is the absolute path that the file was read or rendered from.
    */
   add(file: ManifestFile, definedIn: string): void {
-    if (mentionsRelease.test(file.text))
-      for (const object of this.#index(file)) this.#waiting.push({ object, file, definedIn })
-    else if (/ConfigMap|Secret/.test(file.text)) this.#unparsed.push(file)
+    if (fluxOrArgoPattern.test(file.text))
+      for (const object of this.#parseAndIndex(file)) this.#waiting.push({ object, file, definedIn })
+    else if (/ConfigMap|Secret/.test(file.text)) this.#unparsedFiles.push(file)
   }
 
   /** Removes the queued releases of a file, when the file is replaced by its rendered version. */
-  drop(file: ManifestFile): void {
+  dropReleasesOf(file: ManifestFile): void {
     this.#waiting = this.#waiting.filter((entry) => entry.file !== file)
   }
 
@@ -62,13 +62,13 @@ export class ReleaseQueue {
    *
    * @param mustGoFirst - identifies a release that modifies other releases, and must be rendered before them
    */
-  take(mustGoFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
-    const ranked: { readonly entry: Entry; readonly releases: ReadyRelease[]; readonly rank: number }[] = []
+  takeNextBatch(mustGoFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
+    const ranked: { readonly entry: QueuedObject; readonly releases: ReadyRelease[]; readonly rank: number }[] = []
     for (const entry of this.#waiting) {
-      const { releases, missingWeight } = this.#releasesOf(entry)
+      const { releases, missingRefsPenalty } = this.#releasesOf(entry)
       // Objects that define no release, such as sources, leave the queue here.
       if (releases.length === 0) continue
-      let rank = missingWeight
+      let rank = missingRefsPenalty
       if (releases.some(mustGoFirst)) rank = firstRank
       else if (entry.object.kind === 'HelmRelease') rank = lastRank
       ranked.push({ entry, releases, rank })
@@ -79,22 +79,22 @@ export class ReleaseQueue {
   }
 
   /**
-   * Converts an object to releases. `missingWeight` grows with each ConfigMap or Secret of theirs that is not known
+   * Converts an object to releases. `missingRefsPenalty` grows with each ConfigMap or Secret of theirs that is not known
    * yet.
    */
-  #releasesOf({ object, file, definedIn }: Entry): {
+  #releasesOf({ object, file, definedIn }: QueuedObject): {
     readonly releases: ReadyRelease[]
-    readonly missingWeight: number
+    readonly missingRefsPenalty: number
   } {
-    let missingWeight = 0
+    let missingRefsPenalty = 0
     const find: ObjectLookup = (kind, name, namespace) => {
-      const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
+      const found = this.#findObject(`${kind} ${namespace}/${name}`, file.cluster)
       // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
-      if (found === undefined && kind === 'Secret') missingWeight += 1
-      if (found === undefined && kind === 'ConfigMap') missingWeight += 10
+      if (found === undefined && kind === 'Secret') missingRefsPenalty += 1
+      if (found === undefined && kind === 'ConfigMap') missingRefsPenalty += 10
       return found
     }
-    const releases = releasesOf(object, find).map((release) => ({
+    const releases = translateToReleases(object, find).map((release) => ({
       release: {
         ...release,
         cluster: release.cluster ?? file.cluster,
@@ -103,11 +103,11 @@ export class ReleaseQueue {
       },
       definedIn,
     }))
-    return { releases, missingWeight }
+    return { releases, missingRefsPenalty }
   }
 
-  #find(ref: string, cluster: string | undefined): KubeObject | undefined {
-    for (const file of this.#unparsed.splice(0)) this.#index(file)
+  #findObject(ref: string, cluster: string | undefined): KubeObject | undefined {
+    for (const file of this.#unparsedFiles.splice(0)) this.#parseAndIndex(file)
     const byCluster = this.#objects.get(ref)
     if (byCluster === undefined) return undefined
     // A release without a cluster may use the object of any cluster, if only one has it.
@@ -115,8 +115,8 @@ export class ReleaseQueue {
     return byCluster.get(cluster) ?? byCluster.get(undefined)
   }
 
-  /** Parses a file, records its objects for `#find`, and returns them. An object's namespace defaults to the file's. */
-  #index({ text, name, namespace, cluster }: ManifestFile): readonly KubeObject[] {
+  /** Parses a file, records its objects for `#findObject`, and returns them. An object's namespace defaults to the file's. */
+  #parseAndIndex({ text, name, namespace, cluster }: ManifestFile): readonly KubeObject[] {
     return parseManifests(text, name).objects.map((parsed) => {
       const object = namespace === undefined ? parsed : { ...parsed, metadata: { namespace, ...parsed.metadata } }
       const ref = printRef(refOf(withDefaultNamespace(object)))

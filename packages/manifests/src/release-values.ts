@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
-import { digestOf, leafDigests, parseOrText } from '@kubewire/analysis/internal'
-import { type Fields, fieldsOf, listOf } from './fields.ts'
+import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
+import { fieldsOf, listOf, type UnvalidatedFields } from './fields.ts'
 import type { Release } from './release.ts'
 import { isMapping } from './schema.ts'
 
@@ -12,14 +12,14 @@ import { isMapping } from './schema.ts'
  * Merges values files as Helm does, with later ones taking precedence. A text that is not a YAML mapping is kept
  * under a key of its own, such as `(values file 2)`, so that its changes are still seen.
  */
-export function mergedValues(texts: readonly string[]): Fields {
+export function mergeHelmValues(texts: readonly string[]): UnvalidatedFields {
   const merge = (base: unknown, override: unknown): unknown => {
     if (!isMapping(base) || !isMapping(override)) return override
     const merged = Object.entries(override).map(([key, value]) => [key, merge(base[key], value)])
     return { ...base, ...Object.fromEntries(merged) }
   }
   const layers = texts
-    .map(parseOrText)
+    .map(parseYamlOrKeepText)
     .map((layer, at) => (isMapping(layer) ? layer : { [`(values file ${at + 1})`]: layer }))
   return fieldsOf(layers.reduce(merge, {}))
 }
@@ -28,51 +28,51 @@ export function mergedValues(texts: readonly string[]): Fields {
  * Returns the content of files by their paths relative to `root`. YAML and JSON are parsed, so that formatting changes
  * do not count. Templates and other files stay text.
  */
-export function parsedFiles(files: readonly string[], root: string): Fields {
+export function readAndParseFiles(files: readonly string[], root: string): UnvalidatedFields {
   return Object.fromEntries(
     files.map((file) => {
       const text = readFileSync(file, 'latin1')
       const isParsable = /\.(?:ya?ml|json)$/.test(file) && !text.includes('{{')
-      return [relative(root, file), isParsable ? parseOrText(text) : text]
+      return [relative(root, file), isParsable ? parseYamlOrKeepText(text) : text]
     }),
   )
 }
 
 /**
  * Returns a hash for each of the release's values, spec fields, variables and source files, keyed by a path such as
- * `values.image.tag`. In the release, `relevant` is the spec without the fields that cannot affect networking, and
+ * `values.image.tag`. In the release, `relevantSpec` is the spec without the fields that cannot affect networking, and
  * `remote` is its chart if that is not in the repository.
  *
  * @param valueTexts - its values files and inline values, in order
  * @param files - the files of its chart or kustomization, if the repository has them
  */
-export function releaseValues(
-  { relevant, remote, variables, helm }: Release,
+export function digestReleaseInputs(
+  { relevantSpec, remoteChart, variables, helm }: Release,
   valueTexts: readonly string[],
-  files: Fields,
+  files: UnvalidatedFields,
 ): NonNullable<Skipped['values']> {
-  const set = [...(helm?.set ?? []), ...(helm?.setString ?? [])].map((pair) => [
+  const setDigests = [...(helm?.set ?? []), ...(helm?.setString ?? [])].map((pair) => [
     `set.${pair.split('=', 1)[0]}`,
     digestOf(pair),
   ])
   return {
     ...leafDigests({
-      values: mergedValues(valueTexts),
-      spec: helm ? withoutValues(relevant, remote) : relevant,
-      chart: remote,
+      values: mergeHelmValues(valueTexts),
+      spec: helm ? withoutValuesAndVersion(relevantSpec, remoteChart) : relevantSpec,
+      chart: remoteChart,
       variables,
       files,
     }),
-    ...Object.fromEntries(set),
+    ...Object.fromEntries(setDigests),
   }
 }
 
 /**
- * Returns the spec of a HelmRelease or Application without the values and chart version, which `releaseValues` covers
+ * Returns the spec of a HelmRelease or Application without the values and chart version, which `digestReleaseInputs` covers
  * separately.
  */
-function withoutValues(spec: unknown, remote: Release['remote']): Fields {
-  const sourceWithoutValues = (source: unknown): Fields => {
+function withoutValuesAndVersion(spec: unknown, remote: Release['remoteChart']): UnvalidatedFields {
+  const sourceWithoutValues = (source: unknown): UnvalidatedFields => {
     const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
     // If an Argo CD source names a chart, `targetRevision` is the chart's version.
     const isChart = fieldsOf(source)['chart'] !== undefined
@@ -87,7 +87,7 @@ function withoutValues(spec: unknown, remote: Release['remote']): Fields {
         ? { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
         : reference,
     )
-  // `releaseValues` takes the chart version from `remote`. If `remote` has none, the version must stay in the spec.
+  // `digestReleaseInputs` takes the chart version from `remote`. If `remote` has none, the version must stay in the spec.
   const { version, ...chartWithoutVersion } = fieldsOf(fieldsOf(rest['chart'])['spec'])
   const chart = version !== undefined && remote?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
   return {

@@ -1,7 +1,7 @@
 // Defines a "release": a directory or chart to render, with its parameters. Flux Kustomizations, HelmReleases, Argo CD
 // Applications and the sources of kubewire.yaml are all converted to this form.
 import type { KubeObject, Position } from '@kubewire/kube-model'
-import type { Fields } from './fields.ts'
+import type { UnvalidatedFields } from './fields.ts'
 
 /** One directory or chart to render. */
 export interface Release {
@@ -14,7 +14,7 @@ export interface Release {
   /** Whether `path` must be a chart. Otherwise its files determine how it is rendered. */
   readonly isChart?: boolean
   /** A chart that is not in the repository. */
-  readonly remote?:
+  readonly remoteChart?:
     | { readonly chart: string; readonly repo?: string; readonly version?: string | undefined }
     | undefined
   /** The namespace for objects that have none. */
@@ -22,16 +22,16 @@ export interface Release {
   /** The cluster that it is deployed to, if the repository has several. */
   readonly cluster?: string | undefined
   /** Fields to set in the source's kustomization. If it has none, one is generated for its files. */
-  readonly edits?: Fields | undefined
+  readonly kustomizeEdits?: UnvalidatedFields | undefined
   /** Kustomization fields to apply to the chart's output, in order. */
-  readonly postRenderers?: readonly Fields[]
+  readonly postRenderers?: readonly UnvalidatedFields[]
   /** Whether to skip components and values files that do not exist. */
-  readonly ignoresMissing?: boolean
+  readonly ignoresMissingFiles?: boolean
   /** Whether the subdirectories of a plain directory (one that is neither a chart nor a kustomization) are read. */
   readonly isRecursive?: boolean | undefined
   /** Argo CD's globs for the files of a plain directory. */
-  readonly include?: string | undefined
-  readonly exclude?: string | undefined
+  readonly includeGlob?: string | undefined
+  readonly excludeGlob?: string | undefined
   /**
    * The `spec.ignore` of a Flux source: `.gitignore` patterns, relative to the repository root. If it is `''`, the
    * repository's `.sourceignore` file applies instead. If it is `undefined`, nothing is ignored.
@@ -44,7 +44,7 @@ export interface Release {
     readonly release: string
     readonly namespace?: string | undefined
     /** The values files, relative to the repository root. */
-    readonly files: readonly string[]
+    readonly valuesFiles: readonly string[]
     /** The text of further values files, in order. */
     readonly values: readonly string[]
     /** `KEY=VALUE` arguments for `--set` and `--set-string`. */
@@ -52,18 +52,18 @@ export interface Release {
     readonly setString: readonly string[]
   }
   /** Objects that the release creates in addition to its rendered output, such as its Namespace. */
-  readonly extra?: readonly KubeObject[]
+  readonly extraObjects?: readonly KubeObject[]
   /**
    * Describes the source that the Flux or Argo CD object names, such as `./apps of GitRepository main`. Rendering does
    * not fetch that source, but assumes that its path is in this checkout.
    */
-  readonly origin?: string
+  readonly sourceDescription?: string
   /** The fields that the object sets and that may matter, but that rendering ignores, such as `spec.kubeConfig`. */
-  readonly unread?: readonly string[]
+  readonly unevaluatedFields?: readonly string[]
   /** The object's spec without the fields that cannot affect networking. A diff compares it to detect changes. */
-  readonly relevant?: unknown
+  readonly relevantSpec?: unknown
   /** If set, the release is not rendered, and this is the reason to report, such as `it uses a plugin`. */
-  readonly obstacle?: string | undefined
+  readonly whyNotRenderable?: string | undefined
 }
 
 /** Finds an object that has been read or rendered so far. */
@@ -74,7 +74,7 @@ export type ObjectLookup = (
 ) => (KubeObject & { readonly spec?: unknown }) | undefined
 
 /** The Flux or Argo CD object that defines a release. */
-export interface Owner {
+export interface ReleaseOwner {
   /** The object as `Kind namespace/name`. */
   readonly ref: string
   readonly name: string
@@ -85,7 +85,7 @@ export interface Owner {
  * Reports whether a source path is the repository root. Every repository has a root, so such a path is no evidence that
  * the Flux or Argo CD object refers to this repository.
  */
-export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
+export const isRootPath = (path: string): boolean => /^\.?\/?$/.test(path)
 
 /** Escapes the commas in a value for Helm's `--set`, except those that are already escaped. */
 export const escapeCommas = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { matchesGlob } from './argo.ts'
-import { substituted } from './flux.ts'
-import { clusterDirectories } from './flux-clusters.ts'
+import { substituteVariables } from './flux.ts'
+import { findClusterDirectories } from './flux-clusters.ts'
 import { ReleaseQueue } from './release-queue.ts'
-import { releasesIn, releasesOf } from './releases.ts'
+import { parseReleases, translateToReleases } from './releases.ts'
 
 const groups = {
   Kustomization: 'kustomize.toolkit.fluxcd.io/v1',
@@ -17,7 +17,7 @@ const object = (kind, name, rest) => ({
   ...rest,
 })
 const all = (kind, spec, ...others) =>
-  releasesOf(object(kind, 'shop', { spec }), (wanted, name, namespace) =>
+  translateToReleases(object(kind, 'shop', { spec }), (wanted, name, namespace) =>
     others.find((one) => one.kind === wanted && one.metadata.name === name && one.metadata.namespace === namespace),
   )
 const one = (...args) => all(...args)[0]
@@ -38,9 +38,9 @@ describe('a Flux Kustomization', () => {
       name: 'Kustomization ops/shop',
       path,
       isRecursive: true,
-      edits: undefined,
+      kustomizeEdits: undefined,
       variables: undefined,
-      ignoresMissing: false,
+      ignoresMissingFiles: false,
     })
   })
 
@@ -51,7 +51,7 @@ describe('a Flux Kustomization', () => {
     [{ substituteFrom: [{ kind: 'Secret', name: 'absent' }] }, {}],
   ])('with the postBuild %j has the variables %j', (postBuild, variables) => {
     const release = one('Kustomization', { postBuild })
-    expect([release.variables, release.unread]).toEqual([variables, []])
+    expect([release.variables, release.unevaluatedFields]).toEqual([variables, []])
   })
 
   it('takes empty and null fields for absent ones', () => {
@@ -72,7 +72,9 @@ describe('a Flux Kustomization', () => {
 
   it('has another origin for another path or source', () => {
     const specs = [{}, { path: 'b' }, { sourceRef: { ...sourceRef, name: 'other' } }]
-    expect(new Set(specs.map((spec) => one('Kustomization', { path: 'a', sourceRef, ...spec }).origin)).size).toBe(3)
+    expect(
+      new Set(specs.map((spec) => one('Kustomization', { path: 'a', sourceRef, ...spec }).sourceDescription)).size,
+    ).toBe(3)
   })
 
   it('edits the kustomization', () => {
@@ -84,8 +86,8 @@ describe('a Flux Kustomization', () => {
       commonMetadata,
       ignoreMissingComponents: true,
     })
-    expect(release).toMatchObject({ namespace: 'shop', unread: [], ignoresMissing: true })
-    expect(release.edits).toEqual({
+    expect(release).toMatchObject({ namespace: 'shop', unevaluatedFields: [], ignoresMissingFiles: true })
+    expect(release.kustomizeEdits).toEqual({
       ...same,
       namespace: 'shop',
       labels: [{ pairs: { team: 'a' } }],
@@ -136,12 +138,12 @@ it.each([
   [variable('A%%b'), { A: 'ab' }, {}, variable('A%%b')],
   [`$${variable('A')}`, { A: 'x' }, {}, `$${variable('A')}`],
 ])('%s with %j and the flags %j is %s', (text, variables, given, wanted) => {
-  expect(substituted(text, variables, given)).toBe(wanted)
+  expect(substituteVariables(text, variables, given)).toBe(wanted)
 })
 
 it('an object can opt out of substitution', () => {
   const exempt = `metadata:\n  annotations:\n    kustomize.toolkit.fluxcd.io/substitute: disabled\na: ${variable('A')}\n`
-  expect(substituted(`${exempt}---\nb: ${variable('A')}`, { A: 'x' })).toBe(`${exempt}---\nb: x`)
+  expect(substituteVariables(`${exempt}---\nb: ${variable('A')}`, { A: 'x' })).toBe(`${exempt}---\nb: x`)
 })
 
 describe('a HelmRelease', () => {
@@ -166,14 +168,14 @@ describe('a HelmRelease', () => {
     expect(release).toMatchObject({
       path: './chart',
       isChart: true,
-      remote: undefined,
-      obstacle: undefined,
-      ignoresMissing: false,
+      remoteChart: undefined,
+      whyNotRenderable: undefined,
+      ignoresMissingFiles: false,
       postRenderers: [],
     })
     expect(release.helm).toEqual({
       release: 'shop',
-      files: ['f.yaml'],
+      valuesFiles: ['f.yaml'],
       values: ['x: 1', 'x: 2', '{"x":3}'],
       set: [],
       setString: [],
@@ -211,7 +213,7 @@ describe('a HelmRelease', () => {
       { ...local(), valuesFrom: [{ kind: 'Secret', ...entry }] },
       object('Secret', 'sealed', { sops: {} }),
     )
-    expect(release.obstacle !== undefined).toBe(isBlocked)
+    expect(release.whyNotRenderable !== undefined).toBe(isBlocked)
     expect(release.helm).toMatchObject({ set: [], values: ['{}'] })
   })
 
@@ -241,11 +243,11 @@ describe('a HelmRelease', () => {
       { chart: 'oci://charts.test/a', version: '2.x' },
     ],
     [chart(), {}, undefined],
-  ])('finds the remote chart of %j', (spec, source, remote) => {
+  ])('finds the remote chart of %j', (spec, source, remoteChart) => {
     expect(one('HelmRelease', spec, object('Source', 's', { spec: source }))).toMatchObject({
       path: undefined,
-      remote,
-      obstacle: undefined,
+      remoteChart,
+      whyNotRenderable: undefined,
     })
   })
 
@@ -257,11 +259,11 @@ describe('a HelmRelease', () => {
   })
 
   it('may do without values files that do not exist', () => {
-    expect(one('HelmRelease', local({ ignoreMissingValuesFiles: true })).ignoresMissing).toBe(true)
+    expect(one('HelmRelease', local({ ignoreMissingValuesFiles: true })).ignoresMissingFiles).toBe(true)
   })
 
   it('cannot use the values files of a remote chart', () => {
-    expect(one('HelmRelease', chart({ valuesFiles: ['a.yaml'] })).obstacle).toContain('values files')
+    expect(one('HelmRelease', chart({ valuesFiles: ['a.yaml'] })).whyNotRenderable).toContain('values files')
   })
 })
 
@@ -283,17 +285,17 @@ describe('an Argo CD Application', () => {
     const release = one('Application', { destination: { namespace: 'web' }, source: { path: 'chart', helm } })
     expect(release).toMatchObject({
       path: 'chart',
-      remote: undefined,
+      remoteChart: undefined,
       namespace: 'web',
-      ignoresMissing: true,
-      unread: [],
-      extra: [],
-      obstacle: undefined,
+      ignoresMissingFiles: true,
+      unevaluatedFields: [],
+      extraObjects: [],
+      whyNotRenderable: undefined,
     })
     expect(release.helm).toEqual({
       release: 'own',
       namespace: 'n',
-      files: ['chart/a.yaml', 'b.yaml', 'c.yaml', 'chart/env/d.yaml'],
+      valuesFiles: ['chart/a.yaml', 'b.yaml', 'c.yaml', 'chart/env/d.yaml'],
       values: ['x: 1'],
       set: ['a=1\\,2', 'b={1,2}'],
       setString: ['c=1'],
@@ -302,40 +304,49 @@ describe('an Argo CD Application', () => {
 
   it.each([
     [{ helm: { values: 'x: 1', valuesObject: { x: 2 } } }, { helm: { release: 'shop', values: ['{"x":2}'] } }],
-    [{}, { helm: { values: [] }, isRecursive: false, ignoresMissing: false, edits: undefined }],
-    [{ helm: { values: 'x: [' } }, { obstacle: expect.any(String) }],
-    [{ helm: { parameters: [{ name: 'a', value: '$ARGOCD_APP_NAME' }] } }, { obstacle: expect.any(String) }],
+    [{}, { helm: { values: [] }, isRecursive: false, ignoresMissingFiles: false, kustomizeEdits: undefined }],
+    [{ helm: { values: 'x: [' } }, { whyNotRenderable: expect.any(String) }],
+    [{ helm: { parameters: [{ name: 'a', value: '$ARGOCD_APP_NAME' }] } }, { whyNotRenderable: expect.any(String) }],
     ...['https://a.test/v.yaml', 'env/*.yaml', 'v-$ARGOCD_ENV_A.yaml', '$ARGOCD_ENV_A/v.yaml'].map((file) => [
       { helm: { valueFiles: [file], ignoreMissingValueFiles: true } },
-      { obstacle: expect.stringContaining(file) },
+      { whyNotRenderable: expect.stringContaining(file) },
     ]),
-    [{ helm: { valueFiles: ['$values/v.yaml'] } }, { obstacle: undefined }],
-    ...['.', './', ''].map((path) => [{ path }, { path: undefined, obstacle: expect.stringContaining('root') }]),
+    [{ helm: { valueFiles: ['$values/v.yaml'] } }, { whyNotRenderable: undefined }],
+    ...['.', './', ''].map((path) => [
+      { path },
+      { path: undefined, whyNotRenderable: expect.stringContaining('root') },
+    ]),
     [
       { path: '.', helm: { values: 'x: 1' } },
-      { path: '.', isChart: true, obstacle: undefined },
+      { path: '.', isChart: true, whyNotRenderable: undefined },
     ],
-    [{ plugin: {} }, { obstacle: expect.any(String) }],
-    [{ directory: { recurse: true, include: 'a', exclude: 'b' } }, { isRecursive: true, include: 'a', exclude: 'b' }],
+    [{ plugin: {} }, { whyNotRenderable: expect.any(String) }],
+    [
+      { directory: { recurse: true, include: 'a', exclude: 'b' } },
+      { isRecursive: true, includeGlob: 'a', excludeGlob: 'b' },
+    ],
     [
       { chart: 'app', repoURL: 'https://charts.test', targetRevision: '1' },
-      { path: undefined, remote: { chart: 'app', repo: 'https://charts.test', version: '1' } },
+      { path: undefined, remoteChart: { chart: 'app', repo: 'https://charts.test', version: '1' } },
     ],
-    [{ chart: 'app', repoURL: 'http://charts.test' }, { remote: { chart: 'app', repo: 'http://charts.test' } }],
-    [{ chart: 'app', repoURL: 'oci://charts.test' }, { remote: { chart: 'oci://charts.test/app' } }],
+    [{ chart: 'app', repoURL: 'http://charts.test' }, { remoteChart: { chart: 'app', repo: 'http://charts.test' } }],
+    [{ chart: 'app', repoURL: 'oci://charts.test' }, { remoteChart: { chart: 'oci://charts.test/app' } }],
     [
       { kustomize: { commonLabels: { a: 'b' }, ignoreMissingComponents: true } },
-      { edits: { commonLabels: { a: 'b' } }, ignoresMissing: true },
+      { kustomizeEdits: { commonLabels: { a: 'b' } }, ignoresMissingFiles: true },
     ],
     [
       { kustomize: { commonLabels: { a: 'b' }, labelWithoutSelector: true } },
-      { edits: { labels: [{ pairs: { a: 'b' }, includeTemplates: false }] } },
+      { kustomizeEdits: { labels: [{ pairs: { a: 'b' }, includeTemplates: false }] } },
     ],
     [
       { kustomize: { commonLabels: { a: 'b' }, labelWithoutSelector: true, labelIncludeTemplates: true } },
-      { edits: { labels: [{ includeTemplates: true }] } },
+      { kustomizeEdits: { labels: [{ includeTemplates: true }] } },
     ],
-    [{ kustomize: { replicas: [{ name: 'a', count: '0' }] } }, { edits: { replicas: [{ name: 'a', count: 0 }] } }],
+    [
+      { kustomize: { replicas: [{ name: 'a', count: '0' }] } },
+      { kustomizeEdits: { replicas: [{ name: 'a', count: 0 }] } },
+    ],
   ])('with the source %j', (source, wanted) => {
     expect(one('Application', { source: { path: 'app', ...source } })).toMatchObject(wanted)
   })
@@ -344,7 +355,7 @@ describe('an Argo CD Application', () => {
     const managedNamespaceMetadata = { labels: { team: 'a' } }
     const idle = { destination: { namespace: 'web' }, syncPolicy: { managedNamespaceMetadata }, source: { path: 'a' } }
     const unlabelled = { ...idle, syncPolicy: { syncOptions: ['CreateNamespace=true'] } }
-    expect([idle, unlabelled].map((spec) => one('Application', spec).extra)).toEqual([[], []])
+    expect([idle, unlabelled].map((spec) => one('Application', spec).extraObjects)).toEqual([[], []])
     const syncPolicy = { managedNamespaceMetadata, syncOptions: ['CreateNamespace=true'] }
     const releases = all('Application', {
       destination: { namespace: 'web' },
@@ -353,9 +364,9 @@ describe('an Argo CD Application', () => {
     })
     expect(releases).toMatchObject([
       { path: 'a' },
-      { remote: { chart: expect.stringMatching(/b$/) }, obstacle: undefined },
+      { remoteChart: { chart: expect.stringMatching(/b$/) }, whyNotRenderable: undefined },
     ])
-    expect(releases.map(({ extra }) => extra)).toEqual([
+    expect(releases.map(({ extraObjects }) => extraObjects)).toEqual([
       [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'web', labels: { team: 'a' } } }],
       [],
     ])
@@ -379,7 +390,7 @@ describe('an Argo CD Application', () => {
     expect(
       new Set(
         [...specs, ...['prod', 'test'].map((name) => ({ ...specs[0], destination: { name } }))].map(
-          (spec) => one('Application', spec).origin,
+          (spec) => one('Application', spec).sourceDescription,
         ),
       ).size,
     ).toBe(6)
@@ -455,11 +466,11 @@ it.each([
     unread,
   ]),
 ])('a %s with %j has the unread fields %j', (kind, spec, unread) => {
-  expect(one(kind, spec).unread).toEqual(unread)
+  expect(one(kind, spec).unevaluatedFields).toEqual(unread)
 })
 
 it('a harmless field is no part of what is compared, and an unread one is', () => {
-  const relevant = (spec) => JSON.stringify(one('HelmRelease', { values: { a: 1 }, ...spec }).relevant)
+  const relevant = (spec) => JSON.stringify(one('HelmRelease', { values: { a: 1 }, ...spec }).relevantSpec)
   expect(relevant({ interval: '1m' })).toBe(relevant({}))
   expect(new Set([{}, { values: { a: 2 } }, { future: 1 }, { future: 2 }].map(relevant)).size).toBe(4)
 })
@@ -468,13 +479,13 @@ it.each([
   [JSON.stringify(object('Kustomization', 'shop')), ['Kustomization ops/shop']],
   ['note: argoproj.io', []],
 ])('the file %s has the releases %j', (text, names) => {
-  expect(releasesIn(text, 'a.yaml').map(({ name }) => name)).toEqual(names)
+  expect(parseReleases(text, 'a.yaml').map(({ name }) => name)).toEqual(names)
 })
 
 it('a kustomization of kustomize itself is no release', () => {
-  expect(releasesOf({ apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization' }, () => undefined)).toEqual(
-    [],
-  )
+  expect(
+    translateToReleases({ apiVersion: 'kustomize.config.k8s.io/v1beta1', kind: 'Kustomization' }, () => undefined),
+  ).toEqual([])
 })
 
 it.each([
@@ -507,7 +518,7 @@ it.each([
   [['a k8s/old/a.yaml', 'a k8s/a.yaml'], []],
 ])('the Kustomizations %j belong to the clusters %j', (lines, wanted) => {
   const entries = lines.map((line) => line.split(' ')).map(([name, file]) => ({ name, file: `/clusters/repo/${file}` }))
-  expect(clusterDirectories(entries, '/clusters/repo')).toEqual(wanted.map((path) => `/clusters/repo/${path}`))
+  expect(findClusterDirectories(entries, '/clusters/repo')).toEqual(wanted.map((path) => `/clusters/repo/${path}`))
 })
 
 describe('the queue', () => {
@@ -531,13 +542,13 @@ describe('the queue', () => {
       file(using('a', 'ConfigMap'), cluster),
       ...homes.map((home) => file(configMap('vars', { A: String(home) }), home)),
     )
-    const [{ release }] = queue.take(() => false)
+    const [{ release }] = queue.takeNextBatch(() => false)
     expect([release.cluster, release.variables.A]).toEqual([cluster, wanted])
   })
 
   it('an object without a namespace is in that of its file', () => {
     const placed = (one) => ({ ...file({ ...one, metadata: { name: one.metadata.name } }), namespace: 'shop' })
-    const [{ release }] = filled(placed(using('a', 'ConfigMap')), placed(configMap('vars', { A: 'a' }))).take(
+    const [{ release }] = filled(placed(using('a', 'ConfigMap')), placed(configMap('vars', { A: 'a' }))).takeNextBatch(
       () => false,
     )
     expect(release).toMatchObject({ name: 'Kustomization shop/a', variables: { A: 'a' } })
@@ -546,13 +557,13 @@ describe('the queue', () => {
   it('forgets the releases of a file that is dropped', () => {
     const files = ['a', 'b'].map((name) => file(using(name)))
     const queue = filled(...files)
-    queue.drop(files[0])
-    expect(queue.take(() => false).map(({ release }) => release.name)).toEqual(['Kustomization ops/b'])
+    queue.dropReleasesOf(files[0])
+    expect(queue.takeNextBatch(() => false).map(({ release }) => release.name)).toEqual(['Kustomization ops/b'])
   })
 
   it('a release waits for no source, and for no ConfigMap that is there', () => {
     const queue = filled(...[using('a'), using('b', 'ConfigMap'), configMap('vars', {})].map((one) => file(one)))
-    expect(queue.take(() => false)).toHaveLength(2)
+    expect(queue.takeNextBatch(() => false)).toHaveLength(2)
   })
 
   it('renders first what may deploy the variables and values of the others', () => {
@@ -567,7 +578,7 @@ describe('the queue', () => {
     const queue = filled(...objects.map((one) => file(one)))
     const waves = Array.from({ length: 6 }, () =>
       queue
-        .take(({ release }) => release.name.endsWith('first'))
+        .takeNextBatch(({ release }) => release.name.endsWith('first'))
         .map(({ release }) => release.name.split('/')[1])
         .join(),
     )
@@ -594,5 +605,5 @@ it.each([
   ],
   ['Application', { sources: [{ path: 'a', kustomize: { namePrefix: 'a-', commonLabels: { a: 'b' } } }] }],
 ])('a %s with the common fields %j has no unread one', (kind, spec) => {
-  expect(one(kind, spec).unread).toEqual([])
+  expect(one(kind, spec).unevaluatedFields).toEqual([])
 })

@@ -1,7 +1,16 @@
 // Which parts of a repository are rendered, in which order, and what is said about the others.
 import { describe, expect, it } from 'vitest'
-import { find } from './testing/fake-programs.ts'
-import { argo, chart, flux, helmRelease, object, remoteRelease, service, varsConfigMap } from './testing/objects.ts'
+import { collectWithFakePrograms } from './testing/fake-programs.ts'
+import {
+  argoApplication,
+  chartFiles,
+  fluxKustomization,
+  helmRelease,
+  object,
+  remoteHelmRelease,
+  service,
+  varsConfigMap,
+} from './testing/objects.ts'
 
 /** A directory with a Service of its name, and a kustomization that lists it before `more`. */
 const kustomized = (directory, ...more) => ({
@@ -17,7 +26,7 @@ const apps = { 'apps/a.yaml': service('a') }
 const named = { 'apps/a.yaml': service(`web-$\{NAME}`) }
 const postBuild = { substituteFrom: [{ kind: 'ConfigMap', name: 'vars' }] }
 const own = (NAME) => ({ postBuild: { substitute: { NAME } } })
-const inArgocd = { ...argo(), metadata: { name: 'apps', namespace: 'argocd' } }
+const inArgocd = { ...argoApplication(), metadata: { name: 'apps', namespace: 'argocd' } }
 const toShop = { targetNamespace: 'shop' }
 
 describe('without releases', () => {
@@ -49,7 +58,7 @@ describe('without releases', () => {
     ],
     [
       'no release that the kustomization beside it does not list',
-      { ...kustomized('app'), ...apps, 'app/r.yaml': argo() },
+      { ...kustomized('app'), ...apps, 'app/r.yaml': argoApplication() },
       'a app',
       ['unlisted app/r.yaml'],
     ],
@@ -60,36 +69,45 @@ describe('without releases', () => {
       'prod',
       ['kustomization dev'],
     ],
-    ['a chart, named after its directory', chart('charts/My__Shop'), 'my-shop', []],
-    ['a chart in a hidden directory', chart('.helm_'), 'helm', []],
-    ['a chart with a long name', chart('a'.repeat(60)), 'a'.repeat(53), []],
+    ['a chart, named after its directory', chartFiles('charts/My__Shop'), 'my-shop', []],
+    ['a chart in a hidden directory', chartFiles('.helm_'), 'helm', []],
+    ['a chart with a long name', chartFiles('a'.repeat(60)), 'a'.repeat(53), []],
     [
       'no library chart',
-      { ...chart('a'), ...chart('b'), 'a/Chart.yaml': 'name: a\ntype: library', 'b/Chart.yaml': 'type:  "library"' },
+      {
+        ...chartFiles('a'),
+        ...chartFiles('b'),
+        'a/Chart.yaml': 'name: a\ntype: library',
+        'b/Chart.yaml': 'type:  "library"',
+      },
       '',
       [],
     ],
-    ['a chart that only mentions a library', { ...chart(), 'chart/Chart.yaml': '# type: library' }, 'chart', []],
+    ['a chart that only mentions a library', { ...chartFiles(), 'chart/Chart.yaml': '# type: library' }, 'chart', []],
     [
       'no chart that a kustomization uses',
-      { ...kustomized('app'), 'app/kustomization.yaml': { helmCharts: [{ name: 'web' }] }, ...chart('app/charts/web') },
+      {
+        ...kustomized('app'),
+        'app/kustomization.yaml': { helmCharts: [{ name: 'web' }] },
+        ...chartFiles('app/charts/web'),
+      },
       '',
       ['unlisted app/a.yaml'],
     ],
     ['the others beside a chart that fails', { ...apps, 'chart/Chart.yaml': '' }, 'a', ['chart chart']],
-  ])('renders %s', (_, files, services, skips) => {
-    expect(find(files)).toMatchObject({ services, skips, problems: [] })
+  ])('renders %s', (_, files, services, skipSummaries) => {
+    expect(collectWithFakePrograms(files)).toMatchObject({ services, skipSummaries, problems: [] })
   })
 
   it('shows its progress', () => {
-    expect(find({ ...kustomized('a'), ...kustomized('b') }).progress).toEqual([
+    expect(collectWithFakePrograms({ ...kustomized('a'), ...kustomized('b') }).progress).toEqual([
       expect.stringMatching(/ 1 of 2: a$/),
       expect.stringMatching(/ 2 of 2: b$/),
     ])
   })
 
   it('renders a chart with its default values', () => {
-    const [{ args }] = find(chart()).runs
+    const [{ args }] = collectWithFakePrograms(chartFiles()).runs
     expect(args.filter((arg) => /^--(?:set|values)/.test(arg))).toEqual([])
   })
 })
@@ -104,8 +122,8 @@ describe('if no kustomization renders', () => {
       'dev/kustomization.yaml': broken('../base', '../part'),
       'prod/kustomization.yaml': broken('../base', '../base/a.yaml'),
     }
-    const { services, skips, problems } = find(files)
-    expect([services, skips]).toEqual(['base', []])
+    const { services, skipSummaries, problems } = collectWithFakePrograms(files)
+    expect([services, skipSummaries]).toEqual(['base', []])
     expect(problems).toMatchObject(
       ['dev', 'prod'].map((name) => ({
         code: 'CLI_NOT_RENDERED',
@@ -124,27 +142,27 @@ describe('if no kustomization renders', () => {
       'eu/kustomization.yaml': broken('../base'),
       'prod/kustomization.yaml': broken('../eu'),
     }
-    expect(find(files)).toMatchObject({ services: 'base core', skips: ['kustomization eu'] })
+    expect(collectWithFakePrograms(files)).toMatchObject({ services: 'base core', skipSummaries: ['kustomization eu'] })
   })
 
   it('the releases of a base are followed, and other skips stay', () => {
     const files = {
-      ...chart(),
+      ...chartFiles(),
       'base/kustomization.yaml': listing('r.yaml'),
       'base/r.yaml': helmRelease(),
       'prod/kustomization.yaml': broken('../base'),
-      'far.yaml': argo({ path: 'far' }),
+      'far.yaml': argoApplication({ path: 'far' }),
     }
-    expect(find(files)).toMatchObject({
+    expect(collectWithFakePrograms(files)).toMatchObject({
       services: 'default/web',
-      skips: ['release Application default/apps'],
+      skipSummaries: ['release Application default/apps'],
       problems: [{ object: { name: 'prod' } }],
     })
   })
 
   it('and none has a base, they are skipped', () => {
-    expect(find({ ...apps, 'prod/kustomization.yaml': broken() })).toMatchObject({
-      skips: ['kustomization prod'],
+    expect(collectWithFakePrograms({ ...apps, 'prod/kustomization.yaml': broken() })).toMatchObject({
+      skipSummaries: ['kustomization prod'],
       problems: [],
     })
   })
@@ -154,10 +172,13 @@ it('without kubectl, the files of kustomizations are read as they are, and the o
   const files = {
     ...kustomized('apps'),
     'more/b.yaml': service('b'),
-    ...chart(),
-    'all.yaml': [flux(), argo({ path: 'more' }), helmRelease()],
+    ...chartFiles(),
+    'all.yaml': [fluxKustomization(), argoApplication({ path: 'more' }), helmRelease()],
   }
-  expect(find(files, {}, ['kubectl'])).toMatchObject({ services: 'apps default/web shop/b', skips: [] })
+  expect(collectWithFakePrograms(files, {}, ['kubectl'])).toMatchObject({
+    services: 'apps default/web shop/b',
+    skipSummaries: [],
+  })
 })
 
 describe('a release', () => {
@@ -167,67 +188,84 @@ describe('a release', () => {
   })
 
   it.each([
-    ['deploys a directory in place of its files', { ...apps, 'r.yaml': argo() }, 'shop/a'],
+    ['deploys a directory in place of its files', { ...apps, 'r.yaml': argoApplication() }, 'shop/a'],
     [
       'leaves the directories that it does not reach',
-      { ...apps, 'apps/more/b.yaml': service('b'), ...kustomized('apps/c'), 'r.yaml': argo() },
+      { ...apps, 'apps/more/b.yaml': service('b'), ...kustomized('apps/c'), 'r.yaml': argoApplication() },
       'b c shop/a',
     ],
-    ['deploys a kustomization', { ...kustomized('apps'), 'r.yaml': argo() }, 'shop/apps'],
+    ['deploys a kustomization', { ...kustomized('apps'), 'r.yaml': argoApplication() }, 'shop/apps'],
     [
       'leaves the directories that its kustomization does not list',
-      { ...kustomized('apps'), 'apps/more/b.yaml': service('b'), 'r.yaml': flux() },
+      { ...kustomized('apps'), 'apps/more/b.yaml': service('b'), 'r.yaml': fluxKustomization() },
       'apps b',
     ],
     [
       'of Argo CD finds another beside a kustomization that does not list it',
       {
         ...kustomized('all/apps'),
-        'all/apps/r.yaml': argo({ path: 'all/apps' }),
-        'r.yaml': argo({ path: 'all', directory: { recurse: true, include: '*/r.yaml' } }, {}, 'root'),
+        'all/apps/r.yaml': argoApplication({ path: 'all/apps' }),
+        'r.yaml': argoApplication({ path: 'all', directory: { recurse: true, include: '*/r.yaml' } }, {}, 'root'),
       },
       'shop/apps',
     ],
-    ['deploys a chart', { ...chart(), 'r.yaml': helmRelease() }, 'default/web'],
-    ['deploys a directory that another one deploys too', { ...apps, 'r.yaml': [argo(), flux()] }, 'a shop/a'],
-    ['that is written twice deploys once', { ...apps, 'r.yaml': argo(), 's.yaml': argo() }, 'shop/a'],
-    ['is followed from a kustomization', { ...apps, ...viaKustomization('root', argo()) }, 'shop/a'],
+    ['deploys a chart', { ...chartFiles(), 'r.yaml': helmRelease() }, 'default/web'],
     [
-      'is followed from another release',
-      { ...apps, 'more/r.yaml': argo(), 'r.yaml': flux({ path: 'more' }) },
+      'deploys a directory that another one deploys too',
+      { ...apps, 'r.yaml': [argoApplication(), fluxKustomization()] },
+      'a shop/a',
+    ],
+    [
+      'that is written twice deploys once',
+      { ...apps, 'r.yaml': argoApplication(), 's.yaml': argoApplication() },
       'shop/a',
     ],
-    ['that a chart generates replaces the files that were read', { ...apps, ...chart('chart', argo()) }, 'shop/a'],
+    ['is followed from a kustomization', { ...apps, ...viaKustomization('root', argoApplication()) }, 'shop/a'],
+    [
+      'is followed from another release',
+      { ...apps, 'more/r.yaml': argoApplication(), 'r.yaml': fluxKustomization({ path: 'more' }) },
+      'shop/a',
+    ],
+    [
+      'that a chart generates replaces the files that were read',
+      { ...apps, ...chartFiles('chart', argoApplication()) },
+      'shop/a',
+    ],
     [
       'that a chart generates replaces a kustomization that was rendered',
-      { ...kustomized('apps'), ...chart('chart', argo()) },
+      { ...kustomized('apps'), ...chartFiles('chart', argoApplication()) },
       'shop/apps',
     ],
     [
       'in a file that its deployer excludes deploys nothing',
       {
         ...apps,
-        'more/r.yaml': argo(),
-        'r.yaml': argo({ path: 'more', directory: { exclude: 'r.yaml' } }, {}, 'root'),
+        'more/r.yaml': argoApplication(),
+        'r.yaml': argoApplication({ path: 'more', directory: { exclude: 'r.yaml' } }, {}, 'root'),
       },
       'a',
     ],
     [
       'in a directory that nothing deploys after all is followed',
-      { ...apps, 'more/deep/r.yaml': argo(), 'r.yaml': argo({ path: 'more' }, {}, 'root') },
+      { ...apps, 'more/deep/r.yaml': argoApplication(), 'r.yaml': argoApplication({ path: 'more' }, {}, 'root') },
       'shop/a',
     ],
     [
       'may name the one that names it',
-      { ...apps, 'apps/r.yaml': flux({ path: 'more' }, 'more'), 'more/r.yaml': flux(), 'r.yaml': flux() },
+      {
+        ...apps,
+        'apps/r.yaml': fluxKustomization({ path: 'more' }, 'more'),
+        'more/r.yaml': fluxKustomization(),
+        'r.yaml': fluxKustomization(),
+      },
       'a',
     ],
     [
       'has the variables of its cluster',
       {
         ...named,
-        'clusters/prod/a.yaml': [flux({ postBuild }), varsConfigMap({ NAME: 'prod' })],
-        'clusters/test/a.yaml': [flux({ postBuild }), varsConfigMap({ NAME: 'test' })],
+        'clusters/prod/a.yaml': [fluxKustomization({ postBuild }), varsConfigMap({ NAME: 'prod' })],
+        'clusters/test/a.yaml': [fluxKustomization({ postBuild }), varsConfigMap({ NAME: 'test' })],
       },
       'clusters/prod:web-prod clusters/test:web-test',
     ],
@@ -236,48 +274,52 @@ describe('a release', () => {
       {
         ...named,
         'vars/a.yaml': varsConfigMap({ NAME: 'late' }),
-        'r.yaml': [flux({ postBuild }), flux({ path: './vars' }, 'vars')],
+        'r.yaml': [fluxKustomization({ postBuild }), fluxKustomization({ path: './vars' }, 'vars')],
       },
       'web-late',
     ],
     [
       'of Argo CD makes no Flux cluster',
-      { ...apps, 'clusters/a/r.yaml': argo(), 'clusters/b/r.yaml': argo() },
+      { ...apps, 'clusters/a/r.yaml': argoApplication(), 'clusters/b/r.yaml': argoApplication() },
       'shop/a',
     ],
     [
       'that another deploys makes no Flux cluster',
       {
         ...apps,
-        'clusters/a/r.yaml': flux(),
-        'clusters/b/r.yaml': flux(),
-        'r.yaml': flux({ path: 'clusters' }, 'all'),
+        'clusters/a/r.yaml': fluxKustomization(),
+        'clusters/b/r.yaml': fluxKustomization(),
+        'r.yaml': fluxKustomization({ path: 'clusters' }, 'all'),
       },
       'a',
     ],
   ])('%s', (_, files, services) => {
-    expect(find(files)).toMatchObject({ services, skips: [] })
+    expect(collectWithFakePrograms(files)).toMatchObject({ services, skipSummaries: [] })
   })
 
   it.each([
-    ['reads nothing twice', { ...apps, 'apps/r.yaml': flux() }, 'a'],
-    ['applies its variables once', { ...named, 'apps/r.yaml': flux(own('own')) }, 'web-own'],
-    ['applies its edits', { ...apps, 'apps/r.yaml': flux(toShop) }, 'shop/a'],
-    ['applies them at the root too', { ...apps, 'r.yaml': flux({ path: '.', ...toShop }) }, 'shop/a'],
-    ['applies its namespace', { ...apps, 'apps/r.yaml': argo() }, 'shop/a'],
+    ['reads nothing twice', { ...apps, 'apps/r.yaml': fluxKustomization() }, 'a'],
+    ['applies its variables once', { ...named, 'apps/r.yaml': fluxKustomization(own('own')) }, 'web-own'],
+    ['applies its edits', { ...apps, 'apps/r.yaml': fluxKustomization(toShop) }, 'shop/a'],
+    ['applies them at the root too', { ...apps, 'r.yaml': fluxKustomization({ path: '.', ...toShop }) }, 'shop/a'],
+    ['applies its namespace', { ...apps, 'apps/r.yaml': argoApplication() }, 'shop/a'],
     [
       'leaves out what it excludes',
-      { ...apps, 'apps/r.yaml': argo({ directory: { exclude: 'a.yaml' } }, { destination: {} }) },
+      { ...apps, 'apps/r.yaml': argoApplication({ directory: { exclude: 'a.yaml' } }, { destination: {} }) },
       '',
     ],
     [
       'leaves out what it does not include',
-      { ...apps, 'apps/r.yaml': argo({ directory: { include: 'r.yaml' } }, { destination: {} }) },
+      { ...apps, 'apps/r.yaml': argoApplication({ directory: { include: 'r.yaml' } }, { destination: {} }) },
       '',
     ],
     [
       'deploys what its own deployer left out',
-      { ...apps, 'apps/r.yaml': argo(), 'r.yaml': argo({ directory: { include: 'r.yaml' } }, {}, 'root') },
+      {
+        ...apps,
+        'apps/r.yaml': argoApplication(),
+        'r.yaml': argoApplication({ directory: { include: 'r.yaml' } }, {}, 'root'),
+      },
       'shop/a',
     ],
     ['deploys once if it is written outside too', { ...apps, 'apps/r.yaml': inArgocd, 'r.yaml': inArgocd }, 'shop/a'],
@@ -286,20 +328,28 @@ describe('a release', () => {
       {
         ...named,
         'root/r.yaml': [
-          flux(own(`$\{ENV}`)),
-          flux({ path: 'root', postBuild: { substitute: { ENV: 'prod' } } }, 'root'),
+          fluxKustomization(own(`$\{ENV}`)),
+          fluxKustomization({ path: 'root', postBuild: { substitute: { ENV: 'prod' } } }, 'root'),
         ],
       },
       'web-prod',
     ],
-    ['need not be listed by the kustomization there', { ...kustomized('apps'), 'apps/r.yaml': argo() }, 'shop/apps'],
-    ['is read beside a chart', { ...chart('apps'), 'apps/r.yaml': argo({ helm: { releaseName: 'own' } }) }, 'shop/own'],
+    [
+      'need not be listed by the kustomization there',
+      { ...kustomized('apps'), 'apps/r.yaml': argoApplication() },
+      'shop/apps',
+    ],
+    [
+      'is read beside a chart',
+      { ...chartFiles('apps'), 'apps/r.yaml': argoApplication({ helm: { releaseName: 'own' } }) },
+      'shop/own',
+    ],
     [
       'deploys each of its sources',
       {
         ...apps,
         'apps/b.yaml': service('b'),
-        'apps/r.yaml': argo(
+        'apps/r.yaml': argoApplication(
           {},
           { sources: ['a.yaml', 'b.yaml'].map((include) => ({ path: 'apps', directory: { include } })) },
         ),
@@ -310,70 +360,70 @@ describe('a release', () => {
       'deploys after another that does',
       {
         ...apps,
-        'apps/r.yaml': argo(),
-        ...chart('more/chart', argo({ path: 'more' }, {}, 'more')),
+        'apps/r.yaml': argoApplication(),
+        ...chartFiles('more/chart', argoApplication({ path: 'more' }, {}, 'more')),
         'more/b.yaml': service('b'),
       },
       'shop/a shop/b',
     ],
     [
       'leaves out what its source ignores',
-      { ...apps, 'apps/b.yaml': service('b'), 'apps/r.yaml': flux(), '.sourceignore': 'a.yaml' },
+      { ...apps, 'apps/b.yaml': service('b'), 'apps/r.yaml': fluxKustomization(), '.sourceignore': 'a.yaml' },
       'b',
     ],
   ])('that names its own directory %s', (_, files, services) => {
-    expect(find(files)).toMatchObject({ services, skips: [] })
+    expect(collectWithFakePrograms(files)).toMatchObject({ services, skipSummaries: [] })
   })
 
   it.each([{}, { kustomize: { namePrefix: 'a-' } }])(
     'of Argo CD with %j is skipped at the root, which may be that of another repository',
     (source) => {
-      expect(find({ ...apps, 'r.yaml': argo({ path: '.', ...source }) })).toMatchObject({
+      expect(collectWithFakePrograms({ ...apps, 'r.yaml': argoApplication({ path: '.', ...source }) })).toMatchObject({
         services: 'a',
-        skips: ['release Application default/apps'],
+        skipSummaries: ['release Application default/apps'],
       })
     },
   )
 
   it.each([
-    [argo({ directory: { recurse: true } }), ['release Application default/apps']],
-    [flux(), []],
-  ])('%j of a directory above the one that was named leaves the files as they are', (release, skips) => {
+    [argoApplication({ directory: { recurse: true } }), ['release Application default/apps']],
+    [fluxKustomization(), []],
+  ])('%j of a directory above the one that was named leaves the files as they are', (release, skipSummaries) => {
     const files = { 'apps/more/a.yaml': service('a'), 'apps/more/r.yaml': release }
-    expect(find(files, { filename: ['apps/more'] })).toMatchObject({ services: 'a', skips })
+    expect(collectWithFakePrograms(files, { filename: ['apps/more'] })).toMatchObject({ services: 'a', skipSummaries })
   })
 
   it('is followed before what it deploys is tried alone, so that renders once', () => {
     const files = {
       ...kustomized('apps'),
-      ...viaKustomization('z/a', flux()),
-      ...viaKustomization('z/b', flux({ path: 'z/c' }, 'c')),
+      ...viaKustomization('z/a', fluxKustomization()),
+      ...viaKustomization('z/b', fluxKustomization({ path: 'z/c' }, 'c')),
       ...viaKustomization('z/c'),
-      'r.yaml': argo({ path: 'z' }),
+      'r.yaml': argoApplication({ path: 'z' }),
     }
-    const { runs, progress } = find(files)
+    const { runs, progress } = collectWithFakePrograms(files)
     expect([runs.length, progress.filter((line) => line.endsWith(': apps'))]).toEqual([4, []])
   })
 
   it('of Argo CD adds its Namespace only if it renders', () => {
     const syncPolicy = { managedNamespaceMetadata: { labels: { team: 'a' } }, syncOptions: ['CreateNamespace=true'] }
     const namespacesOf = (path) =>
-      find({ ...apps, 'r.yaml': argo({ path }, { syncPolicy }) }).files.filter(({ text }) =>
-        text.includes('"kind":"Namespace"'),
+      collectWithFakePrograms({ ...apps, 'r.yaml': argoApplication({ path }, { syncPolicy }) }).files.filter(
+        ({ text }) => text.includes('"kind":"Namespace"'),
       )
     expect([namespacesOf('apps'), namespacesOf('absent')]).toMatchObject([[{ name: 'apps/a.yaml', sources: [] }], []])
   })
 
   it('uses up its values files, which are no manifests', () => {
     const files = {
-      ...chart(),
+      ...chartFiles(),
       ...kustomized('env'),
       'env/prod.yaml': 'a: 1',
       'all.yaml': 'a: 2',
-      'r.yaml': argo({ path: 'chart', helm: { valueFiles: ['/env/prod.yaml', '/all.yaml'] } }),
+      'r.yaml': argoApplication({ path: 'chart', helm: { valueFiles: ['/env/prod.yaml', '/all.yaml'] } }),
     }
-    const found = find(files)
-    expect([found.files.map(({ id }) => id), found.skips]).toEqual([
+    const found = collectWithFakePrograms(files)
+    expect([found.files.map(({ id }) => id), found.skipSummaries]).toEqual([
       ['r.yaml', 'env/(rendered)', 'chart/(rendered)'],
       [],
     ])
@@ -385,13 +435,13 @@ it('says what includes each path, and where each release comes from', () => {
     ...apps,
     ...kustomized('alone'),
     ...kustomized('deployed'),
-    ...chart('charts/used'),
-    ...chart('charts/unused'),
+    ...chartFiles('charts/used'),
+    ...chartFiles('charts/unused'),
     'alone/unlisted.yaml': '',
     'broken/kustomization.yaml': listing('absent'),
-    'r.yaml': [flux(), flux({ path: 'deployed' }, 'b'), helmRelease({}, 'charts/used')],
+    'r.yaml': [fluxKustomization(), fluxKustomization({ path: 'deployed' }, 'b'), helmRelease({}, 'charts/used')],
   }
-  const { origins, followed } = find(files)
+  const { origins, followedReleases } = collectWithFakePrograms(files)
   const having = (pattern) => [...origins].flatMap(([id, origin]) => (pattern.test(origin) ? id : [])).sort()
   expect(having(/nothing/)).toEqual(['alone', 'broken', 'charts/unused', 'r.yaml'])
   expect(having(/kustomization or release/)).toEqual([
@@ -401,7 +451,11 @@ it('says what includes each path, and where each release comes from', () => {
     'deployed',
     'deployed/a.yaml',
   ])
-  expect([...followed]).toEqual(['Kustomization default/apps', 'Kustomization default/b', 'HelmRelease default/web'])
+  expect([...followedReleases]).toEqual([
+    'Kustomization default/apps',
+    'Kustomization default/b',
+    'HelmRelease default/web',
+  ])
   expect(origins.get('HelmRelease default/web')).toMatch(/charts\/used.*flux-system/)
 })
 
@@ -409,28 +463,31 @@ describe('a field that is not evaluated', () => {
   const elsewhere = { ...service('b'), metadata: { name: 'b', namespace: 'bar' } }
 
   it.each([
-    [{ 'r.yaml': flux({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
-    [{ 'r.yaml': argo({}, { a: 1, b: 1 }) }, /^spec.a and spec.b are/, ['shop', 'bar']],
-    [{ 'apps/r.yaml': flux({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
+    [{ 'r.yaml': fluxKustomization({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
+    [{ 'r.yaml': argoApplication({}, { a: 1, b: 1 }) }, /^spec.a and spec.b are/, ['shop', 'bar']],
+    [{ 'apps/r.yaml': fluxKustomization({ suspend: true }) }, /^spec.suspend is/, ['default', 'bar']],
   ])('of %j is reported with the namespaces that it may alter', (files, why, alters) => {
-    expect(find({ ...apps, 'apps/b.yaml': elsewhere, ...files }).skipped).toMatchObject([
+    expect(collectWithFakePrograms({ ...apps, 'apps/b.yaml': elsewhere, ...files }).skipped).toMatchObject([
       { reason: 'field', why: expect.stringMatching(why), alters },
     ])
   })
 
   it('has a digest of the spec and of what is deployed', () => {
     const digest = (future, name, interval) =>
-      find({ 'apps/a.yaml': service(name), 'r.yaml': flux({ future, interval }) }).skipped[0].digest
+      collectWithFakePrograms({ 'apps/a.yaml': service(name), 'r.yaml': fluxKustomization({ future, interval }) })
+        .skipped[0].digest
     expect(new Set([digest(1, 'a'), digest(1, 'a', '1m'), digest(2, 'a'), digest(1, 'b')]).size).toBe(3)
   })
 
   it('is not reported beside a failure', () => {
-    expect(find({ 'r.yaml': flux({ suspend: true }) }).skips).toEqual(['release Kustomization default/apps'])
+    expect(collectWithFakePrograms({ 'r.yaml': fluxKustomization({ suspend: true }) }).skipSummaries).toEqual([
+      'release Kustomization default/apps',
+    ])
   })
 })
 
 describe('what is not rendered', () => {
-  const blocked = (more = {}) => argo({ plugin: { name: 'a' }, ...more })
+  const blocked = (more = {}) => argoApplication({ plugin: { name: 'a' }, ...more })
   const policy = 'apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy'
   const failing = { 'apps/kustomization.yaml': listing('a.yaml', 'absent') }
   const parameters = (...values) => ({
@@ -438,8 +495,8 @@ describe('what is not rendered', () => {
   })
 
   it('is named with its cluster, and with the reason', () => {
-    const files = { 'clusters/a/r.yaml': flux(), 'clusters/b/r.yaml': flux() }
-    expect(find(files).skipped).toMatchObject(
+    const files = { 'clusters/a/r.yaml': fluxKustomization(), 'clusters/b/r.yaml': fluxKustomization() }
+    expect(collectWithFakePrograms(files).skipped).toMatchObject(
       ['a', 'b'].map((cluster) => ({
         name: 'Kustomization default/apps',
         id: `Kustomization default/apps of clusters/${cluster}`,
@@ -450,24 +507,27 @@ describe('what is not rendered', () => {
 
   it.each([
     ['a plugin', { ...apps, 'r.yaml': blocked() }],
-    ['absent values', { ...chart(), 'r.yaml': helmRelease({ valuesFrom: [{ kind: 'Secret', name: 'absent' }] }) }],
-    ['an override file', { ...apps, 'apps/.argocd-source.yaml': 'a: 1', 'r.yaml': argo() }],
-    ['a component outside the repository', { ...apps, 'r.yaml': flux({ components: ['../..'] }) }],
+    ['absent values', { ...chartFiles(), 'r.yaml': helmRelease({ valuesFrom: [{ kind: 'Secret', name: 'absent' }] }) }],
+    ['an override file', { ...apps, 'apps/.argocd-source.yaml': 'a: 1', 'r.yaml': argoApplication() }],
+    ['a component outside the repository', { ...apps, 'r.yaml': fluxKustomization({ components: ['../..'] }) }],
   ])('because of %s is not deployed as it is written either', (_, files) => {
-    expect(find(files).services).toBe('')
+    expect(collectWithFakePrograms(files).services).toBe('')
   })
 
   it.each([
     ['a policy in its directory', { 'apps/a.yaml': policy, 'apps/b.yaml': '', 'r.yaml': blocked() }, 'shop'],
     [
       'a policy that its kustomization uses',
-      { 'apps/kustomization.yaml': listing('../p.yaml', 'absent'), 'p.yaml': policy, 'r.yaml': flux() },
+      { 'apps/kustomization.yaml': listing('../p.yaml', 'absent'), 'p.yaml': policy, 'r.yaml': fluxKustomization() },
       '*',
     ],
     [
       'a policy in its values',
       {
-        'r.yaml': remoteRelease({ values: { networkPolicy: true }, valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
+        'r.yaml': remoteHelmRelease({
+          values: { networkPolicy: true },
+          valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }],
+        }),
         's.yaml': varsConfigMap({ 'values.yaml': '' }),
       },
       'default',
@@ -476,26 +536,26 @@ describe('what is not rendered', () => {
       'a policy in a values file',
       {
         'v.yaml': 'networkPolicies: []',
-        'r.yaml': argo({ chart: 'a', helm: { valueFiles: ['/v.yaml', '/absent.yaml'] } }),
+        'r.yaml': argoApplication({ chart: 'a', helm: { valueFiles: ['/v.yaml', '/absent.yaml'] } }),
       },
       'shop',
     ],
     ['only a comment about one', { 'apps/a.yaml': '# kind: NetworkPolicy', 'r.yaml': blocked() }, undefined],
     ['a policy, but no release', { ...failing, 'apps/a.yaml': policy }, undefined],
   ])('with %s', (_, files, policiesIn) => {
-    expect(find(files).skipped.map((one) => one.policiesIn)).toEqual([policiesIn])
+    expect(collectWithFakePrograms(files).skipped.map((one) => one.policiesIn)).toEqual([policiesIn])
   })
 
   it.each([
     [{ ...failing, 'apps/a.yaml': 'host: a.example.org' }, ['a.example.org']],
-    [{ 'r.yaml': remoteRelease({ values: { host: 'a.example.org' } }) }, ['a.example.org']],
-    [{ 'r.yaml': argo(parameters('a.example.org', 'b.example.org')) }, ['a.example.org', 'b.example.org']],
+    [{ 'r.yaml': remoteHelmRelease({ values: { host: 'a.example.org' } }) }, ['a.example.org']],
+    [{ 'r.yaml': argoApplication(parameters('a.example.org', 'b.example.org')) }, ['a.example.org', 'b.example.org']],
   ])('%j may serve %j', (files, hosts) => {
-    expect(find(files).skipped[0].hosts).toEqual(expect.arrayContaining(hosts))
+    expect(collectWithFakePrograms(files).skipped[0].hosts).toEqual(expect.arrayContaining(hosts))
   })
 
   it('has no hosts if it names none', () => {
-    expect(find({ 'r.yaml': flux() }).skipped[0]).not.toHaveProperty('hosts')
+    expect(collectWithFakePrograms({ 'r.yaml': fluxKustomization() }).skipped[0]).not.toHaveProperty('hosts')
   })
 
   const remoteBase = { 'apps/kustomization.yaml': listing('example.test/base') }
@@ -506,33 +566,33 @@ describe('what is not rendered', () => {
     ['the files of its kustomization', (text) => ({ ...failing, 'apps/a.yaml': text })],
     [
       'its values file',
-      (text) => ({ 'v.yaml': text, 'r.yaml': argo({ chart: 'a', helm: { valueFiles: ['/v.yaml'] } }) }),
+      (text) => ({ 'v.yaml': text, 'r.yaml': argoApplication({ chart: 'a', helm: { valueFiles: ['/v.yaml'] } }) }),
     ],
-    ['its chart repository', (text) => ({ 'r.yaml': [remoteRelease(), repository(text)] })],
+    ['its chart repository', (text) => ({ 'r.yaml': [remoteHelmRelease(), repository(text)] })],
     ...['', '"'].map((quote) => [
       `a value for a targetPath, ${quote ? 'with' : 'without'} quotes`,
       (text) => ({
         'r.yaml': [
-          remoteRelease({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars', valuesKey: 'A', targetPath: 'host' }] }),
+          remoteHelmRelease({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars', valuesKey: 'A', targetPath: 'host' }] }),
           varsConfigMap({ A: quote + text + quote }),
         ],
       }),
     ]),
     [
       'the namespace for a remote base',
-      (text) => ({ ...remoteBase, 'r.yaml': argo({}, { destination: { namespace: text } }) }),
+      (text) => ({ ...remoteBase, 'r.yaml': argoApplication({}, { destination: { namespace: text } }) }),
     ],
-    ['the variables for a remote base', (text) => ({ ...remoteBase, 'r.yaml': flux(own(text)) })],
-    ['its variables', (text) => ({ 'r.yaml': [flux({ postBuild }), varsConfigMap({ A: text })] })],
+    ['the variables for a remote base', (text) => ({ ...remoteBase, 'r.yaml': fluxKustomization(own(text)) })],
+    ['its variables', (text) => ({ 'r.yaml': [fluxKustomization({ postBuild }), varsConfigMap({ A: text })] })],
   ])('changes with %s', (_, filesOf) => {
-    const [a, same, b] = ['a', 'a', 'b'].map((text) => find(filesOf(text)).skipped[0].digest)
+    const [a, same, b] = ['a', 'a', 'b'].map((text) => collectWithFakePrograms(filesOf(text)).skipped[0].digest)
     expect([a === same, a === b]).toEqual([true, false])
   })
 })
 
 it('reports releases instead of rendering them when there are more than 5,000', () => {
-  const releases = Array.from({ length: 5001 }, (_, at) => argo({}, {}, `a${at}`))
-  const { services, skipped } = find({ ...apps, 'r.yaml': releases })
+  const releases = Array.from({ length: 5001 }, (_, at) => argoApplication({}, {}, `a${at}`))
+  const { services, skipped } = collectWithFakePrograms({ ...apps, 'r.yaml': releases })
   expect(services).not.toContain('shop/a')
   expect(skipped[0]).toMatchObject({ reason: 'release', why: expect.stringContaining('more than 5000') })
 })

@@ -3,30 +3,40 @@
 // from the sources of kubewire.yaml.
 //
 // A `ReleaseRenderer` collects the output. It queues the Flux and Argo CD objects in whatever it reads or renders, and
-// its `follow` renders the releases that they name, recursively.
+// its `renderQueuedReleases` renders the releases that they name, recursively.
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
-import { clusterDirectories } from './flux-clusters.ts'
+import { findClusterDirectories } from './flux-clusters.ts'
 import { isInside, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
-import { type Job, ReleaseRenderer, type RenderedTree, type RepositoryRenderOptions } from './release-renderer.ts'
-import { releasesIn } from './releases.ts'
-import { idOf, localPath, type Repository, shownPath, sourcePath, type Tree } from './start-release.ts'
+import { ReleaseRenderer, type RenderedTree, type RenderJob, type RepositoryRenderOptions } from './release-renderer.ts'
+import { parseReleases } from './releases.ts'
+import {
+  displayPath,
+  type ManifestTree,
+  pathIdOf,
+  type Repository,
+  resolveInRepository,
+  resolveReleaseSource,
+} from './start-release.ts'
 import type { Workspace } from './workspace.ts'
 
 /**
  * Renders the manifests, kustomizations and charts that nothing else in the tree includes, and what they deploy. One
  * that fails is reported in the result, with the reason.
  */
-export function renderTree(workspace: Workspace, tree: Tree, options: RepositoryRenderOptions): RenderedTree {
+export function renderTree(workspace: Workspace, tree: ManifestTree, options: RepositoryRenderOptions): RenderedTree {
   const root = repositoryRoot(tree.directory)
-  const { allowsDownloads, namespace } = options
+  const { allowsDownloads, namespace: defaultNamespace } = options
   const kustomizer = createKustomizer(workspace, root, allowsDownloads)
-  const files = new Map(tree.files.map((file) => [resolve(file.name), file]))
-  return new Discovery({ tree, files, root, workspace, kustomizer, allowsDownloads, namespace }, options).run()
+  const filesByPath = new Map(tree.files.map((file) => [resolve(file.name), file]))
+  return new RepositoryDiscovery(
+    { tree, filesByPath, root, workspace, kustomizer, allowsDownloads, defaultNamespace },
+    options,
+  ).run()
 }
 
 /**
@@ -43,13 +53,13 @@ export function renderSources(
   renderer.render(
     sources.map((release) => ({
       release,
-      path: localPath(repository, release.path),
+      path: resolveInRepository(repository, release.path),
       reason: 'release',
-      isDeclared: true,
+      isDeclaredInConfig: true,
     })),
   )
-  renderer.follow()
-  return renderer.finished()
+  renderer.renderQueuedReleases()
+  return renderer.finalResult()
 }
 
 /** The limit that Helm enforces. */
@@ -61,7 +71,7 @@ const isLibraryChart = (chart: string): boolean =>
   /^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))
 
 /** Determines what a repository without a kubewire.yaml deploys, and in which order to render it. */
-class Discovery {
+class RepositoryDiscovery {
   readonly #repository: Repository
   readonly #renderer: ReleaseRenderer
   /**
@@ -77,106 +87,116 @@ class Discovery {
   /**
    * The root directory of each cluster, such as `clusters/prod`. Empty if the repository describes only one cluster.
    */
-  readonly #clusters: readonly string[]
+  readonly #clusterDirectories: readonly string[]
 
   constructor(repository: Repository, options: RepositoryRenderOptions) {
     this.#repository = repository
     this.#renderer = new ReleaseRenderer(repository, options)
-    const releases = [...repository.files].flatMap(([file, { text }]) =>
-      releasesIn(text, file).map((release) => ({ ...release, file })),
+    const releases = [...repository.filesByPath].flatMap(([file, { text }]) =>
+      parseReleases(text, file).map((release) => ({ ...release, file })),
     )
     this.#bootstrapFiles = new Set(
-      releases.filter((release) => sourcePath(repository, release) === dirname(release.file)).map(({ file }) => file),
+      releases
+        .filter((release) => resolveReleaseSource(repository, release) === dirname(release.file))
+        .map(({ file }) => file),
     )
     this.#releaseDirectories = releases.flatMap((release) => {
-      const path = sourcePath(repository, release)
+      const path = resolveReleaseSource(repository, release)
       return path === undefined || isInside(release.file, path) ? [] : path
     })
     // The Flux Kustomizations that no other release deploys are the entry points of the clusters. A release's name has
     // the form `Kind namespace/name`.
-    const entries = releases.filter(
+    const rootKustomizations = releases.filter(
       ({ name, file }) => name.startsWith('Kustomization ') && !this.#isInReleaseDirectory(file),
     )
-    this.#clusters = clusterDirectories(entries, repository.root)
+    this.#clusterDirectories = findClusterDirectories(rootKustomizations, repository.root)
   }
 
   run(): RenderedTree {
-    const { tree, kustomizer, files } = this.#repository
+    const { tree, kustomizer, filesByPath } = this.#repository
     // Without kubectl, kustomizations are disregarded, so their files are read as plain manifests.
-    const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
+    const directories = this.#renderer.rendersKustomizations ? tree.kustomizations : []
     // The absolute paths of everything that some kustomization refers to.
-    const referenced = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
+    const referencedPaths = new Set(
+      directories.flatMap((directory) => kustomizer.kustomizationAt(directory)?.localPaths ?? []),
+    )
     const kustomizationDirectories = new Set(directories.map((directory) => resolve(directory)))
-    const topLevel = directories.filter(
-      (directory) => !referenced.has(resolve(directory)) && kustomizer.at(directory)?.fields['kind'] !== 'Component',
+    const topLevelKustomizations = directories.filter(
+      (directory) =>
+        !referencedPaths.has(resolve(directory)) &&
+        kustomizer.kustomizationAt(directory)?.fields['kind'] !== 'Component',
     )
     // A file that no kustomization refers to is a plain manifest, unless it lies next to a kustomization.yaml that
     // could have listed it. It is then "unlisted", and is reported instead of read.
     const isUnlisted = (path: string): boolean =>
       kustomizationDirectories.has(dirname(path)) && !this.#bootstrapFiles.has(path)
-    const unreferencedFiles = [...files].filter(([path]) => !referenced.has(path))
+    const unreferencedFiles = [...filesByPath].filter(([path]) => !referencedPaths.has(path))
     const plainFiles = unreferencedFiles.filter(([path]) => !isUnlisted(path))
     const unlistedFiles = unreferencedFiles.filter(([path]) => isUnlisted(path))
-    const isIncluded = (path: string): boolean => referenced.has(path) || this.#renderer.isDone(path)
+    const isIncluded = (path: string): boolean => referencedPaths.has(path) || this.#renderer.isProcessed(path)
 
-    this.#renderManifests(plainFiles, topLevel)
-    this.#fallBackToBases(topLevel)
+    this.#renderManifests(plainFiles, topLevelKustomizations)
+    this.#fallBackToBases(topLevelKustomizations)
     // Render the charts that nothing has deployed, with their default values.
-    this.#renderAlone(
+    this.#renderStandalone(
       tree.charts.filter((chart) => !isIncluded(resolve(chart)) && !isLibraryChart(chart)),
       'chart',
     )
-    this.#renderer.follow()
+    this.#renderer.renderQueuedReleases()
 
     this.#reportUnlisted(unlistedFiles)
     // Record for each path whether anything includes it, so that a diff can report when that changes.
     const { origins } = this.#renderer.result
-    for (const path of [...files.keys(), ...kustomizationDirectories, ...tree.charts.map((chart) => resolve(chart))]) {
-      if (this.#renderer.standsAlone(path)) origins.set(idOf(this.#repository, path), 'included by nothing')
-      else if (isIncluded(path)) origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
+    for (const path of [
+      ...filesByPath.keys(),
+      ...kustomizationDirectories,
+      ...tree.charts.map((chart) => resolve(chart)),
+    ]) {
+      if (this.#renderer.isStandalone(path)) origins.set(pathIdOf(this.#repository, path), 'included by nothing')
+      else if (isIncluded(path)) origins.set(pathIdOf(this.#repository, path), 'included by a kustomization or release')
     }
-    return this.#renderer.finished()
+    return this.#renderer.finalResult()
   }
 
   /** Renders the plain manifests and the top-level kustomizations, and the releases that they deploy. */
-  #renderManifests(plainFiles: readonly FileEntry[], topLevel: readonly string[]): void {
-    const isPending = (path: string): boolean => !this.#renderer.isDone(resolve(path))
+  #renderManifests(plainFiles: readonly FileEntry[], topLevelKustomizations: readonly string[]): void {
+    const isPending = (path: string): boolean => !this.#renderer.isProcessed(resolve(path))
     const isPendingRoot = (path: string): boolean => isPending(path) && !this.#isInReleaseDirectory(resolve(path))
     const containsReleases = (directory: string): boolean =>
-      this.#repository.kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
+      this.#repository.kustomizer.inputTextsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
     // First render the files and kustomizations that no Flux or Argo CD object deploys, and everything that they
     // deploy.
-    this.#readFiles(plainFiles, isPendingRoot)
-    this.#renderAlone(topLevel.filter(isPendingRoot), 'kustomization')
-    this.#renderer.follow()
+    this.#addStandaloneFiles(plainFiles, isPendingRoot)
+    this.#renderStandalone(topLevelKustomizations.filter(isPendingRoot), 'kustomization')
+    this.#renderer.renderQueuedReleases()
 
     // What remains lies in a directory that a Flux or Argo CD object names, but was not rendered through it.
     // Kustomizations that contain such objects go one at a time, because each may deploy one of the others.
-    this.#readFiles(plainFiles, isPending)
-    for (const directory of topLevel.filter(isPending).filter(containsReleases)) {
-      this.#renderer.follow()
-      if (isPending(directory)) this.#renderAlone([directory], 'kustomization')
+    this.#addStandaloneFiles(plainFiles, isPending)
+    for (const directory of topLevelKustomizations.filter(isPending).filter(containsReleases)) {
+      this.#renderer.renderQueuedReleases()
+      if (isPending(directory)) this.#renderStandalone([directory], 'kustomization')
     }
-    this.#renderer.follow()
-    this.#renderAlone(topLevel.filter(isPending), 'kustomization')
-    this.#renderer.follow()
+    this.#renderer.renderQueuedReleases()
+    this.#renderStandalone(topLevelKustomizations.filter(isPending), 'kustomization')
+    this.#renderer.renderQueuedReleases()
   }
 
   /** Records the unlisted files as skipped, except those that a release has read or uses as Helm values. */
   #reportUnlisted(files: readonly FileEntry[]): void {
     const { skipped, valuesFiles } = this.#renderer.result
     for (const [path, { name }] of files) {
-      if (this.#renderer.isDone(path)) continue
+      if (this.#renderer.isProcessed(path)) continue
       const isKustomizationFile = /^kustomization\.ya?ml$/.test(basename(name))
       if (!isKustomizationFile && !valuesFiles.has(path)) skipped.push({ name, reason: 'unlisted' })
     }
   }
 
   /** Reads as plain manifests the files whose absolute path `shouldRead` accepts. */
-  #readFiles(files: readonly FileEntry[], shouldRead: (path: string) => boolean): void {
+  #addStandaloneFiles(files: readonly FileEntry[], shouldRead: (path: string) => boolean): void {
     for (const [path, file] of files)
-      if (shouldRead(path)) this.#renderer.readAlone(path, file, this.#defaultRelease(path))
+      if (shouldRead(path)) this.#renderer.addStandaloneFile(path, file, this.#defaultRelease(path))
   }
 
   #isInReleaseDirectory(path: string): boolean {
@@ -188,7 +208,7 @@ class Discovery {
    * the directory name.
    */
   #defaultRelease(path: string): Release {
-    const cluster = this.#clusters.find((directory) => isInside(resolve(path), directory))
+    const cluster = this.#clusterDirectories.find((directory) => isInside(resolve(path), directory))
     const release = basename(resolve(path))
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, '-')
@@ -196,13 +216,13 @@ class Discovery {
       .replaceAll(/^-|-$/g, '')
     return {
       name: path,
-      cluster: cluster && idOf(this.#repository, cluster),
-      helm: { release, files: [], values: [], set: [], setString: [] },
+      cluster: cluster && pathIdOf(this.#repository, cluster),
+      helm: { release, valuesFiles: [], values: [], set: [], setString: [] },
     }
   }
 
   /** Renders directories that no Flux or Argo CD object has deployed, each with a default release. */
-  #renderAlone(paths: readonly string[], reason: Job['reason']): void {
+  #renderStandalone(paths: readonly string[], reason: RenderJob['reason']): void {
     this.#renderer.render(paths.map((path) => ({ release: this.#defaultRelease(path), path, reason })))
   }
 
@@ -211,25 +231,29 @@ class Discovery {
    * base renders, the top-level failures move from `skipped` to `problems` as errors, so that the user does not mistake
    * the bases for what is deployed.
    */
-  #fallBackToBases(topLevel: readonly string[]): void {
+  #fallBackToBases(topLevelKustomizations: readonly string[]): void {
     const { skipped, problems, files } = this.#renderer.result
     const { kustomizer } = this.#repository
     const failed = skipped.filter(({ reason }) => reason === 'kustomization')
-    if (topLevel.length === 0 || !topLevel.every((top) => failed.some(({ name }) => name === top))) return
+    if (
+      topLevelKustomizations.length === 0 ||
+      !topLevelKustomizations.every((top) => failed.some(({ name }) => name === top))
+    )
+      return
     // `files` is the renderer's output, so it grows exactly when a base renders. A base that fails is replaced by its
     // own bases in turn.
     const renderBasesOf = (directory: string): void => {
-      for (const path of kustomizer.at(directory)?.uses ?? []) {
-        const base = kustomizer.at(path)
-        if (base === undefined || base.fields['kind'] === 'Component' || this.#renderer.isDone(path)) continue
+      for (const path of kustomizer.kustomizationAt(directory)?.localPaths ?? []) {
+        const base = kustomizer.kustomizationAt(path)
+        if (base === undefined || base.fields['kind'] === 'Component' || this.#renderer.isProcessed(path)) continue
         const countBefore = files.length
-        this.#renderAlone([shownPath(this.#repository, path)], 'kustomization')
+        this.#renderStandalone([displayPath(this.#repository, path)], 'kustomization')
         const hasFailed = files.length === countBefore
         if (hasFailed) renderBasesOf(path)
       }
     }
     const countWithoutBases = files.length
-    for (const top of topLevel) renderBasesOf(top)
+    for (const top of topLevelKustomizations) renderBasesOf(top)
     if (files.length === countWithoutBases) return
     for (const failure of failed) {
       const { name, why = '' } = failure
@@ -241,9 +265,13 @@ class Discovery {
         path: '',
         message: why,
         fallback: 'its base is read without it',
-        position: { file: shownPath(this.#repository, kustomizer.at(name)?.file ?? name), line: 1, column: 1 },
+        position: {
+          file: displayPath(this.#repository, kustomizer.kustomizationAt(name)?.file ?? name),
+          line: 1,
+          column: 1,
+        },
       })
     }
-    this.#renderer.follow()
+    this.#renderer.renderQueuedReleases()
   }
 }

@@ -2,13 +2,13 @@
 import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
-import { startChart, startKustomize } from './render.ts'
+import { startHelmTemplate, startKustomize } from './render.ts'
 
 /** A workspace whose programs all end like this. */
 function workspaceOf(exit = { stdout: 'output', stderr: '' }, hasHelm = true) {
   const workspace = {
     isInstalled: (program) => hasHelm && program === 'helm',
-    file: (name, text, mode) => {
+    writeTempFile: (name, text, mode) => {
       workspace.script = { text, mode }
       return `/scratch/${name}`
     },
@@ -50,7 +50,7 @@ it.each([
   ],
 ])('with %j from %j, helm gets %s', (values, source, line) => {
   const workspace = workspaceOf()
-  startChart(workspace, 'chart', values, source)
+  startHelmTemplate(workspace, 'chart', values, source)
   expect(workspace.line).toContain(' --api-versions=networking.k8s.io/v1/Ingress ')
   expect(workspace.line.replaceAll(/ --api-versions=\S+/g, '')).toBe(
     `helm template --skip-tests --kube-version=1.37.0 ${line}`,
@@ -66,7 +66,7 @@ it.each([
   ],
   [null, '# Warning: old\n', /chart: killed$/],
 ])('the failure %s with the output %j is told in one line', (code, stderr, message) => {
-  const rendering = startChart(
+  const rendering = startHelmTemplate(
     workspaceOf({ stdout: 'half', stderr, failure: { code, message: 'killed' } }),
     'chart',
     {},

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import { InputError } from '@kubewire/analysis'
-import { currentApis } from '@kubewire/analysis/internal'
+import { helmApiVersions } from '@kubewire/analysis/internal'
 import type { Workspace } from './workspace.ts'
 
 /**
@@ -10,10 +10,10 @@ import type { Workspace } from './workspace.ts'
  *
  * @throws InputError when the program is missing or fails
  */
-export type Rendering = () => string
+export type WaitForOutput = () => string
 
 /** The options that are passed to `helm template`. */
-export interface ChartValues {
+export interface HelmTemplateOptions {
   readonly values?: readonly string[]
   readonly set?: readonly string[]
   readonly release?: string
@@ -30,7 +30,7 @@ export function startKustomize(
   directory: string,
   target: string,
   options: { readonly usesHelm: boolean; readonly allowsAnyPath: boolean; readonly allowsDownloads: boolean },
-): Rendering {
+): WaitForOutput {
   const flags = [
     ...(options.usesHelm ? ['--enable-helm'] : []),
     ...(options.allowsAnyPath ? ['--load-restrictor=LoadRestrictionsNone'] : []),
@@ -39,11 +39,11 @@ export function startKustomize(
     // Older versions of kubectl accept only Helm 3, and query its version with a flag that Helm 4 lacks. This wrapper
     // answers that query itself.
     const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
-    if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.file('helm', script, 0o700)}`)
+    if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.writeTempFile('helm', script, 0o700)}`)
   }
   // kustomize clones remote repositories with git. `none` matches no protocol, so git refuses every clone.
   const environment = options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' }
-  return start(workspace, directory, 'kubectl', ['kustomize', ...flags, target], environment)
+  return startProgram(workspace, directory, 'kubectl', ['kustomize', ...flags, target], environment)
 }
 
 /**
@@ -51,7 +51,7 @@ export function startKustomize(
  *
  * @param source - the chart to render instead of `directory`: a remote chart or a temporary copy
  */
-export function startChart(
+export function startHelmTemplate(
   workspace: Workspace,
   directory: string,
   {
@@ -60,14 +60,14 @@ export function startChart(
     setString = [],
     release,
     namespace,
-  }: ChartValues & { readonly setString?: readonly string[] },
+  }: HelmTemplateOptions & { readonly setString?: readonly string[] },
   source?: {
     readonly chart: string
     readonly repo?: string
     readonly version?: string | undefined
     readonly updatesDependencies?: boolean
   },
-): Rendering {
+): WaitForOutput {
   const flags = [
     ...values.map((file) => `--values=${file}`),
     ...set.map((pair) => `--set=${pair}`),
@@ -78,10 +78,10 @@ export function startChart(
     ...(source?.updatesDependencies ? ['--dependency-update'] : []),
   ]
   // Without a cluster, helm knows no API kinds and may assume Kubernetes 1.20, so charts would fall back to removed API
-  // versions. `currentApis` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
-  const capabilities = ['--kube-version=1.37.0', ...currentApis.map((api) => `--api-versions=${api}`)]
+  // versions. `helmApiVersions` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
+  const capabilities = ['--kube-version=1.37.0', ...helmApiVersions.map((api) => `--api-versions=${api}`)]
   const chart = source?.chart ?? resolve(directory)
-  return start(workspace, directory, 'helm', [
+  return startProgram(workspace, directory, 'helm', [
     'template',
     '--skip-tests',
     ...capabilities,
@@ -92,13 +92,13 @@ export function startChart(
   ])
 }
 
-function start(
+function startProgram(
   workspace: Workspace,
   directory: string,
   program: string,
   args: readonly string[],
   env?: object,
-): Rendering {
+): WaitForOutput {
   const wait = workspace.start(program, args, env)
   return () => {
     const { stdout, stderr, failure } = wait()

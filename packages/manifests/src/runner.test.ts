@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { createRunner } from './runner.ts'
+import { createProgramRunner } from './runner.ts'
 import { createWorkspace } from './workspace.ts'
 
 it.each([1, 2])('gives each of %i runs its own output, status and environment', (count) => {
-  const runner = createRunner(1)
+  const runner = createProgramRunner(1)
   const waits = Array.from({ length: count }, (_, at) =>
     runner.start('sh', ['-c', `echo $A; echo said >&2; exit ${at}`], { A: at }),
   )
@@ -23,8 +23,8 @@ it.each([1, 2])('gives each of %i runs its own output, status and environment', 
 it('runs programs side by side, and no more than the limit', () => {
   const workspace = createWorkspace()
   onTestFinished(() => workspace.close())
-  const runner = createRunner(2)
-  const [a, b] = ['a', 'b'].map((name) => join(workspace.directory(), name))
+  const runner = createProgramRunner(2)
+  const [a, b] = ['a', 'b'].map((name) => join(workspace.createTempDirectory(), name))
   // Each of the first two waits for the other, and the third may only start when one has ended.
   const meet = (own, other) =>
     runner.start('sh', [
@@ -37,7 +37,7 @@ it('runs programs side by side, and no more than the limit', () => {
 })
 
 it('a single program that cannot be started fails with the reason, and has no output', () => {
-  const runner = createRunner()
+  const runner = createProgramRunner()
   expect(runner.start('no-such-program', [])()).toEqual({
     stdout: '',
     stderr: '',
@@ -47,7 +47,7 @@ it('a single program that cannot be started fails with the reason, and has no ou
 })
 
 it('a program runs once, however often it is waited for', () => {
-  const runner = createRunner()
+  const runner = createProgramRunner()
   const wait = runner.start('sh', ['-c', 'echo $$'])
   expect(wait()).toEqual(wait())
   runner.close()

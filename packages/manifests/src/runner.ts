@@ -6,7 +6,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from '
 import { manifestLimits } from '@kubewire/kube-model/manifest'
 
 /** The output and outcome of a program. */
-export interface Exit {
+export interface ProgramExit {
   readonly stdout: string
   readonly stderr: string
   /**
@@ -19,11 +19,11 @@ export interface Exit {
 /** Runs programs in parallel. */
 export interface ProgramRunner {
   /** Schedules a program, and returns a function that blocks until it has exited. */
-  start(program: string, args: readonly string[], env?: object): () => Exit
+  start(program: string, args: readonly string[], env?: object): () => ProgramExit
   close(): void
 }
 
-interface Job {
+interface ProgramJob {
   readonly id: number
   readonly program: string
   readonly args: readonly string[]
@@ -60,17 +60,17 @@ port.on('message', (job) => { waiting.push(job); next() })
  *
  * @param limit - the maximum number of programs that run at once
  */
-export function createRunner(limit: number = availableParallelism()): ProgramRunner {
-  const exits = new Map<number, Exit>()
+export function createProgramRunner(limit: number = availableParallelism()): ProgramRunner {
+  const exits = new Map<number, ProgramExit>()
   // The worker increments this counter after each result, which wakes the caller from `Atomics.wait`.
   const finished = new Int32Array(new SharedArrayBuffer(4))
   let thread: { readonly worker: Worker; readonly port: MessagePort } | undefined
   // While there is no worker, a single job is held back. If it is awaited before a second one is started, it runs
   // synchronously, which saves starting the worker.
-  let heldJob: Job | undefined
+  let deferredJob: ProgramJob | undefined
   let nextJobId = 0
 
-  const send = (job: Job): void => {
+  const send = (job: ProgramJob): void => {
     if (thread === undefined) {
       const { port1, port2: port } = new MessageChannel()
       const workerData = { port, finished, limit }
@@ -82,9 +82,9 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
     thread.port.postMessage(job)
   }
 
-  const waitFor = (job: Job): Exit => {
-    if (heldJob === job) {
-      heldJob = undefined
+  const waitFor = (job: ProgramJob): ProgramExit => {
+    if (deferredJob === job) {
+      deferredJob = undefined
       exits.set(job.id, runSynchronously(job))
     }
     for (;;) {
@@ -109,11 +109,11 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
         timeout: timeoutMs,
       } as const
       const job = { id: nextJobId++, program, args, options }
-      if (thread === undefined && heldJob === undefined) heldJob = job
+      if (thread === undefined && deferredJob === undefined) deferredJob = job
       else {
-        if (heldJob !== undefined) send(heldJob)
+        if (deferredJob !== undefined) send(deferredJob)
         send(job)
-        heldJob = undefined
+        deferredJob = undefined
       }
       return () => waitFor(job)
     },
@@ -124,7 +124,7 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   }
 }
 
-function runSynchronously({ program, args, options }: Job): Exit {
+function runSynchronously({ program, args, options }: ProgramJob): ProgramExit {
   const { status, stdout, stderr, error } = spawnSync(program, args, options)
   const { code = status, message = '' } = (error ?? {}) as Partial<NodeJS.ErrnoException>
   return {

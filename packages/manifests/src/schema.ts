@@ -74,18 +74,18 @@ export interface SchemaError {
   readonly message: string
 }
 
-/** Validates a value. Returns the typed result, or all validation errors as `misfits`. */
+/** Validates a value. Returns the typed result, or all validation errors as `errors`. */
 export function decodeValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,
-): { readonly value: T } | { readonly misfits: readonly SchemaError[] } {
+): { readonly value: T } | { readonly errors: readonly SchemaError[] } {
   const result = v.safeParse(schema, value, {
     abortPipeEarly: true,
     message: ({ type, expected }) => typeNames[type] ?? expected ?? type,
   })
   return result.success
     ? { value: result.output }
-    : { misfits: result.issues.flatMap((issue) => schemaErrorsOf(issue, [])) }
+    : { errors: result.issues.flatMap((issue) => schemaErrorsOf(issue, [])) }
 }
 
 /** The phrases for valibot's types, used if a schema has no message of its own. */
@@ -131,10 +131,10 @@ export function readYamlFile<T>(
   const parsed = parseYaml(readFileText(file))
   if ('error' in parsed) throw new InputError(`${file}:${parsed.line}: expected YAML: ${parsed.error}`)
   const decoded = decodeValue(schema, parsed.value)
-  const invalid = (errors: readonly SchemaError[]): InputError =>
+  const toInputError = (errors: readonly SchemaError[]): InputError =>
     new InputError(errors.map((error) => printSchemaError(file, parsed, error)).join('; '))
-  if (!('value' in decoded)) throw invalid(decoded.misfits)
+  if (!('value' in decoded)) throw toInputError(decoded.errors)
   const errors = check(decoded.value)
-  if (errors.length > 0) throw invalid(errors)
+  if (errors.length > 0) throw toInputError(errors)
   return decoded.value
 }

@@ -1,7 +1,15 @@
 // What one release deploys.
 import { describe, expect, it } from 'vitest'
-import { find } from './testing/fake-programs.ts'
-import { argo, chart, flux, helmRelease, object, remoteRelease, service } from './testing/objects.ts'
+import { collectWithFakePrograms } from './testing/fake-programs.ts'
+import {
+  argoApplication,
+  chartFiles,
+  fluxKustomization,
+  helmRelease,
+  object,
+  remoteHelmRelease,
+  service,
+} from './testing/objects.ts'
 
 const plain = { 'apps/a.yaml': service('a'), 'apps/b.yaml': service('b'), 'apps/more/c.yaml': service('c') }
 const source = (type, name, spec) => object(`source.toolkit.fluxcd.io/v1 ${type}`, name, spec)
@@ -12,27 +20,37 @@ describe('of a plain directory', () => {
   const ignoring = (ignore) => source('GitRepository', 'flux-system', { ignore })
 
   it.each([
-    ['Flux deploys the subdirectories too', flux(), {}, 'a b c'],
-    ['Argo CD does not', argo(), {}, 'c shop/a shop/b'],
-    ['unless it recurses', argo({ directory: { recurse: true } }), {}, 'shop/a shop/b shop/c'],
+    ['Flux deploys the subdirectories too', fluxKustomization(), {}, 'a b c'],
+    ['Argo CD does not', argoApplication(), {}, 'c shop/a shop/b'],
+    ['unless it recurses', argoApplication({ directory: { recurse: true } }), {}, 'shop/a shop/b shop/c'],
     [
       'it leaves out what it excludes',
-      argo({ directory: { recurse: true, exclude: '{b.yaml,more/*}' } }),
+      argoApplication({ directory: { recurse: true, exclude: '{b.yaml,more/*}' } }),
       {},
       'shop/a',
     ],
-    ['and what it does not include', argo({ directory: { recurse: true, include: '*c.yaml' } }), {}, 'shop/c'],
-    ['Flux leaves out what .sourceignore names, in that case', flux(), { '.sourceignore': 'b.yaml\nA.yaml' }, 'a c'],
+    [
+      'and what it does not include',
+      argoApplication({ directory: { recurse: true, include: '*c.yaml' } }),
+      {},
+      'shop/c',
+    ],
+    [
+      'Flux leaves out what .sourceignore names, in that case',
+      fluxKustomization(),
+      { '.sourceignore': 'b.yaml\nA.yaml' },
+      'a c',
+    ],
     [
       'the ignore field of its source replaces that file',
-      [flux(), ignoring('/apps/more')],
+      [fluxKustomization(), ignoring('/apps/more')],
       { '.sourceignore': 'b.yaml' },
       'a b',
     ],
-    ['Argo CD does not read it', argo(), { '.sourceignore': 'b.yaml' }, 'c shop/a shop/b'],
+    ['Argo CD does not read it', argoApplication(), { '.sourceignore': 'b.yaml' }, 'c shop/a shop/b'],
     [
       'Flux deploys only what a kustomization below it lists',
-      flux(),
+      fluxKustomization(),
       {
         'apps/more/kustomization.yaml': 'resources: [c.yaml]',
         'apps/more/loose/d.yaml': service('d'),
@@ -43,7 +61,10 @@ describe('of a plain directory', () => {
       'a b c d e',
     ],
   ])('%s', (_, release, more, services) => {
-    expect(find({ ...plain, ...more, 'r.yaml': release })).toMatchObject({ services, skips: [] })
+    expect(collectWithFakePrograms({ ...plain, ...more, 'r.yaml': release })).toMatchObject({
+      services,
+      skipSummaries: [],
+    })
   })
 
   it('edits apply to its manifests and kustomizations, and to no other file', () => {
@@ -53,8 +74,15 @@ describe('of a plain directory', () => {
       'apps/d.yaml': 'kind: A',
       'other/kustomization.yaml': 'resources: []',
     }
-    const { runs } = find({ ...plain, ...more, 'r.yaml': flux({ namePrefix: 'prod-' }) })
-    expect(runs.at(-1).fields).toMatchObject({ namePrefix: 'prod-', resources: ['more', 'a.yaml', 'b.yaml', 'd.yaml'] })
+    const { runs } = collectWithFakePrograms({
+      ...plain,
+      ...more,
+      'r.yaml': fluxKustomization({ namePrefix: 'prod-' }),
+    })
+    expect(runs.at(-1).fields).toMatchObject({
+      namePrefix: 'prod-',
+      resources: ['more', 'a.yaml', 'b.yaml', 'd.yaml'],
+    })
   })
 
   it.each([
@@ -65,8 +93,8 @@ describe('of a plain directory', () => {
       'part/kustomization.yaml': { kind: 'Component', resources: ['a.yaml'] },
       'part/a.yaml': service('part'),
     }
-    const found = find({ ...part, 'apps/notes.yaml': 'a: 1', 'r.yaml': flux(edits) })
-    expect([found.services, found.skips, found.runs.length]).toEqual([services, [], count])
+    const found = collectWithFakePrograms({ ...part, 'apps/notes.yaml': 'a: 1', 'r.yaml': fluxKustomization(edits) })
+    expect([found.services, found.skipSummaries, found.runs.length]).toEqual([services, [], count])
   })
 })
 
@@ -78,7 +106,9 @@ describe('of a kustomization', () => {
   }
 
   it('the output has the name of the directory, and knows the files of its objects', () => {
-    expect(find({ ...files, 'r.yaml': flux() }).files.find(({ sources }) => sources)).toMatchObject({
+    expect(
+      collectWithFakePrograms({ ...files, 'r.yaml': fluxKustomization() }).files.find(({ sources }) => sources),
+    ).toMatchObject({
       name: 'apps/(rendered)',
       id: 'apps/(rendered)',
       isDiscovered: true,
@@ -90,15 +120,15 @@ describe('of a kustomization', () => {
     [true, ['../part']],
     [false, ['../part', '../absent']],
   ])('with ignoreMissingComponents %s, the components are %j', (ignoreMissingComponents, components) => {
-    const { runs } = find({
+    const { runs } = collectWithFakePrograms({
       ...files,
-      'r.yaml': flux({ components: ['../part', '../absent'], ignoreMissingComponents }),
+      'r.yaml': fluxKustomization({ components: ['../part', '../absent'], ignoreMissingComponents }),
     })
     expect(runs[0].fields.components).toEqual(components)
   })
 
   it('a remote part is named with its directory', () => {
-    const { services, skipped } = find({
+    const { services, skipped } = collectWithFakePrograms({
       'apps/a.yaml': service('a'),
       'apps/kustomization.yaml': 'resources: [a.yaml, example.test/base]',
     })
@@ -112,8 +142,8 @@ describe('of a kustomization', () => {
 
 describe('of a chart', () => {
   const helmOf = (files, values = {}) =>
-    find({ ...chart(), ...files }, values).runs.find(({ program }) => program === 'helm')
-  const withHelm = (helm) => ({ 'r.yaml': argo({ path: 'chart', helm }) })
+    collectWithFakePrograms({ ...chartFiles(), ...files }, values).runs.find(({ program }) => program === 'helm')
+  const withHelm = (helm) => ({ 'r.yaml': argoApplication({ path: 'chart', helm }) })
 
   it('values files come before inline values, and missing ones may be ignored', () => {
     const helm = { valueFiles: ['/b.yaml', 'absent.yaml', 'a.yaml'], ignoreMissingValueFiles: true, values: 'c: 1' }
@@ -129,14 +159,14 @@ describe('of a chart', () => {
     [withHelm({}), 'flag', 'shop'],
     [{}, 'flag', 'flag'],
     [{}, undefined, 'default'],
-    [{ 'r.yaml': flux({ path: 'chart' }) }, undefined, 'default'],
+    [{ 'r.yaml': fluxKustomization({ path: 'chart' }) }, undefined, 'default'],
   ])('with %j and the flag %s, the namespace is %s', (files, namespace, wanted) => {
     expect(helmOf(files, { namespace }).args).toContain(`--namespace=${wanted}`)
   })
 
   it('post-renderers get the output in order', () => {
     const postRenderers = ['a', 'b'].map((patch) => ({ kustomize: { patches: [{ patch }] } }))
-    const { services, runs } = find({ ...chart(), 'r.yaml': helmRelease({ postRenderers }) })
+    const { services, runs } = collectWithFakePrograms({ ...chartFiles(), 'r.yaml': helmRelease({ postRenderers }) })
     expect([services, runs.map(({ program, fields }) => fields?.patches[0].patch ?? program)]).toEqual([
       'default/web',
       ['helm', 'a', 'b'],
@@ -150,59 +180,85 @@ describe('of a chart', () => {
   })
 
   it('a remote one is rendered if downloads are allowed', () => {
-    const { services, runs, files } = find({ 'r.yaml': [remoteRelease(), far] }, downloads)
+    const { services, runs, files } = collectWithFakePrograms({ 'r.yaml': [remoteHelmRelease(), far] }, downloads)
     expect([services, files.at(-1).id]).toEqual(['default/packaged', 'HelmRelease-default-web/(rendered)'])
     expect(runs[0].args).toEqual(expect.arrayContaining(['--repo=https://charts.test', 'web']))
   })
 
   it('a packaged one is rendered', () => {
-    expect(find({ 'web.tgz': '', 'r.yaml': helmRelease({}, 'web.tgz') })).toMatchObject({
+    expect(collectWithFakePrograms({ 'web.tgz': '', 'r.yaml': helmRelease({}, 'web.tgz') })).toMatchObject({
       services: 'default/packaged',
-      skips: [],
+      skipSummaries: [],
     })
   })
 
   it.each([
-    [flux({ path: 'chart' }), 'kubectl'],
+    [fluxKustomization({ path: 'chart' }), 'kubectl'],
     [helmRelease(), 'helm'],
   ])('that is a kustomization too, %j is rendered by %s', (release, program) => {
-    const { runs } = find({ ...chart(), 'chart/kustomization.yaml': 'resources: []', 'r.yaml': release })
+    const { runs } = collectWithFakePrograms({
+      ...chartFiles(),
+      'chart/kustomization.yaml': 'resources: []',
+      'r.yaml': release,
+    })
     expect(runs.map((run) => run.program)).toEqual([program])
   })
 })
 
 it.each([
-  ['a plugin', argo({ plugin: {} }), {}, 'plugin'],
-  ['a remote chart', [remoteRelease(), far], {}, '--allow-downloads'],
-  ['a path that does not exist', flux({ path: 'absent' }), {}, 'not in this repository'],
-  ['a path that leaves the repository', flux({ path: '../out' }), {}, 'not in this repository'],
-  ['a link that leaves it', flux({ path: 'link' }), { link: { linkTo: '../out' } }, 'not in this repository'],
-  ['a file for a directory', argo({ path: 'apps/a.yaml' }), {}, 'not in this repository'],
+  ['a plugin', argoApplication({ plugin: {} }), {}, 'plugin'],
+  ['a remote chart', [remoteHelmRelease(), far], {}, '--allow-downloads'],
+  ['a path that does not exist', fluxKustomization({ path: 'absent' }), {}, 'not in this repository'],
+  ['a path that leaves the repository', fluxKustomization({ path: '../out' }), {}, 'not in this repository'],
+  [
+    'a link that leaves it',
+    fluxKustomization({ path: 'link' }),
+    { link: { linkTo: '../out' } },
+    'not in this repository',
+  ],
+  ['a file for a directory', argoApplication({ path: 'apps/a.yaml' }), {}, 'not in this repository'],
   ['a chart at the root of another repository', helmRelease({}, './'), {}, 'not in this repository'],
-  ['values for a directory that is no chart', argo({ helm: { values: 'a: 1' } }), {}, 'not in this repository'],
+  [
+    'values for a directory that is no chart',
+    argoApplication({ helm: { values: 'a: 1' } }),
+    {},
+    'not in this repository',
+  ],
   [
     'a values file that does not exist',
-    argo({ path: 'chart', helm: { valueFiles: ['v.yaml'] } }),
-    chart(),
+    argoApplication({ path: 'chart', helm: { valueFiles: ['v.yaml'] } }),
+    chartFiles(),
     'chart/v.yaml',
   ],
   [
     'a values file outside the repository',
-    argo({ path: 'chart', helm: { valueFiles: ['../../out/a.yaml'] } }),
-    chart(),
+    argoApplication({ path: 'chart', helm: { valueFiles: ['../../out/a.yaml'] } }),
+    chartFiles(),
     'out/a.yaml',
   ],
-  ['a file that overrides it', argo(), { 'apps/.argocd-source-apps.yaml': 'a: 1' }, '.argocd-source'],
-  ['a component outside the repository', flux({ components: ['more', '../../out'] }), {}, 'outside the repository'],
+  ['a file that overrides it', argoApplication(), { 'apps/.argocd-source-apps.yaml': 'a: 1' }, '.argocd-source'],
+  [
+    'a component outside the repository',
+    fluxKustomization({ components: ['more', '../../out'] }),
+    {},
+    'outside the repository',
+  ],
 ])('a release with %s is skipped, and no program runs', (_, release, more, why) => {
-  const { skipped, runs } = find({ ...plain, '../out/a.yaml': service('out'), ...more, 'r.yaml': release })
+  const { skipped, runs } = collectWithFakePrograms({
+    ...plain,
+    '../out/a.yaml': service('out'),
+    ...more,
+    'r.yaml': release,
+  })
   expect([skipped, runs]).toMatchObject([[{ reason: 'release', why: expect.stringContaining(why) }], []])
 })
 
 it("Argo CD's override file does not concern Flux", () => {
-  expect(find({ ...plain, 'apps/.argocd-source.yaml': 'a: 1', 'r.yaml': flux() })).toMatchObject({
+  expect(
+    collectWithFakePrograms({ ...plain, 'apps/.argocd-source.yaml': 'a: 1', 'r.yaml': fluxKustomization() }),
+  ).toMatchObject({
     services: 'a b c',
-    skips: [],
+    skipSummaries: [],
   })
 })
 
@@ -210,9 +266,9 @@ it('outside the directory that was named, a kustomization is rendered and a plai
   const files = {
     ...plain,
     'apps/more/kustomization.yaml': 'resources: [c.yaml]',
-    'flux/r.yaml': [flux(), flux({ path: 'apps/more' }, 'more')],
+    'flux/r.yaml': [fluxKustomization(), fluxKustomization({ path: 'apps/more' }, 'more')],
   }
-  expect(find(files, { filename: ['flux'] })).toMatchObject({
+  expect(collectWithFakePrograms(files, { filename: ['flux'] })).toMatchObject({
     services: 'c',
     skipped: [{ name: 'Kustomization default/apps', why: expect.stringContaining('./apps') }],
   })

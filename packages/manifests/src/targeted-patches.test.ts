@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { withTargetedPatches } from './targeted-patches.ts'
 import { service } from './testing/objects.ts'
-import { inRepository } from './testing/repository.ts'
+import { withTempRepository } from './testing/repository.ts'
 
 const inShop = { ...service('b.c'), metadata: { name: 'b.c', namespace: 'shop' } }
 const inline = `---\n${JSON.stringify(service('a'))}`
@@ -23,7 +23,7 @@ it.each([
   ['no absent one', {}, []],
 ])('aims %s', (_, fields, patches) => {
   const files = { 'p.yaml': [service('a'), inShop] }
-  expect(inRepository(files, (root) => withTargetedPatches(root, { ...fields, namespace: 'a' }))).toEqual({
+  expect(withTempRepository(files, (root) => withTargetedPatches(root, { ...fields, namespace: 'a' }))).toEqual({
     namespace: 'a',
     patches,
   })

@@ -23,8 +23,8 @@ export function withTargetedPatches(directory: string, fields: { readonly [key: 
   const converted = entriesOf(patchesStrategicMerge).map((entry) =>
     String(entry).includes('\n') ? { patch: entry } : { path: entry },
   )
-  const all = [...converted, ...entriesOf(patches)] as (Patch | null)[]
-  return { ...rest, patches: all.flatMap((entry) => withTargets(directory, entry)) }
+  const allPatches = [...converted, ...entriesOf(patches)] as (Patch | null)[]
+  return { ...rest, patches: allPatches.flatMap((entry) => splitIntoTargetedPatches(directory, entry)) }
 }
 
 function entriesOf(field: unknown): readonly unknown[] {
@@ -35,7 +35,7 @@ function entriesOf(field: unknown): readonly unknown[] {
  * Splits an entry into one targeted patch for each object in its text. An entry that already has a target, or has no
  * objects, is returned unchanged. So is `null`, which is an empty list item in YAML.
  */
-function withTargets(directory: string, entry: Patch | null): readonly (Patch | null)[] {
+function splitIntoTargetedPatches(directory: string, entry: Patch | null): readonly (Patch | null)[] {
   const { path, patch, target } = entry ?? {}
   const file = resolve(directory, String(path))
   let text = ''

@@ -3,11 +3,11 @@
 // `kubewire diff` reports their changes.
 
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import type { Config } from './config.ts'
+import type { RepositoryConfig } from './config.ts'
 import { isInside } from './kustomizations.ts'
-import { excludedBy } from './load-environment.ts'
-import { filesAt, memoized } from './read-file.ts'
-import { isChartTest, isReadByHelm, knownKeyCount, valueKeysOf } from './values-files.ts'
+import { buildExclusionFilter } from './load-environment.ts'
+import { listFilesAt, memoized } from './read-file.ts'
+import { isChartTest, isReadByHelm, readChartValueKeys, valuesMatchScore } from './values-files.ts'
 
 /** A YAML file that no environment reads. */
 export interface UnreadFile {
@@ -15,50 +15,50 @@ export interface UnreadFile {
   readonly id: string
   readonly text: string
   /** Reports whether the file looks like values for a chart. This is slow, so it is computed on demand. */
-  isValues(): boolean
+  looksLikeHelmValues(): boolean
 }
 
 /** The absolute paths that rendering read. */
-export interface ReachedPaths {
-  /** The paths in `named`, with each directory (such as a chart) expanded to all files below it. */
-  readonly used: ReadonlySet<string>
+export interface RenderInputPaths {
+  /** The paths in `readPaths`, with each directory (such as a chart) expanded to all files below it. */
+  readonly expandedFiles: ReadonlySet<string>
   /** The files and directories that rendering read. A directory is a single entry, without the files below it. */
-  readonly named: ReadonlySet<string>
+  readonly readPaths: ReadonlySet<string>
 }
 
 /**
  * The keys with which most charts expose or restrict their Pods. They identify a values file even if its chart is not
  * in the repository.
  */
-const networkingValue = /^\s*(?:ingress|service|networkPolicy|httpRoute):\s*$/m
-const hasKind = /^\s*kind:|"kind":/m
+const networkingKeyPattern = /^\s*(?:ingress|service|networkPolicy|httpRoute):\s*$/m
+const kindPattern = /^\s*kind:|"kind":/m
 
 /**
  * Returns the unread YAML files whose id passes `isWanted`. It omits the files that kubewire.yaml excludes, and hidden
  * files that do not look like manifests or values. A file in a rendered chart can still be unread: values-prod.yaml is,
  * unless it was passed to Helm.
  */
-export function unreadFiles(
-  config: Config,
-  { used, named }: ReachedPaths,
+export function findUnreadYamlFiles(
+  config: RepositoryConfig,
+  { expandedFiles, readPaths }: RenderInputPaths,
   textAt: (file: string) => string,
   isWanted: (id: string) => boolean,
 ): readonly UnreadFile[] {
-  const isExcluded = excludedBy(config)
-  const allFiles = filesAt(resolve(config.directory))
+  const isExcluded = buildExclusionFilter(config)
+  const allFiles = listFilesAt(resolve(config.directory))
   // The longest paths come first, so that `find` gives the innermost chart around a file.
   const charts = allFiles
     .filter((file) => basename(file) === 'Chart.yaml')
     .map(dirname)
     .sort((a, b) => b.length - a.length)
-  const keysOf = memoized(valueKeysOf)
-  const usesHelmFiles = (chart: string): boolean =>
+  const keysOf = memoized(readChartValueKeys)
+  const templatesUseDotFiles = (chart: string): boolean =>
     allFiles.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
-  // Reports whether Helm rendered a chart whose files are in `used`. A chart inside another chart is rendered
+  // Reports whether Helm rendered a chart whose files are in `expandedFiles`. A chart inside another chart is rendered
   // only if it was named itself, or is under `charts/` of a rendered outer chart.
   const isRendered = (chart: string): boolean => {
     const parentChart = charts.find((other) => other !== chart && isInside(chart, other))
-    if (named.has(chart) || parentChart === undefined) return true
+    if (readPaths.has(chart) || parentChart === undefined) return true
     return isInside(chart, join(parentChart, 'charts')) && isRendered(parentChart)
   }
   // A file that is neither a test, a template nor a manifest may be values. Its name or its keys decide.
@@ -66,29 +66,29 @@ export function unreadFiles(
     const pathInChart = chart === undefined ? '' : relative(chart, file)
     if (isChartTest(pathInChart) || pathInChart.startsWith('templates/')) return false
     if (/^(?:apiVersion|kind):/m.test(text)) return false
-    if (isNamedValues(file) || networkingValue.test(text)) return true
-    // `knownKeyCount` is 0 unless most of the file's top-level keys are values that the chart defines or reads.
+    if (hasValuesInName(file) || networkingKeyPattern.test(text)) return true
+    // `valuesMatchScore` is 0 unless most of the file's top-level keys are values that the chart defines or reads.
     const possibleCharts = chart ? [chart] : charts
-    return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
+    return possibleCharts.some((candidate) => valuesMatchScore(text, keysOf(candidate)) > 0)
   }
 
   const candidates = allFiles.filter(
-    (file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)),
+    (file) => /\.ya?ml$/.test(file) && !readPaths.has(file) && isWanted(relative(config.root, file)),
   )
   const unread: UnreadFile[] = []
   for (const file of candidates) {
     const chart = charts.find((directory) => isInside(file, directory))
     // A file in a directory that was read counts as read. In a chart, Helm must also have read the file.
-    if (used.has(file) && chart === undefined) continue
-    const isInUsedChart = used.has(file) && chart !== undefined
-    if (isInUsedChart && isReadByHelm(relative(chart, file)) && isRendered(chart)) continue
+    if (expandedFiles.has(file) && chart === undefined) continue
+    const isInReadChart = expandedFiles.has(file) && chart !== undefined
+    if (isInReadChart && isReadByHelm(relative(chart, file)) && isRendered(chart)) continue
     const id = relative(config.root, file)
     const text = textAt(file)
     if (isUnrelatedHiddenFile(id, text) || isExcluded(file)) continue
-    const isValues = (): boolean => looksLikeValues(file, text, chart)
+    const looksLikeHelmValues = (): boolean => looksLikeValues(file, text, chart)
     // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
-    if (isInUsedChart && isRendered(chart) && usesHelmFiles(chart) && !isValues()) continue
-    unread.push({ id, text, isValues })
+    if (isInReadChart && isRendered(chart) && templatesUseDotFiles(chart) && !looksLikeHelmValues()) continue
+    unread.push({ id, text, looksLikeHelmValues })
   }
   return unread
 }
@@ -96,9 +96,9 @@ export function unreadFiles(
 /** Reports whether a file is hidden and looks like neither a manifest nor values, as with CI configuration. */
 function isUnrelatedHiddenFile(id: string, text: string): boolean {
   const isHidden = /(?:^|\/)\./.test(id)
-  return isHidden && !hasKind.test(text) && !isNamedValues(id)
+  return isHidden && !kindPattern.test(text) && !hasValuesInName(id)
 }
 
-function isNamedValues(path: string): boolean {
+function hasValuesInName(path: string): boolean {
   return basename(path).includes('values')
 }

@@ -2,11 +2,11 @@
 // the summary, so that a diff can detect changes and other analyses know what may be missing.
 
 import type { Skipped } from '@kubewire/analysis'
-import { digestOf, hostsIn } from '@kubewire/analysis/internal'
-import { filesAt, textsAt } from './read-file.ts'
+import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
+import { listFilesAt, readTextsAt } from './read-file.ts'
 import type { Release } from './release.ts'
-import { parsedFiles, releaseValues } from './release-values.ts'
-import { localPath, type Repository } from './start-release.ts'
+import { digestReleaseInputs, readAndParseFiles } from './release-values.ts'
+import { type Repository, resolveInRepository } from './start-release.ts'
 
 /**
  * Summarizes a release from the text of its inputs:
@@ -20,38 +20,40 @@ import { localPath, type Repository } from './start-release.ts'
  * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
  * known where the release is installed, so its policies are not reported.
  */
-export function unrenderedContent(
+export function summarizeUnrenderedRelease(
   repository: Repository,
   release: Release,
   path: string | undefined,
   isDeployed: boolean,
 ): Pick<Skipped, 'digest' | 'values' | 'hosts' | 'policiesIn'> {
   const { namespace = '*', helm } = release
-  const files = sourcePaths(repository, path).flatMap(filesAt)
-  const sourceTexts = files.flatMap(textsAt)
+  const files = listSourceInputPaths(repository, path).flatMap(listFilesAt)
+  const sourceTexts = files.flatMap(readTextsAt)
   const values = [
-    ...(helm?.files ?? []).flatMap((file) => localPath(repository, file) ?? []).flatMap(textsAt),
+    ...(helm?.valuesFiles ?? []).flatMap((file) => resolveInRepository(repository, file) ?? []).flatMap(readTextsAt),
     ...(helm?.values ?? []),
   ]
   const hasPolicies =
     sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
-  const hosts = hostsIn([...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
+  const hosts = hostnamesInText(
+    [...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'),
+  )
   return {
-    // Users store this digest in test snapshots, so the list must not change. `relevant` is the spec without
-    // the fields that cannot affect networking, and `remote` is its chart if that is not in the repository.
+    // Users store this digest in test snapshots, so the list must not change. `relevantSpec` is the spec without
+    // the fields that cannot affect networking, and `remoteChart` is its chart if that is not in the repository.
     digest: digestOf([
-      release.relevant,
-      release.remote,
+      release.relevantSpec,
+      release.remoteChart,
       release.variables,
       helm?.set,
       helm?.setString,
       values,
       sourceTexts,
     ]),
-    values: releaseValues(
+    values: digestReleaseInputs(
       release,
       values,
-      parsedFiles(
+      readAndParseFiles(
         // Documentation is not deployed.
         files.filter((file) => !file.endsWith('.md')),
         path ?? '',
@@ -66,7 +68,7 @@ export function unrenderedContent(
  * Returns the paths that make up the source at `path`: for a kustomization, all local files and charts that it uses,
  * and otherwise `path` itself.
  */
-export function sourcePaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
+export function listSourceInputPaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
   if (path === undefined) return []
-  return kustomizer.at(path) ? kustomizer.pathsOf(path) : [path]
+  return kustomizer.kustomizationAt(path) ? kustomizer.inputPathsOf(path) : [path]
 }

@@ -4,13 +4,13 @@
 import type { CheckedObject } from '@kubewire/analysis'
 import { parseFieldPath } from '@kubewire/analysis/internal'
 import { type KubeObject, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { checkMetadata, checkObject, type ObjectFault, shortened } from '@kubewire/kube-model/internal/api'
+import { checkMetadata, checkObject, type ObjectFault, shortenMessage } from '@kubewire/kube-model/internal/api'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
-import { shapeObject } from './object-shape.ts'
+import { checkFieldTypes } from './object-shape.ts'
 
 /** Checks the types of an object's fields, and then their values. */
 export function validateObject(manifest: ManifestObject): CheckedObject {
-  const { object, problems } = shapeObject(manifest)
+  const { object, problems } = checkFieldTypes(manifest)
   return object === undefined
     ? { problems }
     : { object, problems: [...problems, ...validationProblems({ ...manifest, object })] }
@@ -26,7 +26,7 @@ export function validationProblems({ object, positionOf }: ManifestObject): read
     severity: 'error',
     object: refOf(withDefaultNamespace(object)),
     path: field,
-    message: shortened(message),
+    message: shortenMessage(message),
     fallback: `the API server rejects this ${object.kind}`,
     position: positionOf(parseFieldPath(field)),
   }))
@@ -45,8 +45,8 @@ function selectorErrors(object: KubeObject): readonly ObjectFault[] {
   if (!['DaemonSet', 'Deployment', 'ReplicaSet', 'StatefulSet'].includes(object.kind ?? '')) return []
   const { spec } = object as { readonly spec?: WorkloadSpec }
   const { labels = {} } = spec?.template?.metadata ?? {}
-  const wanted = Object.entries(spec?.selector?.matchLabels ?? {})
-  if (wanted.every(([key, value]) => labels[key] === value)) return []
+  const matchLabels = Object.entries(spec?.selector?.matchLabels ?? {})
+  if (matchLabels.every(([key, value]) => labels[key] === value)) return []
   const message = `Invalid value: ${JSON.stringify(labels)}: \`selector\` does not match template \`labels\``
   return [{ field: 'spec.template.metadata.labels', message }]
 }

@@ -2,16 +2,16 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseOrText } from '@kubewire/analysis/internal'
+import { parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { fieldsOf } from './fields.ts'
-import { filesAt, readFileText } from './read-file.ts'
+import { listFilesAt, readFileText } from './read-file.ts'
 
 /** Returns the top-level values that a chart has a default for, or that its templates read. */
-export function valueKeysOf(chart: string): ReadonlySet<string> {
+export function readChartValueKeys(chart: string): ReadonlySet<string> {
   const defaults = join(chart, 'values.yaml')
   const templates = join(chart, 'templates')
-  const defaultKeys = existsSync(defaults) ? Object.keys(fieldsOf(parseOrText(readFileText(defaults)))) : []
-  const texts = existsSync(templates) ? filesAt(templates).map(readFileText) : []
+  const defaultKeys = existsSync(defaults) ? Object.keys(fieldsOf(parseYamlOrKeepText(readFileText(defaults)))) : []
+  const texts = existsSync(templates) ? listFilesAt(templates).map(readFileText) : []
   const templateKeys = texts.flatMap((text) => [...text.matchAll(/\.Values\.(\w+)/g)].map(([, key = '']) => key))
   return new Set([...defaultKeys, ...templateKeys])
 }
@@ -20,13 +20,13 @@ export function valueKeysOf(chart: string): ReadonlySet<string> {
  * Returns how many of a file's top-level keys are in `chartKeys`. Returns 0 if that is not a majority, or if the file
  * is a Kubernetes manifest.
  */
-export function knownKeyCount(text: string, chartKeys: ReadonlySet<string>): number {
-  const fields = fieldsOf(parseOrText(text))
+export function valuesMatchScore(text: string, chartKeys: ReadonlySet<string>): number {
+  const fields = fieldsOf(parseYamlOrKeepText(text))
   const keys = Object.keys(fields)
-  const known = keys.filter((key) => chartKeys.has(key)).length
+  const matchingKeyCount = keys.filter((key) => chartKeys.has(key)).length
   const isManifest = 'apiVersion' in fields && 'kind' in fields
   if (isManifest) return 0
-  return known > keys.length / 2 ? known : 0
+  return matchingKeyCount > keys.length / 2 ? matchingKeyCount : 0
 }
 
 /** Reports whether helm reads this path in a chart without being told to. */

@@ -1,12 +1,12 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { inRepository } from './testing/repository.ts'
+import { withTempRepository } from './testing/repository.ts'
 import { copyInto, createWorkspace } from './workspace.ts'
 
 it('files of one name stay apart, only their owner reads them, and closing removes them', () => {
   const workspace = createWorkspace()
-  const paths = ['a', 'b'].map((text) => workspace.file('values.yaml', text))
+  const paths = ['a', 'b'].map((text) => workspace.writeTempFile('values.yaml', text))
   const found = paths.map((path) => [readFileSync(path, 'utf8'), statSync(path).mode & 0o777])
   workspace.close()
   expect(found).toEqual([
@@ -24,7 +24,7 @@ it('knows which programs are installed', () => {
 
 it('a copy has files in place of links, and lacks .git, node_modules and broken links', () => {
   const files = { 'a/b': 'b', link: { linkTo: 'a/b' }, broken: { linkTo: 'absent' }, 'node_modules/c': '' }
-  inRepository(files, (root) => {
+  withTempRepository(files, (root) => {
     const target = join(root, '../copy')
     const copy = copyInto(target, root)
     expect([copy, readdirSync(copy, { recursive: true }).sort()]).toEqual([target + root, ['a', 'a/b', 'link']])
@@ -33,7 +33,7 @@ it('a copy has files in place of links, and lacks .git, node_modules and broken 
 })
 
 it('copying again keeps what was changed in the copy', () => {
-  inRepository({ a: 'written' }, (root) => {
+  withTempRepository({ a: 'written' }, (root) => {
     const copy = () => copyInto(join(root, '../copy'), join(root, 'a'))
     writeFileSync(copy(), 'changed')
     expect(readFileSync(copy(), 'utf8')).toBe('changed')

@@ -3,24 +3,24 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, delimiter, join, resolve } from 'node:path'
-import { createRunner, type ProgramRunner } from './runner.ts'
+import { createProgramRunner, type ProgramRunner } from './runner.ts'
 
 /** The program runner and temporary files for reading one set of manifests, as in one call of `loadEnvironment`. */
 export interface Workspace extends ProgramRunner {
   /** Reports whether a program is on `PATH`. */
   isInstalled(program: string): boolean
   /** Creates an empty temporary directory, and returns its path. */
-  directory(): string
+  createTempDirectory(): string
   /** Writes a file into a new directory, and returns its path. */
-  file(name: string, text: string, mode?: number): string
+  writeTempFile(name: string, text: string, mode?: number): string
 }
 
 /** Creates a workspace. Its `close` stops the runner and removes all temporary files. */
 export function createWorkspace(): Workspace {
-  const runner = createRunner()
+  const runner = createProgramRunner()
   let root: string | undefined
   let count = 0
-  const directory = (): string => {
+  const createTempDirectory = (): string => {
     root ??= realpathSync(mkdtempSync(join(tmpdir(), 'kubewire-')))
     const path = join(root, String(count++))
     mkdirSync(path)
@@ -29,9 +29,9 @@ export function createWorkspace(): Workspace {
   return {
     start: runner.start,
     isInstalled,
-    directory,
-    file: (name, text, mode = 0o600) => {
-      const path = join(directory(), name)
+    createTempDirectory,
+    writeTempFile: (name, text, mode = 0o600) => {
+      const path = join(createTempDirectory(), name)
       writeFileSync(path, text, { mode })
       return path
     },

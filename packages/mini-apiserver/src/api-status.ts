@@ -31,7 +31,7 @@ export interface StatusFields {
 }
 
 /** The names of a resource that error messages need. */
-export interface ResourceName {
+export interface ResourceNames {
   readonly group: string
   readonly plural: string
   readonly kind: string
@@ -52,17 +52,17 @@ function statusDocument({ code, reason, message, details, continueToken }: Statu
 }
 
 /** Returns a name such as `services` or `ingresses.networking.k8s.io`. */
-function qualifiedResource({ group, plural }: ResourceName): string {
+function qualifiedResource({ group, plural }: ResourceNames): string {
   return group === '' ? plural : `${plural}.${group}`
 }
 
 /** Returns a name such as `Service` or `Ingress.networking.k8s.io`. */
-function qualifiedKind({ group, kind }: ResourceName): string {
+function qualifiedKind({ group, kind }: ResourceNames): string {
   return group === '' ? kind : `${kind}.${group}`
 }
 
 /** Returns the `Status.details` for an object. As in kube-apiserver, its `kind` is the plural, such as `services`. */
-export function resourceDetails(resource: ResourceName, name: string): JsonObject {
+export function resourceDetails(resource: ResourceNames, name: string): JsonObject {
   return {
     ...(name === '' ? {} : { name }),
     ...(resource.group === '' ? {} : { group: resource.group }),
@@ -76,13 +76,13 @@ export function badRequest(message: string): ApiStatusError {
 }
 
 /** Creates the 404 error for a missing object. */
-export function notFound(resource: ResourceName, name: string): ApiStatusError {
+export function notFound(resource: ResourceNames, name: string): ApiStatusError {
   const message = `${qualifiedResource(resource)} "${name}" not found`
   return new ApiStatusError({ code: 404, reason: 'NotFound', message, details: resourceDetails(resource, name) })
 }
 
 /** Creates the 404 error for a resource that is not served. */
-export function resourceNotFound(): ApiStatusError {
+export function resourceNotServed(): ApiStatusError {
   const message = 'the server could not find the requested resource'
   return new ApiStatusError({ code: 404, reason: 'NotFound', message, details: {} })
 }
@@ -94,7 +94,7 @@ export function methodNotAllowed(): ApiStatusError {
 }
 
 /** Creates the 409 error for a name that is already taken. */
-export function alreadyExists(resource: ResourceName, name: string): ApiStatusError {
+export function alreadyExists(resource: ResourceNames, name: string): ApiStatusError {
   const message = `${qualifiedResource(resource)} "${name}" already exists`
   return new ApiStatusError({ code: 409, reason: 'AlreadyExists', message, details: resourceDetails(resource, name) })
 }
@@ -103,25 +103,25 @@ const staleVersionMessage =
   'the object has been modified; please apply your changes to the latest version and try again'
 
 /** Creates the 409 error for a stale resourceVersion or a failed precondition. */
-export function conflict(resource: ResourceName, name: string, why: string = staleVersionMessage): ApiStatusError {
+export function conflict(resource: ResourceNames, name: string, why: string = staleVersionMessage): ApiStatusError {
   const message = `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`
   return new ApiStatusError({ code: 409, reason: 'Conflict', message, details: resourceDetails(resource, name) })
 }
 
 /** Creates a 403 error that names the object and the reason. */
 export function forbidden(
-  resource: ResourceName,
+  resource: ResourceNames,
   name: string,
   why: string,
   causes: readonly FieldError[] = [],
 ): ApiStatusError {
-  const named = name === '' ? qualifiedResource(resource) : `${qualifiedResource(resource)} "${name}"`
+  const subject = name === '' ? qualifiedResource(resource) : `${qualifiedResource(resource)} "${name}"`
   const details = resourceDetails(resource, name)
   if (causes.length > 0) details['causes'] = causes.map((cause) => ({ ...cause }))
   return new ApiStatusError({
     code: 403,
     reason: 'Forbidden',
-    message: `${named} is forbidden: ${why}`,
+    message: `${subject} is forbidden: ${why}`,
     details,
   })
 }
@@ -129,8 +129,8 @@ export function forbidden(
 /**
  * Creates a 422 error with one cause per invalid field. The message lists the causes, in brackets if there are several.
  */
-export function invalid(
-  resource: Pick<ResourceName, 'group' | 'kind'>,
+export function invalidObject(
+  resource: Pick<ResourceNames, 'group' | 'kind'>,
   name: string,
   causes: readonly FieldError[],
 ): ApiStatusError {
@@ -150,7 +150,7 @@ export function invalid(
  * Creates the 422 error for an update without a resourceVersion. COMPAT: as in kube-apiserver, it names the resource
  * (`leases`), whereas other 422 errors name the kind (`Lease`).
  */
-export function missingVersion(resource: ResourceName, name: string): ApiStatusError {
+export function missingResourceVersion(resource: ResourceNames, name: string): ApiStatusError {
   const message = 'Invalid value: 0: must be specified for an update'
   const field = 'metadata.resourceVersion'
   const details = { ...resourceDetails(resource, name), causes: [{ reason: 'FieldValueInvalid', message, field }] }

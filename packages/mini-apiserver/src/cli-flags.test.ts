@@ -7,9 +7,9 @@ describe('flags of the command', () => {
       parseCliFlags(['--manifests', 'a', '--manifests=b', '--http', '--user', 't=bob', '--endpoint-slices=false']),
     ).toMatchObject({
       options: {
-        manifests: ['a', 'b'],
+        manifestDirectories: ['a', 'b'],
         isPlainHttp: true,
-        users: { t: 'bob' },
+        usersByToken: { t: 'bob' },
         runsEndpointSlices: false,
         listen: '127.0.0.1:6443',
       },

@@ -2,22 +2,22 @@
 
 /** The parsed command line. `usage` describes each flag. */
 export interface CliOptions {
-  readonly manifests: readonly string[]
+  readonly manifestDirectories: readonly string[]
   readonly listen: string
-  readonly writeKubeconfig: string | undefined
+  readonly kubeconfigPath: string | undefined
   readonly isPlainHttp: boolean
   /** The unparsed `--fault` rules. Each describes a failure to inject, such as a stalled watch, to test a client. */
   readonly faults: readonly string[]
   /** Whether clients can inject such failures at run time, with `POST /__faults`. */
   readonly allowsFaults: boolean
   readonly serviceCidrs: readonly string[]
-  readonly token: string | undefined
+  readonly adminToken: string | undefined
   /** Maps tokens to the names of unprivileged users. */
-  readonly users: { readonly [token: string]: string }
+  readonly usersByToken: { readonly [adminToken: string]: string }
   /** Whether the server generates EndpointSlices from Services and Pods. */
   readonly runsEndpointSlices: boolean
   /** Additional names and addresses for the server's TLS certificate. */
-  readonly hosts: readonly string[]
+  readonly certificateHosts: readonly string[]
   readonly help: boolean
 }
 
@@ -46,39 +46,39 @@ export function parseCliFlags(argv: readonly string[]): { readonly options: CliO
     const arg = argv[i] ?? ''
     const match = /^--?([a-z-]+)(?:=(.*))?$/s.exec(arg)
     const name = match?.[1] ?? ''
-    const isSwitch = switches.has(name)
-    const isKnown = isSwitch || flagsWithValue.has(name)
+    const isBooleanFlag = booleanFlags.has(name)
+    const isKnown = isBooleanFlag || flagsWithValue.has(name)
     if (!match || !isKnown) return { error: `unknown flag ${JSON.stringify(arg)}` }
-    const value = match[2] ?? (isSwitch ? 'true' : argv[++i])
+    const value = match[2] ?? (isBooleanFlag ? 'true' : argv[++i])
     if (value === undefined) return { error: `flag --${name} needs a value` }
     values.set(name, [...(values.get(name) ?? []), value])
   }
-  const last = (name: string) => values.get(name)?.at(-1)
+  const lastValueOf = (name: string) => values.get(name)?.at(-1)
   return {
     options: {
-      manifests: values.get('manifests') ?? [],
-      listen: last('listen') ?? '127.0.0.1:6443',
-      writeKubeconfig: last('write-kubeconfig'),
-      isPlainHttp: last('http') === 'true',
+      manifestDirectories: values.get('manifests') ?? [],
+      listen: lastValueOf('listen') ?? '127.0.0.1:6443',
+      kubeconfigPath: lastValueOf('write-kubeconfig'),
+      isPlainHttp: lastValueOf('http') === 'true',
       faults: values.get('fault') ?? [],
-      allowsFaults: last('faults') === 'true',
-      serviceCidrs: (last('service-cidr') ?? '10.96.0.0/12,fd00:10:96::/112').split(','),
-      token: last('token'),
-      users: Object.fromEntries((values.get('user') ?? []).map(splitPair)),
-      runsEndpointSlices: last('endpoint-slices') !== 'false',
-      hosts: values.get('host') ?? [],
-      help: last('help') === 'true' || last('h') === 'true',
+      allowsFaults: lastValueOf('faults') === 'true',
+      serviceCidrs: (lastValueOf('service-cidr') ?? '10.96.0.0/12,fd00:10:96::/112').split(','),
+      adminToken: lastValueOf('token'),
+      usersByToken: Object.fromEntries((values.get('user') ?? []).map(splitTokenAndName)),
+      runsEndpointSlices: lastValueOf('endpoint-slices') !== 'false',
+      certificateHosts: values.get('host') ?? [],
+      help: lastValueOf('help') === 'true' || lastValueOf('h') === 'true',
     },
   }
 }
 
 /** Splits `TOKEN=NAME` at the first `=`. Without one, the text is both the token and the name. */
-function splitPair(text: string): [string, string] {
+function splitTokenAndName(text: string): [string, string] {
   const at = text.indexOf('=')
   return at < 0 ? [text, text] : [text.slice(0, at), text.slice(at + 1)]
 }
 
-const switches: ReadonlySet<string> = new Set(['http', 'faults', 'endpoint-slices', 'help', 'h'])
+const booleanFlags: ReadonlySet<string> = new Set(['http', 'faults', 'endpoint-slices', 'help', 'h'])
 const flagsWithValue: ReadonlySet<string> = new Set([
   'manifests',
   'listen',

@@ -38,22 +38,22 @@ async function serve(options: CliOptions, faults: readonly FaultRule[]): Promise
     listen: options.listen,
     isPlainHttp: options.isPlainHttp,
     serviceCidrs: options.serviceCidrs,
-    hosts: options.hosts,
+    hosts: options.certificateHosts,
     // The bearer tokens of the unprivileged users, from `--user TOKEN=NAME`.
-    plainTokens: options.users,
+    plainTokens: options.usersByToken,
     allowsFaults: options.allowsFaults,
     runsEndpointSlices: options.runsEndpointSlices,
-    ...(options.token === undefined ? {} : { adminToken: options.token }),
+    ...(options.adminToken === undefined ? {} : { adminToken: options.adminToken }),
   })
   // Load each directory of manifests, and keep watching it for changes.
-  for (const directory of options.manifests) {
+  for (const directory of options.manifestDirectories) {
     await server.followManifests(directory, {
       onProblem: (problem) => process.stderr.write(`${printProblem(problem)}\n`),
     })
   }
   for (const rule of faults) server.faults.inject(rule)
-  if (options.writeKubeconfig !== undefined) {
-    writeFileSync(options.writeKubeconfig, server.kubeconfig(), { mode: 0o600 })
+  if (options.kubeconfigPath !== undefined) {
+    writeFileSync(options.kubeconfigPath, server.kubeconfig(), { mode: 0o600 })
   }
   process.stdout.write(`mini-apiserver: serving on ${server.url}\n`)
   await new Promise<void>((resolve) => {

@@ -10,12 +10,12 @@ const namespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
  * Creates the four Namespaces and the `kubernetes` Service. `clusterIp` is the first usable address of the primary
  * Service CIDR. If there is no valid CIDR, it is `undefined` and the Service is skipped.
  */
-export function createFirstObjects(state: ServerState, clusterIp: string | undefined): void {
+export function createBootstrapObjects(state: ServerState, clusterIp: string | undefined): void {
   const write = (plural: string, namespace: string, body: JsonObject) => {
-    const kind = state.kinds.find('', 'v1', plural)
+    const kind = state.kinds.findByResource('', 'v1', plural)
     if (!kind) throw new Error(`no kind for ${plural}`)
     // `name` is the name in the request URL. As in a POST it is empty, and the object is named by its body.
-    const request = { namespace, name: '', user: 'system:apiserver', manager: 'kube-apiserver', isDryRun: false }
+    const request = { namespace, name: '', user: 'system:apiserver', fieldManager: 'kube-apiserver', isDryRun: false }
     createObject(state, kind, { kind: kind.kind, apiVersion: 'v1', ...body }, request)
   }
   for (const name of namespaces) write('namespaces', '', { metadata: { name } })

@@ -10,7 +10,7 @@ export interface PrintKubeconfigOptions {
 
 /** Prints a kubeconfig with one cluster, one user and one context, all called `mini`. */
 export function printKubeconfig({ url, token, certificate }: PrintKubeconfigOptions): string {
-  const trust =
+  const caDataLines =
     certificate === undefined ? [] : [`    certificate-authority-data: ${Buffer.from(certificate).toString('base64')}`]
   return [
     'apiVersion: v1',
@@ -20,7 +20,7 @@ export function printKubeconfig({ url, token, certificate }: PrintKubeconfigOpti
     '- name: mini',
     '  cluster:',
     `    server: ${url}`,
-    ...trust,
+    ...caDataLines,
     'contexts:',
     '- name: mini',
     '  context: {cluster: mini, user: mini, namespace: default}',

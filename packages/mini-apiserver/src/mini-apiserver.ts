@@ -9,7 +9,7 @@ import { runEndpointSliceController } from './controllers/endpoint-slices.ts'
 import { runGarbageCollector } from './controllers/garbage.ts'
 import { runNamespaceController } from './controllers/namespaces.ts'
 import { createState } from './create-state.ts'
-import { applyDirectly, kindNamed, putUnchecked } from './direct-access.ts'
+import { applyDirectly, putUnchecked, requireKindNamed } from './direct-access.ts'
 import { createFaultRules, type FaultRule, type FaultRules } from './faults/faults.ts'
 import { makeCertificate, type ServerCertificate } from './http/certificate.ts'
 import { type HttpListener, listen } from './http/listen.ts'
@@ -17,8 +17,8 @@ import { type RecordedRequest, serveRequest } from './http/serve-request.ts'
 import { printKubeconfig } from './kubeconfig.ts'
 import { type FollowedDirectory, type FollowOptions, followDirectory } from './manifests/follow-directory.ts'
 import { makeUid, type ServerState } from './server-state.ts'
-import { admin, plainUser, type Tokens, type User } from './users.ts'
-import { removeObject } from './verbs/delete.ts'
+import { admin, type User, type UsersByToken, unprivilegedUser } from './users.ts'
+import { removeFromStorage } from './verbs/delete.ts'
 
 /** Options of `createMiniApiServer`. All are optional. */
 export interface MiniApiServerOptions {
@@ -114,7 +114,7 @@ export interface MiniApiServer extends AsyncDisposable {
  */
 export async function createMiniApiServer(options: MiniApiServerOptions = {}): Promise<MiniApiServer> {
   const adminToken = options.adminToken ?? makeUid(options.random ?? Math.random)
-  const state = createState(options, tokensOf(adminToken, options.plainTokens ?? {}))
+  const state = createState(options, buildUsersByToken(adminToken, options.plainTokens ?? {}))
   const { address, port } = parseListen(options.listen ?? '127.0.0.1:0')
   const isPlainHttp = options.isPlainHttp === true
   const hosts = ['localhost', 'kubernetes', 'kubernetes.default.svc', '127.0.0.1', '::1', ...(options.hosts ?? [])]
@@ -128,30 +128,30 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
       serveRequest(
         state,
         {
-          trustsAnonymous: isPlainHttp,
+          treatsAnonymousAsAdmin: isPlainHttp,
           faults,
-          allowsFaults: options.allowsFaults === true,
+          servesFaultEndpoint: options.allowsFaults === true,
           ...(options.onRequest ? { onRequest: options.onRequest } : {}),
         },
         message,
         response,
       ),
   )
-  const stops = [runNamespaceController(state), runGarbageCollector(state)]
-  if (options.runsEndpointSlices !== false) stops.push(runEndpointSliceController(state))
-  return serverOf({ state, listener, address, adminToken, certificate, faults, stops })
+  const stopCallbacks = [runNamespaceController(state), runGarbageCollector(state)]
+  if (options.runsEndpointSlices !== false) stopCallbacks.push(runEndpointSliceController(state))
+  return createServerHandle({ state, listener, address, adminToken, certificate, faults, stopCallbacks })
 }
 
 /** Executes an injected fault that affects the whole server. `faultKinds` describes each one. */
-function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
+function runServerFault(state: ServerState, getListener: () => HttpListener, rule: FaultRule): void {
   const execute = (): void => {
     // `rollback` simulates restoring an etcd backup that is `by` resourceVersions old.
-    if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))
+    if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.currentVersion() - (rule.by ?? 1)))
     // A simulated restart keeps the objects, but loses the history that watches resume from.
     if (rule.kind === 'restart' || rule.kind === 'compact') state.storage.compact()
-    if (rule.kind === 'dropConnections') listener().dropConnections()
+    if (rule.kind === 'dropConnections') getListener().dropConnections()
     // Both faults reset every connection and stop listening for `downMs`.
-    if (rule.kind === 'restart' || rule.kind === 'rollback') listener().restart(rule.downMs ?? 0)
+    if (rule.kind === 'restart' || rule.kind === 'rollback') getListener().restart(rule.downMs ?? 0)
   }
   if (rule.afterMs) state.clock.after(rule.afterMs, execute)
   else execute()
@@ -166,14 +166,22 @@ interface ServerParts {
   readonly certificate: ServerCertificate | undefined
   readonly faults: FaultRules
   /** The functions that stop the controllers and the watches of manifest directories, which `close` calls. */
-  readonly stops: (() => void)[]
+  readonly stopCallbacks: (() => void)[]
 }
 
-function serverOf({ state, listener, address, adminToken, certificate, faults, stops }: ServerParts): MiniApiServer {
+function createServerHandle({
+  state,
+  listener,
+  address,
+  adminToken,
+  certificate,
+  faults,
+  stopCallbacks,
+}: ServerParts): MiniApiServer {
   const host = address.includes(':') ? `[${address}]` : address
   const url = `${certificate ? 'https' : 'http'}://${host}:${listener.port}`
   const close = () => {
-    for (const stop of stops.splice(0)) stop()
+    for (const stop of stopCallbacks.splice(0)) stop()
     return listener.close()
   }
   return {
@@ -190,23 +198,23 @@ function serverOf({ state, listener, address, adminToken, certificate, faults, s
       for (const object of objects) putUnchecked(state, object)
     },
     delete: (kind, name, namespace) => {
-      const apiKind = kindNamed(state, kind)
-      const object = state.storage.collection(apiKind.storage).get(storageKey(namespace, name))
-      if (object) removeObject(state, apiKind, apiKind.fromStorage(object))
+      const apiKind = requireKindNamed(state, kind)
+      const object = state.storage.collection(apiKind.collectionName).get(storageKey(namespace, name))
+      if (object) removeFromStorage(state, apiKind, apiKind.fromStorage(object))
     },
     followManifests: async (directory, options) => {
       const followed = await followDirectory(state, directory, options)
-      stops.push(() => followed.close())
+      stopCallbacks.push(() => followed.close())
       return followed
     },
     get: <T extends KubeObject>(kind: string, name: string, namespace?: string) => {
-      const apiKind = kindNamed(state, kind)
-      const object = state.storage.collection(apiKind.storage).get(storageKey(namespace, name))
+      const apiKind = requireKindNamed(state, kind)
+      const object = state.storage.collection(apiKind.collectionName).get(storageKey(namespace, name))
       return object && (apiKind.fromStorage(object) as KubeObject as T)
     },
     list: <T extends KubeObject>(kind: string, namespace?: string) => {
-      const apiKind = kindNamed(state, kind)
-      const all = state.storage.collection(apiKind.storage).list()
+      const apiKind = requireKindNamed(state, kind)
+      const all = state.storage.collection(apiKind.collectionName).list()
       const wanted = namespace === undefined ? all : all.filter(({ metadata }) => metadata.namespace === namespace)
       return wanted.map((object) => apiKind.fromStorage(object) as KubeObject as T)
     },
@@ -217,14 +225,14 @@ function serverOf({ state, listener, address, adminToken, certificate, faults, s
     },
     compact: () => state.storage.compact(),
     dropConnections: () => listener.dropConnections(),
-    resourceVersion: () => String(state.storage.version()),
+    resourceVersion: () => String(state.storage.currentVersion()),
     close,
     [Symbol.asyncDispose]: close,
   }
 }
 
-function tokensOf(adminToken: string, userNamesByToken: { readonly [token: string]: string }): Tokens {
-  const users = Object.entries(userNamesByToken).map(([token, name]) => [token, plainUser(name)] as const)
+function buildUsersByToken(adminToken: string, userNamesByToken: { readonly [token: string]: string }): UsersByToken {
+  const users = Object.entries(userNamesByToken).map(([token, name]) => [token, unprivilegedUser(name)] as const)
   return new Map<string, User>([...users, [adminToken, admin]])
 }
 

@@ -5,7 +5,7 @@ import type { Clock } from './clock.ts'
 import type { KindRegistry } from './kinds/kind-registry.ts'
 import type { ServicePools, WriteContext } from './kinds/write-context.ts'
 import type { Storage } from './storage/storage.ts'
-import type { Tokens } from './users.ts'
+import type { UsersByToken } from './users.ts'
 
 /** The state of one server. */
 export interface ServerState {
@@ -15,9 +15,9 @@ export interface ServerState {
   /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
   /** The cluster IPs and node ports that Services are allocated from. */
-  readonly pools: ServicePools
+  readonly servicePools: ServicePools
   /** Maps bearer tokens to their users. */
-  readonly tokens: Tokens
+  readonly usersByToken: UsersByToken
   /** The interval between the bookmarks of a watch. */
   readonly bookmarkIntervalMs: number
   /** If false, `sendInitialEvents` is rejected, as by older servers. */
@@ -27,21 +27,21 @@ export interface ServerState {
 }
 
 /**
- * Creates the context that a kind's defaulting and validation rules receive during a write. With `trustsAddresses`,
+ * Creates the context that a kind's defaulting and validation rules receive during a write. With `allowsOutOfRange`,
  * cluster IPs and node ports outside the server's ranges are accepted.
  */
-export function writeContext(
+export function createWriteContext(
   state: ServerState,
-  request: { readonly user: string; readonly isDryRun: boolean; readonly trustsAddresses?: boolean },
+  request: { readonly user: string; readonly isDryRun: boolean; readonly allowsOutOfRange?: boolean },
 ): WriteContext {
   return {
     nowMs: state.clock.nowMs(),
     random: state.random,
     isDryRun: request.isDryRun,
-    trustsAddresses: request.trustsAddresses === true,
+    allowsOutOfRange: request.allowsOutOfRange === true,
     user: request.user,
-    list: (resource) => state.storage.collection(resource).list(),
-    pools: state.pools,
+    listStored: (resource) => state.storage.collection(resource).list(),
+    servicePools: state.servicePools,
   }
 }
 
@@ -62,7 +62,7 @@ const nameLetters = 'bcdfghjklmnpqrstvwxz2456789'
  * Returns a name for `generateName`: the prefix, truncated to 58 characters, plus five random ones (apiserver
  * `names/generate.go`).
  */
-export function makeName(base: string, random: () => number): string {
+export function generateRandomName(base: string, random: () => number): string {
   const tail = Array.from({ length: 5 }, () => nameLetters[Math.floor(random() * nameLetters.length)])
   return base.slice(0, 58) + tail.join('')
 }

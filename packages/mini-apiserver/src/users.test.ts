@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { admin, mayReadPath, mayUseResource, plainUser, userOf } from './users.ts'
+import { admin, authenticate, mayReadPath, mayUseResource, unprivilegedUser } from './users.ts'
 
 const tokens = new Map([['secret', admin]])
 
@@ -10,7 +10,7 @@ describe('who asks and what they may', () => {
     ['none over https', undefined, false, 'system:anonymous'],
     ['none over plain http', undefined, true, 'admin'],
   ])('%s', (_name, header, trusts, wanted) => {
-    expect(userOf(header, tokens, trusts)?.name).toBe(wanted)
+    expect(authenticate(header, tokens, trusts)?.name).toBe(wanted)
   })
 
   it.each([
@@ -19,12 +19,12 @@ describe('who asks and what they may', () => {
     ['/apis', false, true],
     ['/metrics', false, false],
   ])('%s for anonymous: %s, for a known user: %s', (path, anonymous, known) => {
-    const nobody = userOf(undefined, tokens, false)!
-    expect([mayReadPath(nobody, path), mayReadPath(plainUser('p'), path)]).toEqual([anonymous, known])
+    const nobody = authenticate(undefined, tokens, false)!
+    expect([mayReadPath(nobody, path), mayReadPath(unprivilegedUser('p'), path)]).toEqual([anonymous, known])
   })
 
   it('a known user may ask about itself and nothing else', () => {
-    expect(mayUseResource(plainUser('p'), 'create', 'selfsubjectaccessreviews')).toBe(true)
-    expect(mayUseResource(plainUser('p'), 'list', 'pods')).toBe(false)
+    expect(mayUseResource(unprivilegedUser('p'), 'create', 'selfsubjectaccessreviews')).toBe(true)
+    expect(mayUseResource(unprivilegedUser('p'), 'list', 'pods')).toBe(false)
   })
 })

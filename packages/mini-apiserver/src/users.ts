@@ -10,16 +10,16 @@ export interface User {
 }
 
 /** Maps bearer tokens to their users. */
-export type Tokens = ReadonlyMap<string, User>
+export type UsersByToken = ReadonlyMap<string, User>
 
-const authenticated = 'system:authenticated'
+const authenticatedGroup = 'system:authenticated'
 
 /** The administrator, who may do everything. */
-export const admin: User = { name: 'admin', groups: ['system:masters', authenticated], isAdmin: true }
+export const admin: User = { name: 'admin', groups: ['system:masters', authenticatedGroup], isAdmin: true }
 
 /** Returns an authenticated user who is not an administrator. */
-export function plainUser(name: string): User {
-  return { name, groups: [authenticated], isAdmin: false }
+export function unprivilegedUser(name: string): User {
+  return { name, groups: [authenticatedGroup], isAdmin: false }
 }
 
 const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthenticated'], isAdmin: false }
@@ -31,9 +31,13 @@ const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthentic
  * @param trustsAnonymous - treats a request without a token as the administrator's instead of as anonymous. It is set
  * when the server uses plain HTTP, over which Kubernetes clients send no token.
  */
-export function userOf(authorization: string | undefined, tokens: Tokens, trustsAnonymous: boolean): User | undefined {
+export function authenticate(
+  authorization: string | undefined,
+  tokens: UsersByToken,
+  treatsAnonymousAsAdmin: boolean,
+): User | undefined {
   const token = /^Bearer\s+(.*)$/i.exec(authorization ?? '')?.[1]
-  if (token === undefined) return trustsAnonymous ? admin : anonymous
+  if (token === undefined) return treatsAnonymousAsAdmin ? admin : anonymous
   return tokens.get(token.trim())
 }
 
@@ -46,11 +50,11 @@ export function mayReadPath(user: User, path: string): boolean {
   // A single health check, such as `/healthz/ping`, counts as its parent path.
   const basePath = path.replace(/^(\/(?:healthz|livez|readyz)).*/, '$1')
   if (user.isAdmin || publicPaths.has(basePath)) return true
-  return user.groups.includes(authenticated) && discoveryPaths.test(path)
+  return user.groups.includes(authenticatedGroup) && discoveryPaths.test(path)
 }
 
 /** Reports whether a user may use a verb on a resource. */
 export function mayUseResource(user: User, verb: string, plural: string): boolean {
   const createsSelfReview = verb === 'create' && selfReviews.has(plural)
-  return user.isAdmin || (createsSelfReview && user.groups.includes(authenticated))
+  return user.isAdmin || (createsSelfReview && user.groups.includes(authenticatedGroup))
 }

@@ -101,14 +101,14 @@ export type Assertions = {
  * assertThat(cluster).not.toServe('https://shop.example.org/admin', 'svc/shop/admin')
  */
 export function assertThat(cluster: ClusterUnderTest): Assertions & { readonly not: Assertions } {
-  return { ...assertions(cluster, true), not: assertions(cluster, false) }
+  return { ...bindMatchers(cluster, true), not: bindMatchers(cluster, false) }
 }
 
 /**
  * Binds each matcher to the cluster. The methods throw unless the matcher's `pass` equals `shouldPass`, which is false
  * for `.not`.
  */
-function assertions(cluster: ClusterUnderTest, shouldPass: boolean): Assertions {
+function bindMatchers(cluster: ClusterUnderTest, shouldPass: boolean): Assertions {
   const entries = Object.entries(matchers).map(([name, matcher]) => {
     const assert = (...args: readonly unknown[]): unknown => {
       const check = ({ pass, message }: MatchResult): void => {

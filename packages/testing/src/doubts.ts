@@ -4,7 +4,12 @@
 // or failing on a guess.
 
 import type { ExplainOptions, Input } from '@kubewire/analysis'
-import { isDeniedByGateway, plainListener, requestUncertainty, startClusterDns } from '@kubewire/analysis/internal'
+import {
+  createClusterDns,
+  findRequestUncertainty,
+  isK8sGatewayNxdomain,
+  plainDnsListener,
+} from '@kubewire/analysis/internal'
 import { explainQuery, type QueryExplanation, queryOf, typeNumber } from '@kubewire/dns-core'
 import { type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import type { SimulatedRequest, Trace } from '@kubewire/nginx-gen'
@@ -21,7 +26,7 @@ import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
  * `controller` is the simulated ingress controller, `trace` records how it handled the request, and `isServed` says
  * whether one of its rules matches the request. `isComplete` declares that the files are the whole cluster.
  */
-export function servingDoubt(
+export function httpResultUncertainty(
   input: Input,
   { isComplete, ingress }: Pick<ExplainOptions, 'isComplete' | 'ingress'>,
   controller: IngressUnderTest,
@@ -29,17 +34,18 @@ export function servingDoubt(
   trace: Trace,
   isServed: boolean,
 ): string | undefined {
-  const { kind, targets } = decideRequest(controller.model, request, trace)
-  const service = targets[0]?.backend.service
+  const { kind, ruleBackends } = decideRequest(controller.model, request, trace)
+  const service = ruleBackends[0]?.backend.service
   // The controller has a doubt if a rule that belongs to another controller may serve the host.
   const controllerDoubt = controller.doubt?.(request, trace, isServed)
   if (controllerDoubt !== undefined) return controllerDoubt
-  // `requestUncertainty` looks for other products' routing objects and for unrendered input. A test that names an
+  // `findRequestUncertainty` looks for other products' routing objects and for unrendered input. A test that names an
   // ingress class is about that controller only, so it skips this check.
-  const routingDoubt = ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined
+  const routingDoubt =
+    ingress?.ingressClass === undefined ? findRequestUncertainty(input, request, isServed) : undefined
   if (routingDoubt !== undefined) return routingDoubt
   if (isComplete || kind !== 'no-endpoints') return undefined
-  return service && missingPodsDoubt(input, service)
+  return service && missingPodsUncertainty(input, service)
 }
 
 /**
@@ -49,7 +55,7 @@ export function servingDoubt(
  * `queryText` has the form `NAME [TYPE]`. `isComplete` declares that the files are the whole cluster. `isMet` says
  * whether the reply was the expected one, and `namesObject` whether the test expects an object such as `svc/shop/api`.
  */
-export async function answerDoubt(
+export async function dnsResultUncertainty(
   input: Input,
   corefile: string,
   isComplete: boolean,
@@ -64,15 +70,17 @@ export async function answerDoubt(
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
     if (!isHeadless) return undefined
     // Missing Pods cast doubt only on an unexpected reply. A reply that the test expected is accepted.
-    return isComplete || isMet ? undefined : missingPodsDoubt(input, { kind: 'Service', namespace, name: service })
+    return isComplete || isMet
+      ? undefined
+      : missingPodsUncertainty(input, { kind: 'Service', namespace, name: service })
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
   // The reply to a forwarded query is unknown. A test that expects a Service or Pod still has a certain result: it
   // fails, because their addresses come from the cluster's own zone.
   if (outcome === 'forwarded') return namesObject ? undefined : 'the query is forwarded to a server outside the cluster'
   // The CoreDNS plugin k8s_gateway reads addresses from the status of objects. If it answered NXDOMAIN
-  // (`isDeniedByGateway`), the cause may be only that the manifests have no status.
-  return steps.some(isDeniedByGateway) && lacksStatus(input)
+  // (`isK8sGatewayNxdomain`), the cause may be only that the manifests have no status.
+  return steps.some(isK8sGatewayNxdomain) && lacksStatus(input)
     ? 'k8s_gateway takes addresses from the status of objects, which the files lack'
     : undefined
 }
@@ -90,7 +98,7 @@ function lacksStatus({ objects }: Input): boolean {
 }
 
 /** Returns a doubt if loading the files found no running Pod for the Service's selector (warning `CLI_NO_PODS`). */
-function missingPodsDoubt({ problems }: Input, service: ObjectRef): string | undefined {
+function missingPodsUncertainty({ problems }: Input, service: ObjectRef): string | undefined {
   return problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === printRef(service))
     ? `the Pods of ${printRef(service)} are not in the files; pass isComplete if there are none`
     : undefined
@@ -100,11 +108,16 @@ function missingPodsDoubt({ problems }: Input, service: ObjectRef): string | und
  * Runs one query through a temporary in-process DNS server with the Corefile `text`, and returns the steps of its
  * plugins.
  */
-async function traceQuery({ snapshot }: Input, text: string, name: string, type: string): Promise<QueryExplanation> {
-  const { server } = startClusterDns(snapshot, { text, fileName: 'Corefile' })
+async function traceQuery(
+  { snapshot }: Input,
+  corefile: string,
+  name: string,
+  type: string,
+): Promise<QueryExplanation> {
+  const { server } = createClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
   try {
     // The name gets a final dot, and an unknown type counts as A (1).
-    return await explainQuery(plainListener(server), queryOf(name.replace(/\.?$/, '.'), typeNumber(type) ?? 1))
+    return await explainQuery(plainDnsListener(server), queryOf(name.replace(/\.?$/, '.'), typeNumber(type) ?? 1))
   } finally {
     server.close()
   }

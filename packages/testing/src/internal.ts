@@ -1,9 +1,9 @@
 // Re-exports functions that are defined in `@kubewire/manifests/internal`. They may change in any release.
 export {
-  checkSize,
-  type FileValues,
+  checkManifestSize,
+  type FileFlags,
   isDirectory,
   loadFiles,
-  unreadable,
+  unreadablePathError,
   validateObject,
 } from '@kubewire/manifests/internal'

@@ -4,10 +4,10 @@
 import { type ExplainOptions, type IngressOptions, type Input, InputError } from '@kubewire/analysis'
 import {
   corefileOf,
-  findController,
-  isReadKind,
-  isUnreadable,
-  oncePer,
+  inferMainController,
+  isAnalysedKind,
+  isUnreadableInput,
+  memoizeByIdentity,
   otherCreationOrders,
   printConnections,
   printRoutes,
@@ -15,12 +15,12 @@ import {
 import { type DnsUnderTest, dnsOf } from '@kubewire/dns-core/testing'
 import type { PacketSetup } from '@kubewire/iptables-gen/testing'
 import { type KubeObject, type ObjectSource, printProblem, sortedObjects } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { controllerOptionsIn } from '@kubewire/manifests/internal'
 import { type IngressUnderTest, ingressOf } from '@kubewire/nginx-gen/testing'
-import { answerDoubt, servingDoubt } from './doubts.ts'
-import { readSource } from './read-source.ts'
-import { printNginx, printRules, printZones } from './snapshots.ts'
+import { dnsResultUncertainty, httpResultUncertainty } from './doubts.ts'
+import { readManifestSource } from './read-source.ts'
+import { printRules, printServerBlocks, printZones } from './snapshots.ts'
 
 /** Options of `loadCluster`: how to read the files, and settings of the cluster that the files do not describe. */
 export interface LoadOptions {
@@ -114,15 +114,15 @@ export function loadCluster(
   paths: string | URL | readonly (string | URL)[] | ObjectSource,
   options: LoadOptions = {},
 ): ClusterUnderTest {
-  const { input, environment } = readSource(paths, options)
+  const { input, environment } = readManifestSource(paths, options)
   // `environment` is set if the path is a kubewire.yaml. Its settings are defaults, which `options` override.
-  if (environment === undefined) return clusterOf(input, options)
+  if (environment === undefined) return buildClusterUnderTest(input, options)
   const { complete: isComplete = false, networks } = environment
-  return clusterOf(input, {
+  return buildClusterUnderTest(input, {
     isComplete,
     ...(networks?.pods && { podCidr: networks.pods.join() }),
-    ...definedOptions(options),
-    ingress: { ...controllerOptionsIn(environment), ...definedOptions(options.ingress) },
+    ...withoutUndefined(options),
+    ingress: { ...controllerOptionsIn(environment), ...withoutUndefined(options.ingress) },
   })
 }
 
@@ -130,29 +130,33 @@ export function loadCluster(
  * Builds the simulated cluster. Throws `InputError` if a manifest is unreadable or invalid, or if `options.node` is not
  * among the Nodes.
  */
-function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
+function buildClusterUnderTest(loadedInput: Input, options: LoadOptions): ClusterUnderTest {
   const input = options.podCidr
-    ? { ...loaded, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
-    : loaded
-  const rejected = input.problems.filter(
+    ? { ...loadedInput, podCidrs: options.podCidr.split(',').map((text) => text.trim()) }
+    : loadedInput
+  const fatalProblems = input.problems.filter(
     // `CLI_REFUSED` marks an object that fails API validation, and `CLI_UNKNOWN_FIELD` one with an unknown field.
-    (problem) => isUnreadable(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
+    (problem) => isUnreadableInput(problem) || ['CLI_REFUSED', 'CLI_UNKNOWN_FIELD'].includes(problem.code),
   )
-  if (rejected.length > 0) throw new InputError(rejected.map(printProblem).join('\n'))
+  if (fatalProblems.length > 0) throw new InputError(fatalProblems.map(printProblem).join('\n'))
   const { snapshot } = input
   const nodes = sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? '')
   const { node = nodes[0] ?? 'node-1' } = options
   if (nodes.length > 0 && !nodes.includes(node))
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
-  // `isReadKind` keeps the kinds that are simulated. It checks the API group too, so a Knative Service is dropped.
-  const objects = input.objects.filter(isReadKind)
+  // `isAnalysedKind` keeps the kinds that are simulated. It checks the API group too, so a Knative Service is dropped.
+  const objects = input.objects.filter(isAnalysedKind)
   const { corefile = corefileOf(snapshot).text } = options
   // If the test names an ingress class, the simulation assumes that no other ingress controller serves the same hosts.
   const isClassGiven = options.ingress?.ingressClass !== undefined
   // Builds the simulated ingress controller, once for each argument. The argument is `input`, or a copy of it whose
   // objects have other creation times (see `inOtherOrders` below).
-  const controllerOf = oncePer((variant: Input) =>
-    ingressOf(variant.objects.filter(isReadKind), findController(input, options.ingress).options, isClassGiven),
+  const controllerOf = memoizeByIdentity((variant: Input) =>
+    ingressOf(
+      variant.objects.filter(isAnalysedKind),
+      inferMainController(input, options.ingress).options,
+      isClassGiven,
+    ),
   )
   const controller = controllerOf(input)
   const isComplete = options.isComplete === true
@@ -164,8 +168,8 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(controllerOf),
     // `doubt` (for HTTP) and `doubtAbout` (for DNS) return a reason if the manifests do not determine the result, for
     // example because they lack a Service's Pods. The matcher then throws.
-    doubt: (request, trace, isServed) => servingDoubt(input, options, controller, request, trace, isServed),
-    doubtAbout: (query, assertion) => answerDoubt(input, corefile, isComplete, query, assertion),
+    doubt: (request, trace, isServed) => httpResultUncertainty(input, options, controller, request, trace, isServed),
+    doubtAbout: (query, assertion) => dnsResultUncertainty(input, corefile, isComplete, query, assertion),
     input,
     objects,
     node,
@@ -180,6 +184,6 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     zone: () => printZones(input, corefile),
     routes: () => printRoutes(input, options.ingress),
     connections: () => printConnections(input, { isComplete }),
-    nginxConfig: ({ host } = {}) => printNginx(controller.model, host),
+    nginxConfig: ({ host } = {}) => printServerBlocks(controller.model, host),
   }
 }

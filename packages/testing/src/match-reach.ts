@@ -51,10 +51,10 @@ export function toRequireLogin(cluster: ClusterUnderTest, url: string, options: 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (hasOtherKeys(options, ['from', 'method', 'headers']))
     throw new Error(`expected a URL and { from, method, headers }, found ${quoteFound([url, options])}`)
-  const { login, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
+  const { authentication, diagnosis } = explainAuth(cluster.input, { ...options, to: url }, cluster.explainOptions)
   const diagnosisText = printDiagnosis(diagnosis).trimEnd()
-  if (login === 'unknown') throw new Error(`whether it needs a login is not known: ${diagnosisText}`)
-  const pass = login === 'required'
+  if (authentication === 'unknown') throw new Error(`whether it needs a login is not known: ${diagnosisText}`)
+  const pass = authentication === 'required'
   return { pass, message: () => `expected ${pass ? 'no' : 'a'} login; without credentials, found ${diagnosisText}` }
 }
 

@@ -3,9 +3,9 @@
 
 import { existsSync } from 'node:fs'
 import { InputError, readManifests } from '@kubewire/analysis'
-import { builtInVersions } from '@kubewire/analysis/internal'
+import { builtInApiVersions } from '@kubewire/analysis/internal'
 import { type ObjectSource, printProblem, quoteFound } from '@kubewire/kube-model'
-import { receivedObjects, sourceItems, typedObject } from '@kubewire/kube-model/internal'
+import { flattenSource, normalizeObjects, objectWithListKind } from '@kubewire/kube-model/internal'
 import { decodeText } from '@kubewire/kube-model/manifest'
 import type { ManifestOptions } from '@kubewire/manifests'
 import { loadPaths, validateObject } from '@kubewire/manifests/internal'
@@ -17,7 +17,7 @@ import { loadPaths, validateObject } from '@kubewire/manifests/internal'
  * also the environment that was selected from that file
  * @throws InputError when paths are mixed with other input, an object is malformed, or nothing is found
  */
-export function readSource(source: unknown, options: ManifestOptions): ReturnType<typeof loadPaths> {
+export function readManifestSource(source: unknown, options: ManifestOptions): ReturnType<typeof loadPaths> {
   const parts = flatten(source, [])
   if (parts.every(isPath)) return loadPaths(parts, options)
   const path = parts.find(isPath)
@@ -76,16 +76,16 @@ function manifestFiles(parts: readonly unknown[]): readonly { readonly name: str
  * @kubernetes/client-node into strings. Throws `InputError` for a malformed object, such as one without a kind.
  */
 function printObjects(source: ObjectSource): string {
-  // `sourceItems` unpacks lists such as a ServiceList, and `typedObject` gives an item without a kind that of its list.
-  // `receivedObjects` normalizes the results and reports the unusable ones.
-  const { items, problems: sourceProblems } = sourceItems(source)
-  const { objects, problems } = receivedObjects(items.map(typedObject))
+  // `flattenSource` unpacks lists such as a ServiceList, and `objectWithListKind` gives an item without a kind that of its list.
+  // `normalizeObjects` normalizes the results and reports the unusable ones.
+  const { items, problems: sourceProblems } = flattenSource(source)
+  const { objects, problems } = normalizeObjects(items.map(objectWithListKind))
   const errors = [...sourceProblems, ...problems].filter(({ severity }) => severity === 'error')
   if (errors.length > 0) throw new InputError(errors.map(printProblem).join('\n'))
   return objects
     .map((object) =>
       // The items of a client-node list have no `apiVersion`, so use the current version of their kind.
-      JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
+      JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInApiVersions.get(object.kind ?? '') }),
     )
     .join('\n')
 }

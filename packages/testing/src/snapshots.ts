@@ -5,7 +5,7 @@
 // `input.snapshot` is unrelated to snapshot tests: it holds the cluster's objects, indexed by kind and name.
 
 import { ArgumentError, type Input } from '@kubewire/analysis'
-import { forwardZones, isReadKind, proxyOptionsOf, startClusterDns } from '@kubewire/analysis/internal'
+import { createClusterDns, forwardLookupZones, isAnalysedKind, proxyOptionsOf } from '@kubewire/analysis/internal'
 import { printZone } from '@kubewire/dns-core'
 import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { type IpFamily, keyOf } from '@kubewire/kube-model'
@@ -25,9 +25,9 @@ export function printRules(input: Input, node: string, family: IpFamily): string
 export function printZones(input: Input, corefile: string): string {
   const { snapshot } = input
   // The zones are read from a temporary in-process DNS server.
-  const { server } = startClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
+  const { server } = createClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
   try {
-    const text = forwardZones(server).map(printZone).join('\n')
+    const text = forwardLookupZones(server).map(printZone).join('\n')
     return replaceAssumedAddresses(text.replaceAll(/(\sSOA\s+\S+\s+\S+\s+)\d+/g, '$1<serial>'), input)
   } finally {
     server.close()
@@ -38,16 +38,16 @@ export function printZones(input: Input, corefile: string): string {
  * Returns the `server` blocks of nginx.conf for one host, or for all hosts if `host` is `undefined`. Throws
  * `ArgumentError` for an unknown host. `model` is the ingress controller's configuration, before it is rendered.
  */
-export function printNginx(model: Model, host: string | undefined): string {
+export function printServerBlocks(model: Model, host: string | undefined): string {
   const hosts = model.servers.map((server) => server.host)
   if (host !== undefined && !hosts.includes(host))
     throw new ArgumentError(
       `expected a host among ${hosts.join(', ')}, found ${host}; routes() shows Gateway API routes and other classes`,
     )
-  const wanted = host === undefined ? hosts : [host]
+  const selectedHosts = host === undefined ? hosts : [host]
   const servers = renderConfig(model)
     .flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
-    .filter((node) => serverNameWords(node).some((name) => wanted.includes(name)))
+    .filter((node) => serverNameWords(node).some((name) => selectedHosts.includes(name)))
   return printConfig(servers)
 }
 
@@ -65,9 +65,9 @@ function serverNameWords(node: ReturnType<typeof renderConfig>[number]): readonl
  */
 function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
-  // Derives the simulation's Pods from the Pod and workload manifests. `isReadKind` keeps the kinds that are simulated,
+  // Derives the simulation's Pods from the Pod and workload manifests. `isAnalysedKind` keeps the kinds that are simulated,
   // and `appliedObjects` adds defaults and drops duplicates, as `kubectl apply` would.
-  const pods = assumedPods(appliedObjects(objects.filter(isReadKind)))
+  const pods = assumedPods(appliedObjects(objects.filter(isAnalysedKind)))
   for (const pod of pods.filter(({ isAddressAssumed }) => isAddressAssumed))
     for (const ip of [pod.ipv4, pod.ipv6]) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
   // Loading the manifests reports `CLI_ASSUMED_ADDRESS` for each Service whose cluster IP is assumed.

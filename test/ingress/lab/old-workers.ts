@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect as connectHttp2 } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
-import { nginxVersionOf } from '../../../apps/ingress-ts/src/nginx/nginx-process.ts'
+import { detectNginxVersion } from '../../../apps/ingress-ts/src/nginx/nginx-process.ts'
 import { open } from './gateways.ts'
 import { settle } from './isolation.ts'
 import { get, type Lab, until } from './lab.ts'
@@ -36,7 +36,7 @@ export const oldWorkerScenarios = {
   },
 
   'an HTTP/2 connection that begins in an old worker gets GOAWAY, and at most its first answer': async (lab: Lab) => {
-    const isRefused = (await nginxVersionOf('nginx')).localeCompare('1.27.1', 'en', { numeric: true }) >= 0
+    const isRefused = (await detectNginxVersion('nginx')).localeCompare('1.27.1', 'en', { numeric: true }) >= 0
     for (const servername of hosts) {
       const socket = await connectBeforeBlock(lab, 443)
       const client = connectHttp2(`https://${servername}`, {

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { text } from 'node:stream/consumers'
-import { createDataPush } from '../../../apps/ingress-ts/src/nginx/data-push.ts'
+import { createControlClient } from '../../../apps/ingress-ts/src/nginx/data-push.ts'
 import { makePair } from '../../deploy/canaries.ts'
 import { createRandom } from '../random-world.ts'
 import { podPort } from './gateways.ts'
@@ -193,7 +193,7 @@ export const routeDataScenarios = {
   'a route whose data is missing denies': async (lab: Lab) => {
     const route = { class: '@route-variables', set: [], data: 'Smissing' }
     const entry = { kind: 'host', name: 'lost.test', prefix: { '/': 0 }, longest: 1, routes: [route] }
-    const push = createDataPush({ path: lab.socketPath, token: lab.token() })
+    const push = createControlClient({ path: lab.socketPath, token: lab.token() })
     await push.takeOver()
     await push.pushChange({
       backends: {},

@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { workersOf } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
+import { listWorkers } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
 import { makePair } from '../../deploy/canaries.ts'
 import { podPort, streamService } from './gateways.ts'
 import { settle } from './isolation.ts'
@@ -235,7 +235,7 @@ async function activeConnections(lab: Lab) {
 async function fillLimit(lab: Lab, name: string) {
   const host = `${name}.victim.test`
   await settle(lab, app(name, { 'limit-connections': '2' }))
-  const [{ pid }] = workersOf(masterOf(lab)).filter(({ isExiting }) => !isExiting)
+  const [{ pid }] = listWorkers(masterOf(lab)).filter(({ isExiting }) => !isExiting)
   const old = await webSocket(host)
   await settle(lab)
   const current = await webSocket(host)
@@ -258,7 +258,7 @@ export const sessionScenarios = {
     const { host, pid, current } = await fillLimit(lab, 'crash')
     process.kill(pid, 'SIGKILL')
     await assertOnePlaceIsFree(host, current)
-    await until(() => workersOf(masterOf(lab)).length, 1)
+    await until(() => listWorkers(masterOf(lab)).length, 1)
     // The request for the status page.
     await until(() => activeConnections(lab), 1)
   },
@@ -334,7 +334,7 @@ export const sessionScenarios = {
     const session = await webSocket('timed.victim.test')
     lab.apply(app('timed', { 'denylist-source-range': stays }))
     await until(() => get('timed.victim.test'), '403')
-    await until(() => workersOf(masterOf(lab)).length, 1)
+    await until(() => listWorkers(masterOf(lab)).length, 1)
     await afterMoreChecks()
     assert.ok(await session())
     lab.configure({ 'worker-shutdown-timeout': '1s' })

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
-import { workersOf } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
+import { listWorkers } from '../../../apps/ingress-ts/src/nginx/running-nginx.ts'
 import { createRandom } from '../random-world.ts'
 import {
   exchange,
@@ -157,7 +157,7 @@ export const withoutReloadScenarios = {
     }
     await lab.synced()
     const { pid } = (await progress(lab)).streams
-    await until(() => workersOf(pid).filter(({ isExiting }) => !isExiting).length, 1)
+    await until(() => listWorkers(pid).filter(({ isExiting }) => !isExiting).length, 1)
     const seen = new Set()
     for (const [at, list] of lists.entries()) {
       const keys = Object.entries(list).filter(([, ranges]) => ranges.length > 0)

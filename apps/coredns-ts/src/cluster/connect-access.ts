@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { type ConnectClusterOptions, connectCluster, type Log } from '@kubewire/daemon-kit'
-import { apiServerHost, clientIdentity } from '@kubewire/daemon-kit/internal'
+import { apiClientOptions, apiServerHost } from '@kubewire/daemon-kit/internal'
 import type { ClusterAccess, MetricsPort } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
 import { version } from '../version.ts'
@@ -22,8 +22,8 @@ export async function connectToApiServer(
   // Report a missing kubeconfig in the words of Go's os.Stat, as CoreDNS does.
   if (clientOptions.kubeconfig !== undefined && !existsSync(clientOptions.kubeconfig))
     throw new Error(`stat ${clientOptions.kubeconfig}: no such file or directory`)
-  // `clientIdentity` sets the User-Agent, and logs the API server's warnings.
-  const cluster = await connectCluster({ ...clientOptions, ...clientIdentity('coredns-ts', version, log) })
+  // `apiClientOptions` sets the User-Agent, and logs the API server's warnings.
+  const cluster = await connectCluster({ ...clientOptions, ...apiClientOptions('coredns-ts', version, log) })
   return meterCluster(cluster, { limits: access, host: await apiServerHost(clientOptions), metrics })
 }
 

@@ -21,34 +21,37 @@ const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
  */
 export async function connectPlugins(
   plans: readonly ServerPlan[],
-  clusters: ClusterLease,
+  clusterLease: ClusterLease,
 ): Promise<Required<Pick<Ports, 'sharedIndex' | 'watchObjects'>>> {
   // Each plugin that reads the cluster, with its server block and its API server settings.
   const clusterPlugins = plans.flatMap((plan) =>
     plan.plugins.flatMap((plugin) => {
       // The plugin's own block comes first, so that its `kubernetes` plugin is preferred to those of other blocks.
-      const access = accessOf(plugin, [plan, ...plans])
+      const access = clusterAccessOf(plugin, [plan, ...plans])
       return access === undefined ? [] : [{ name: plugin.definition.name, block: plan.facts, access }]
     }),
   )
   for (const { name, access } of clusterPlugins) {
-    await clusters.connect(access).catch((cause: unknown) => {
+    await clusterLease.connect(access).catch((cause: unknown) => {
       throw new Error(`plugin/${name}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
     })
   }
   return {
     // Gives a `kubernetes` plugin the index of Services and endpoints from which it answers queries.
-    sharedIndex: clusters.sharedIndex,
+    sharedIndex: clusterLease.sharedIndex,
     // Sends the objects of `resource` to `sink`, for any other plugin. `reader` identifies that plugin and its block.
     watchObjects(resource, sink, reader) {
       const clusterPlugin = clusterPlugins.find(({ name, block }) => name === reader.name && block === reader.block)
-      return clusters.watchObjects(clusterPlugin?.access ?? defaultAccess, resource, sink)
+      return clusterLease.watchObjects(clusterPlugin?.access ?? defaultAccess, resource, sink)
     },
   }
 }
 
 /** Returns a plugin's API server settings, or `undefined` if it does not read the cluster. */
-function accessOf({ definition, config }: PlannedPlugin, plans: readonly ServerPlan[]): ClusterAccess | undefined {
+function clusterAccessOf(
+  { definition, config }: PlannedPlugin,
+  plans: readonly ServerPlan[],
+): ClusterAccess | undefined {
   if (definition.name === 'kubernetes') return (config as KubernetesConfig).watch.access
   // Any other plugin that reads the cluster says so through `connection`, which may name a kubeconfig.
   const connection = definition.connection?.(config)
@@ -59,6 +62,8 @@ function accessOf({ definition, config }: PlannedPlugin, plans: readonly ServerP
 
 /** Returns the API server settings of the first `kubernetes` plugin in these server blocks. */
 function kubernetesAccess(plans: readonly ServerPlan[]): ClusterAccess | undefined {
-  const found = plans.flatMap(({ plugins }) => plugins).find(({ definition }) => definition.name === 'kubernetes')
-  return (found?.config as KubernetesConfig | undefined)?.watch.access
+  const kubernetesPlugin = plans
+    .flatMap(({ plugins }) => plugins)
+    .find(({ definition }) => definition.name === 'kubernetes')
+  return (kubernetesPlugin?.config as KubernetesConfig | undefined)?.watch.access
 }

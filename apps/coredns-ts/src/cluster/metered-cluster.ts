@@ -22,7 +22,7 @@ const clientDefaults = { perSecond: 5, burst: 10 }
  * `cluster.request`, are neither limited nor counted.
  */
 export function meterCluster(cluster: Cluster, options: MeterOptions): Cluster {
-  const send = createSender(options)
+  const send = createLimitedSender(options)
   return {
     ...cluster,
     source<T extends KubeObject>(...args: Parameters<Cluster['source']>): ResourceSource<T> {
@@ -38,13 +38,13 @@ export function meterCluster(cluster: Cluster, options: MeterOptions): Cluster {
 }
 
 /** Returns a function that runs a request once the rate limit and `maxInflight` allow it, and records its metrics. */
-function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => Promise<T>) => Promise<T> {
+function createLimitedSender({ limits, host, metrics }: MeterOptions): <T>(run: () => Promise<T>) => Promise<T> {
   const bucket = rateLimiters.bucket<string>({
     perSecond: limits.qps > 0 ? limits.qps : clientDefaults.perSecond,
     burst: limits.burst > 0 ? limits.burst : clientDefaults.burst,
   })
   // Each request in flight has one of the `maxInflight` slots. These are the requests that wait for one.
-  const waiting: (() => void)[] = []
+  const slotWaiters: (() => void)[] = []
   let inFlight = 0
   const acquireTokenAndSlot = async (): Promise<void> => {
     // `when` reserves a token and returns how long to wait for it. Its argument, a work queue key, is unused here.
@@ -52,11 +52,11 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
     const hasFreeSlot = limits.maxInflight === 0 || inFlight < limits.maxInflight
     if (hasFreeSlot) inFlight++
-    else await new Promise<void>((resolve) => waiting.push(resolve))
+    else await new Promise<void>((resolve) => slotWaiters.push(resolve))
   }
   // A finishing request passes its slot directly to the next waiter, so that a new request cannot overtake the queue.
   const releaseSlot = (): void => {
-    const next = waiting.shift()
+    const next = slotWaiters.shift()
     if (next === undefined) inFlight--
     else next()
   }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { shareClusters } from './shared-clusters.ts'
+import { createClusterLeaser } from './shared-clusters.ts'
 
 const everything = { labelSelector: '', fieldSelector: '' }
 const request = { access: { endpoint: 'http://192.0.2.1' }, kinds: { Service: everything }, startupTimeoutMs: 5000 }
@@ -13,7 +13,10 @@ function daemon() {
     open[kind]++
     return { close: async () => void open[kind]-- }
   }
-  const lease = shareClusters({ connect: async () => opened('connections'), watch: () => opened('watches') })
+  const lease = createClusterLeaser({
+    connect: async () => opened('connections'),
+    watchIntoIndex: () => opened('watches'),
+  })
   const load = async (wanted = request, keepsZones = false) => {
     const clusters = lease()
     await clusters.connect(wanted.access)
@@ -95,7 +98,7 @@ it('shares the watch of a resource among plugins, and closes it when the last on
     close,
     subscribe: (sink) => sinks.add(sink) && (() => sinks.delete(sink)),
   }))
-  const lease = shareClusters({ connect: async () => ({}), watchObjects })()
+  const lease = createClusterLeaser({ connect: async () => ({}), watchObjects })()
   await lease.connect(request.access)
   const use = (namespace) => lease.watchObjects(request.access, { kind: 'Service', namespace }, {})
   expect([use('a'), use('a')].map((user) => user.close() ?? close.mock.calls.length)).toEqual([0, 1])

@@ -11,7 +11,7 @@ import type { ObjectWatch, PluginObjectSink, PluginResource } from './watch-obje
 /** Factories for connections and watches. `C` is the type of a connection. */
 export interface ClusterFactories<C> {
   connect(access: ClusterAccess): Promise<C>
-  watch(cluster: C, request: WatchRequest, index: ZoneIndex): { close(): void }
+  watchIntoIndex(cluster: C, request: WatchRequest, index: ZoneIndex): { close(): void }
   watchObjects(cluster: C, resource: PluginResource): ObjectWatch
 }
 
@@ -31,13 +31,13 @@ export interface ClusterLease extends Required<Pick<Ports, 'sharedIndex'>> {
   close(): Promise<void>
 }
 
-type Listener = Parameters<ZoneIndex['onChange']>[0]
+type IndexChangeListener = Parameters<ZoneIndex['onChange']>[0]
 
 interface SharedIndex {
   readonly index: ZoneIndex
   readonly watch: { close(): void }
   /** The change listeners, in one array for each plugin that uses the index. */
-  readonly listenerLists: Set<Listener[]>
+  readonly listenerLists: Set<IndexChangeListener[]>
 }
 
 interface Connection<C> {
@@ -45,11 +45,11 @@ interface Connection<C> {
   readonly cluster: C
   readonly indexes: Map<string, SharedIndex>
   readonly objectWatches: Map<string, ObjectWatch>
-  leases: number
+  leaseCount: number
 }
 
 /** Returns a function that opens a new lease. Calls to `connect` must not overlap, even on different leases. */
-export function shareClusters<C extends { close(): Promise<void> }>(
+export function createClusterLeaser<C extends { close(): Promise<void> }>(
   factories: ClusterFactories<C>,
 ): () => ClusterLease {
   // All open connections, keyed by access settings and credentials.
@@ -72,23 +72,24 @@ function openLease<C extends { close(): Promise<void> }>(
   return {
     async connect(access) {
       if (leasedConnections.has(JSON.stringify(access))) return
-      const key = JSON.stringify([access, credentialsOf(access)])
+      const key = JSON.stringify([access, readCredentialFiles(access)])
       const connection = connections.get(key) ?? {
         key,
         cluster: await factories.connect(access),
         indexes: new Map(),
         objectWatches: new Map(),
-        leases: 0,
+        leaseCount: 0,
       }
-      connection.leases++
+      connection.leaseCount++
       connections.set(key, connection)
       leasedConnections.set(JSON.stringify(access), connection)
     },
-    sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
-    watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
+    sharedIndex: (request, keepsZones) =>
+      acquireSharedIndex(connectionOf(request.access), request, keepsZones, factories),
+    watchObjects: (access, resource, sink) => subscribeToObjects(connectionOf(access), resource, sink, factories),
     async close() {
-      for (const connection of leasedConnections.values()) connection.leases--
-      const unused = [...leasedConnections.values()].filter(({ leases }) => leases === 0)
+      for (const connection of leasedConnections.values()) connection.leaseCount--
+      const unused = [...leasedConnections.values()].filter(({ leaseCount }) => leaseCount === 0)
       leasedConnections.clear()
       for (const { key } of unused) connections.delete(key)
       await Promise.all(unused.map(({ cluster }) => cluster.close()))
@@ -100,7 +101,7 @@ function openLease<C extends { close(): Promise<void> }>(
  * Returns the connection's zone index for this request, and starts its watch if no other plugin uses the index yet.
  * `keepsZones` says whether the index stores the topology zones of endpoints.
  */
-function useIndex<C>(
+function acquireSharedIndex<C>(
   { cluster, indexes }: Connection<C>,
   request: WatchRequest,
   keepsZones: boolean,
@@ -109,14 +110,14 @@ function useIndex<C>(
   const key = JSON.stringify([request.kinds, keepsZones])
   const start = (): SharedIndex => {
     const index = createZoneIndex({ keepsZones })
-    const listenerLists = new Set<Listener[]>()
+    const listenerLists = new Set<IndexChangeListener[]>()
     index.onChange((changed) => {
       for (const listeners of listenerLists) for (const listener of listeners) listener(changed)
     })
-    return { index, listenerLists, watch: factories.watch(cluster, request, index) }
+    return { index, listenerLists, watch: factories.watchIntoIndex(cluster, request, index) }
   }
   const shared = indexes.get(key) ?? start()
-  const listeners: Listener[] = []
+  const listeners: IndexChangeListener[] = []
   indexes.set(key, shared)
   shared.listenerLists.add(listeners)
   return {
@@ -135,7 +136,7 @@ function useIndex<C>(
 /**
  * Subscribes `sink` to the connection's watch of a resource, and starts the watch if the sink is its first subscriber.
  */
-function useObjects<C>(
+function subscribeToObjects<C>(
   { cluster, objectWatches }: Connection<C>,
   resource: PluginResource,
   sink: PluginObjectSink,
@@ -161,15 +162,15 @@ function useObjects<C>(
  * Returns the contents of the kubeconfig and certificate files, which a connection reads only once. They are part of
  * the connection's key, so a reload reconnects after one of them has changed.
  */
-function credentialsOf({ kubeconfig, tls }: ClusterAccess): readonly string[] {
-  if (kubeconfig === undefined) return Object.values(tls ?? {}).map(textOf)
-  const text = textOf(kubeconfig.file)
+function readCredentialFiles({ kubeconfig, tls }: ClusterAccess): readonly string[] {
+  if (kubeconfig === undefined) return Object.values(tls ?? {}).map(readTextOrEmpty)
+  const text = readTextOrEmpty(kubeconfig.file)
   // Find the certificate and key paths that the kubeconfig refers to, in YAML or JSON.
   const files = text.match(/(?<=(?:certificate-authority|client-certificate|client-key)"?: *["']?)[^\s"',}]+/g) ?? []
-  return [text, ...files.map((file) => textOf(resolve(dirname(kubeconfig.file), file)))]
+  return [text, ...files.map((file) => readTextOrEmpty(resolve(dirname(kubeconfig.file), file)))]
 }
 
-function textOf(path: string): string {
+function readTextOrEmpty(path: string): string {
   try {
     // The text is only compared, and latin1 preserves every byte.
     return readFileSync(path, 'latin1')

@@ -3,7 +3,7 @@
 // object keys, to detect deletions after a relist. Used by server/process-services.ts.
 
 import type { Log } from '@kubewire/daemon-kit'
-import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
+import { pagedListOptions, reportWatchFailures } from '@kubewire/daemon-kit/internal'
 import {
   type ErrorBoundary,
   type MetricsPort,
@@ -71,7 +71,7 @@ function watchKind(
   onSynced: () => void,
 ): Subscription {
   const { labelSelector = '', fieldSelector = '' } = request.kinds[kind] ?? {}
-  const selected = cluster.source<KubeObject>(resources[kind] as Resource<KubeObject>, {
+  const selectedSource = cluster.source<KubeObject>(resources[kind] as Resource<KubeObject>, {
     ...(labelSelector === '' ? {} : { labelSelector }),
     ...(fieldSelector === '' ? {} : { fieldSelector }),
   })
@@ -102,13 +102,13 @@ function watchKind(
     // A change without an `object` deletes the object from the index.
     if (identity !== undefined) index.apply({ kind, ...identity }, Date.now())
   }
-  const { source, onError } = reportWatchFailures(selected, {
+  const { source, onError } = reportWatchFailures(selectedSource, {
     failed: ({ message }, fix) =>
       log.warn(`plugin/kubernetes: failed to watch ${kind}, retrying: ${message}${fix ? `; ${fix}` : ''}`),
     recovered: () => log.info(`plugin/kubernetes: watching ${kind} again`),
   })
-  // `compressedList` selects a paged list, because older API servers do not compress a streamed one.
-  return watchResource(source, { ...compressedList, onError }).subscribe((event) => {
+  // `pagedListOptions` selects a paged list, because older API servers do not compress a streamed one.
+  return watchResource(source, { ...pagedListOptions, onError }).subscribe((event) => {
     switch (event.type) {
       // A list is reported as `init`, one `initApply` per object, and `initDone`. The other events come from the watch.
       case 'init':

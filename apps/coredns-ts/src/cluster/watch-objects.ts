@@ -3,7 +3,7 @@
 // without a new list request.
 
 import type { Log } from '@kubewire/daemon-kit'
-import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
+import { pagedListOptions, reportWatchFailures } from '@kubewire/daemon-kit/internal'
 import type { Ports } from '@kubewire/dns-core'
 import { type Cluster, type ResourceSource, WatchError, watchResource } from '@kubewire/informer'
 import { type KubeObject, keyOf } from '@kubewire/kube-model'
@@ -50,14 +50,14 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     for (const sink of sinks) sink.markSynced()
   }
   // Wraps the source to log its failures and recoveries. `fix` is an optional hint for the operator.
-  const reporting = reportWatchFailures(sourceOf(cluster, resource), {
+  const failureReporter = reportWatchFailures(createMultiVersionSource(cluster, resource), {
     failed: ({ message }, fix) =>
       log.warn(`failed to watch ${resource.kind} for a plugin, retrying: ${message}${fix ? `; ${fix}` : ''}`),
     recovered: () => log.info(`watching ${resource.kind} for a plugin again`),
   })
   const onError = (error: WatchError): void => {
     if (!isNotFound(error)) {
-      reporting.onError(error)
+      failureReporter.onError(error)
       hasFailed = true
       for (const sink of sinks) sink.markFailed?.()
     } else if (!hasSynced) {
@@ -65,7 +65,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
       markSynced()
     }
   }
-  const subscription = watchResource(reporting.source, { ...compressedList, onError }).subscribe((event) => {
+  const subscription = watchResource(failureReporter.source, { ...pagedListOptions, onError }).subscribe((event) => {
     switch (event.type) {
       // A list is reported as `init`, one `initApply` per object, and `initDone`.
       case 'init':
@@ -110,7 +110,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
  * Returns a source that tries the resource's API versions in order on every request, and uses the first that does not
  * return 404.
  */
-function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<KubeObject> {
+function createMultiVersionSource(cluster: Cluster, resource: PluginResource): ResourceSource<KubeObject> {
   const { kind, group, plural, namespace, labelSelector, trim } = resource
   const scope = { ...(namespace && { namespace }), ...(labelSelector && { labelSelector }) }
   // A plugin may supply `trim`, which reduces each object before it is cached, to save memory.
@@ -120,7 +120,7 @@ function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<Ku
       scope,
     ),
   )
-  const send = async <T>(request: (source: ResourceSource<KubeObject>) => Promise<T>): Promise<T> => {
+  const tryEachVersion = async <T>(request: (source: ResourceSource<KubeObject>) => Promise<T>): Promise<T> => {
     let notFoundError: unknown
     for (const source of sources) {
       try {
@@ -133,8 +133,8 @@ function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<Ku
     throw notFoundError
   }
   return {
-    list: (options, signal) => send((source) => source.list(options, signal)),
-    watch: (options, signal) => send((source) => source.watch(options, signal)),
+    list: (options, signal) => tryEachVersion((source) => source.list(options, signal)),
+    watch: (options, signal) => tryEachVersion((source) => source.watch(options, signal)),
   }
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { processEnvironment, readCorefile } from './corefile-files.ts'
+import { processEnvAndFiles, readCorefile } from './corefile-files.ts'
 
 describe('reading a Corefile and its imports', () => {
   const dir = mkdtempSync(join(tmpdir(), 'corefile-'))
@@ -13,7 +13,7 @@ describe('reading a Corefile and its imports', () => {
 
   it('expands globs relative to the importing file, sorted by name and including hidden files', () => {
     const read = (pattern: string): string[] =>
-      processEnvironment.files.read(pattern, join(dir, 'Corefile')).map(({ text }) => text)
+      processEnvAndFiles.files.read(pattern, join(dir, 'Corefile')).map(({ text }) => text)
     expect(read('custom/*.server')).toEqual(['.hidden.server', 'a.server', 'b.server'])
     expect(read('custom/?.override')).toEqual(['c.override'])
     expect(read('custom/none*')).toEqual([])
@@ -22,7 +22,7 @@ describe('reading a Corefile and its imports', () => {
   })
 
   it('throws for an unreadable import, but not for a matched directory or a glob without matches', () => {
-    const read = (pattern) => processEnvironment.files.read(pattern, join(dir, 'Corefile'))
+    const read = (pattern) => processEnvAndFiles.files.read(pattern, join(dir, 'Corefile'))
     symlinkSync('loop', join(dir, 'loop'))
     for (const pattern of ['loop', 'lo*', 'loop/*']) expect(() => read(pattern)).toThrow(join(dir, 'loop'))
     expect([read('cust*'), read('none/*')]).toEqual([[], []])

@@ -38,7 +38,7 @@ export function readCorefile(path: string | CorefileText, defaultPort: number): 
  * Resolves `{$VAR}` and `import` for the Corefile parser. `files.read` returns the files that an `import` pattern
  * matches. It throws on a read error such as EACCES.
  */
-export const processEnvironment: CorefileSurroundings = {
+export const processEnvAndFiles: CorefileSurroundings = {
   environment: (name) => process.env[name],
   files: {
     read(pattern, importingFile) {
@@ -66,22 +66,22 @@ export const processEnvironment: CorefileSurroundings = {
  */
 function expandGlob(path: string): string[] {
   if (!/[*?]/.test(path)) return [path]
-  return expandGlob(dirname(path)).flatMap((directory) => matchesIn(directory, basename(path)))
+  return expandGlob(dirname(path)).flatMap((directory) => listMatchingPaths(directory, basename(path)))
 }
 
-function matchesIn(directoryPath: string, pattern: string): string[] {
+function listMatchingPaths(directoryPath: string, pattern: string): string[] {
   const escaped = pattern
     .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
     .replaceAll('*', '[^/]*')
     .replaceAll('?', '[^/]')
   const expression = new RegExp(`^${escaped}$`)
-  return namesIn(directoryPath)
+  return listDirectoryNames(directoryPath)
     .filter((name) => expression.test(name))
     .sort()
     .map((name) => join(directoryPath, name))
 }
 
-function namesIn(directoryPath: string): string[] {
+function listDirectoryNames(directoryPath: string): string[] {
   try {
     return readdirSync(directoryPath)
   } catch (cause) {

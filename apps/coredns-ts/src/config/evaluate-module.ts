@@ -11,7 +11,7 @@ import { compileFunction, runInNewContext } from 'node:vm'
 /** A module that is loading or has loaded. */
 export interface EvaluatedModule {
   /** The module's default export. Rejects if the module throws, or has not finished loading by the deadline. */
-  readonly value: Promise<unknown>
+  readonly defaultExport: Promise<unknown>
   /**
    * Cancels the timers that the module started with `setTimeout` and `setInterval`. Has no effect on a module that was
    * loaded with `import()`.
@@ -21,14 +21,14 @@ export interface EvaluatedModule {
 
 type Timers = Record<'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval', unknown>
 /** A module that was compiled as a function. Calling it runs the module, which stores its export in `exported`. */
-type Body = (exported: { default?: unknown }) => Promise<void>
+type CompiledModule = (exported: { default?: unknown }) => Promise<void>
 
 /**
  * Starts evaluating `text`, the contents of `file`. `hash` identifies this version of the file, so that `import()` does
  * not return an older one from its cache.
  */
 export function evaluateModule(file: string, text: string, hash: string, deadlineMs: number): EvaluatedModule {
-  const { timers, close } = createTimers()
+  const { timers, close } = createTrackedTimers()
   const run = async (): Promise<unknown> => {
     const body = compileBody(file, text, timers)
     if (body === undefined) return importDefault(file, hash)
@@ -41,14 +41,14 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
   const timedOut = new Promise<never>((_resolve, reject) => {
     deadline = setTimeout(() => reject(new Error(`it did not finish loading within ${deadlineMs / 1000}s`)), deadlineMs)
   })
-  return { value: Promise.race([run(), timedOut]).finally(() => clearTimeout(deadline)), close }
+  return { defaultExport: Promise.race([run(), timedOut]).finally(() => clearTimeout(deadline)), close }
 }
 
 /**
  * Compiles the module as a function body. Returns `undefined` if it needs `import()`: its default export is missing or
  * a named declaration, it has other module syntax, or it has a syntax error that `import()` reports better.
  */
-function compileBody(file: string, text: string, timers: Timers): Body | undefined {
+function compileBody(file: string, text: string, timers: Timers): CompiledModule | undefined {
   // Matches `export default`, except before a named function or class, whose name the rest of the module may use.
   const exportDefault = /^[ \t]*export[ \t]+default\b(?!\s+(?:async\s+)?(?:function\s*\*?|class)\s*[\w$])/m
   const hasOneDefaultExport = text.match(/\bexport\s+default\b/g)?.length === 1 && exportDefault.test(text)
@@ -60,7 +60,7 @@ function compileBody(file: string, text: string, timers: Timers): Body | undefin
     const source = `return async function (__exported) { 'use strict'; ${body}\n}`
     // The parameters of this outer function shadow the global timer functions inside the module.
     const bindTimers = compileFunction(source, Object.keys(timers), { filename: resolve(file) })
-    return bindTimers(...Object.values(timers)) as Body
+    return bindTimers(...Object.values(timers)) as CompiledModule
   } catch {
     // Static imports and named exports are syntax errors in a function body, so they end up here too.
     return undefined
@@ -78,14 +78,14 @@ async function importDefault(file: string, hash: string): Promise<unknown> {
 /**
  * Returns replacements for the global timer functions that track the module's timers, so that `close` can cancel them.
  */
-function createTimers(): { readonly timers: Timers; close(): void } {
+function createTrackedTimers(): { readonly timers: Timers; close(): void } {
   const pending = new Set<NodeJS.Timeout>()
   let isClosed = false
   const clear = (timer: NodeJS.Timeout): void => {
     pending.delete(timer)
     clearTimeout(timer)
   }
-  const tracked =
+  const withTracking =
     (start: typeof setInterval) =>
     (callback: (...args: unknown[]) => void, delayMs?: number, ...args: unknown[]): NodeJS.Timeout => {
       const timer = start(() => {
@@ -100,8 +100,8 @@ function createTimers(): { readonly timers: Timers; close(): void } {
     }
   return {
     timers: {
-      setTimeout: tracked(setTimeout),
-      setInterval: tracked(setInterval),
+      setTimeout: withTracking(setTimeout),
+      setInterval: withTracking(setInterval),
       clearTimeout: clear,
       clearInterval: clear,
     },

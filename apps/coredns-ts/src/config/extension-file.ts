@@ -21,13 +21,13 @@ export interface LoadedExtension {
  * The loaded modules by content hash. A reload with an unchanged file reuses the module, and so keeps its state.
  * `users` counts the references.
  */
-const versions = new Map<string, EvaluatedModule & { users: number }>()
+const modulesByHash = new Map<string, EvaluatedModule & { users: number }>()
 
 /**
  * Returns the SHA-256 of the file's contents, or an empty string if no file is named. Throws if the file cannot be
  * read.
  */
-export function extensionHash(file: string): string {
+export function readExtensionHash(file: string): string {
   return file === '' ? '' : hashOf(readFileSync(file, 'utf8'))
 }
 
@@ -41,16 +41,16 @@ export async function loadExtension(file: string, deadlineMs = 10_000): Promise<
   try {
     const text = readFileSync(file, 'utf8')
     const hash = hashOf(text)
-    const version = versions.get(hash) ?? { ...evaluateModule(file, text, hash, deadlineMs), users: 0 }
-    versions.set(hash, version)
+    const version = modulesByHash.get(hash) ?? { ...evaluateModule(file, text, hash, deadlineMs), users: 0 }
+    modulesByHash.set(hash, version)
     version.users++
     close = () => {
       if (--version.users !== 0) return
-      versions.delete(hash)
+      modulesByHash.delete(hash)
       version.close()
     }
-    // `version.value` resolves to the module's default export.
-    return { plugins: createPlugins(await version.value), hash, close }
+    // `version.defaultExport` resolves to the module's default export.
+    return { plugins: createPlugins(await version.defaultExport), hash, close }
   } catch (cause) {
     close()
     throw new Error(`failed to load the extension ${file}: ${await describeImportError(file, cause)}`, {

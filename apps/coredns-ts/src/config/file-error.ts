@@ -3,7 +3,7 @@
 
 import type { Ports } from '@kubewire/dns-core'
 
-const reasons: { readonly [code: string]: string } = {
+const goErrorTexts: { readonly [code: string]: string } = {
   ENOENT: 'no such file or directory',
   ENOTDIR: 'not a directory',
   EISDIR: 'is a directory',
@@ -19,5 +19,5 @@ export type FileError = NonNullable<ReturnType<Required<Ports>['fileError']>> & 
 export function fileErrorOf(path: string, cause: unknown): FileError {
   const code = String(cause instanceof Error && 'code' in cause ? cause.code : cause)
   const isAbsent = ['ENOENT', 'ENOTDIR', 'EISDIR'].includes(code)
-  return { code, isAbsent, message: `open ${path}: ${reasons[code] ?? code}` }
+  return { code, isAbsent, message: `open ${path}: ${goErrorTexts[code] ?? code}` }
 }

@@ -45,8 +45,8 @@ it.each(
     name === 'auto' && fault === 'missing' ? [undefined, undefined] : ['192.0.2.1', 'coredns_reload_failed_total']
   expect([await address(), add.mock.lastCall?.[0]]).toEqual(kept)
   start(next)
-  if (fault === 'unreadable') expect(() => next.requireFilesOf(running)).toThrow(data)
-  else expect(() => next.requireFilesOf(running)).not.toThrow()
+  if (fault === 'unreadable') expect(() => next.assertStillReadable(running)).toThrow(data)
+  else expect(() => next.assertStillReadable(running)).not.toThrow()
   rmSync(data, { force: true })
   renameSync(`${data}.away`, data)
   writeFileSync(`${data}/db.a.test`, text(22))
@@ -69,6 +69,6 @@ it.each([
   for (const file of ['served', 'new']) next.ports.readFile(join(root, file))
 
   expect(next.ports.fileError(unreadable)).toMatchObject({ isAbsent: false })
-  if (verdict === 'rejects') expect(() => next.requireFilesOf(running)).toThrow(unreadable)
-  else expect(() => next.requireFilesOf(running)).not.toThrow()
+  if (verdict === 'rejects') expect(() => next.assertStillReadable(running)).toThrow(unreadable)
+  else expect(() => next.assertStillReadable(running)).not.toThrow()
 })

@@ -16,7 +16,7 @@ export interface PluginFiles {
    * Called on the files of a reloaded Corefile. Throws if its plugins failed to read a file that the `running`
    * Corefile has read, unless the file is missing or an earlier read by these plugins succeeded.
    */
-  requireFilesOf(running: PluginFiles): void
+  assertStillReadable(running: PluginFiles): void
 }
 
 export function createPluginFiles(): PluginFiles {
@@ -24,7 +24,7 @@ export function createPluginFiles(): PluginFiles {
   // The error of each path whose last read failed. `isAbsent` means a missing file, as opposed to an unreadable one.
   const errors = new Map<string, FileError>()
   // Runs a read and records its outcome. Returns `undefined` if the read fails.
-  const attempt = <T>(path: string, reader: () => T): T | undefined => {
+  const recordRead = <T>(path: string, reader: () => T): T | undefined => {
     try {
       const content = reader()
       readPaths.add(path)
@@ -39,7 +39,7 @@ export function createPluginFiles(): PluginFiles {
   }
   // Lists files recursively, without following symlinks to directories, like Go's filepath.Walk.
   const listDirectory = (path: string): string[] => {
-    const entries = attempt(path, () => readdirSync(path, { withFileTypes: true })) ?? []
+    const entries = recordRead(path, () => readdirSync(path, { withFileTypes: true })) ?? []
     return entries.flatMap((entry) => {
       if (!entry.isDirectory()) return entry.name
       return listDirectory(join(path, entry.name)).map((name) => join(entry.name, name))
@@ -47,11 +47,11 @@ export function createPluginFiles(): PluginFiles {
   }
   return {
     ports: {
-      readFile: (path) => attempt(path, () => readFileSync(path, 'utf8')),
-      readBytes: (path) => attempt(path, () => readFileSync(path)),
+      readFile: (path) => recordRead(path, () => readFileSync(path, 'utf8')),
+      readBytes: (path) => recordRead(path, () => readFileSync(path)),
       fileError(path) {
         const error = errors.get(path)
-        // Forget a missing file once it is reported, because `requireFilesOf` needs only the other errors.
+        // Forget a missing file once it is reported, because `assertStillReadable` needs only the other errors.
         if (error?.isAbsent) errors.delete(path)
         return error
       },
@@ -59,7 +59,7 @@ export function createPluginFiles(): PluginFiles {
       listDirectory,
     },
     hasRead: (path) => readPaths.has(path),
-    requireFilesOf(running) {
+    assertStillReadable(running) {
       for (const [path, { isAbsent, message }] of errors) {
         if (isAbsent || readPaths.has(path)) continue
         if (running.hasRead(path)) throw new Error(message)

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
-import { httpRoutes } from './http-routes.ts'
+import { createHttpRoutes } from './http-routes.ts'
 
 const serverWith = (plugin) => ({ blocks: [{ plan: { plugins: [] }, plugins: [{ name: 'kubernetes', plugin }] }] })
 
 it('/ready returns 503 until the server listens, and again when a plugin is not ready after a reload', async () => {
   const plugin = { isReady: () => true }
   const state = { server: serverWith(plugin), isListening: false, isShuttingDown: false }
-  const { answer } = httpRoutes(state).find(({ path }) => path === '/ready')
+  const { answer } = createHttpRoutes(state).find(({ path }) => path === '/ready')
   expect(await answer()).toEqual({ status: 503, body: 'Starting' })
   state.isListening = true
   plugin.isReady = () => false
@@ -19,7 +19,7 @@ it.each([
   ['another worker is not ready', { notReadyInWorkers: async () => ['kubernetes', 'own', 'own'] }, 'kubernetes,own'],
   ['the server is shutting down', { isShuttingDown: true }, 'Shutting down'],
 ])('/health returns OK and /ready returns 503 while %s', async (_name, more, body) => {
-  const [health, ready] = httpRoutes({ server: serverWith({}), isListening: true, ...more })
+  const [health, ready] = createHttpRoutes({ server: serverWith({}), isListening: true, ...more })
   expect([await health.answer(), await ready.answer()]).toEqual([{ body: 'OK' }, { status: 503, body }])
 })
 
@@ -30,6 +30,6 @@ it('/ready returns 503 again with monitor continuously when a plugin stops being
     { definition: { name: 'errors' } },
     { definition: { name: 'ready' }, config: { monitor: 'continuously' } },
   )
-  const [, { answer }] = httpRoutes({ server, isListening: true })
+  const [, { answer }] = createHttpRoutes({ server, isListening: true })
   expect([(await answer()).status, (await answer()).status]).toEqual([undefined, 503])
 })

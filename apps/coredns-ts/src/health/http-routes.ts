@@ -26,13 +26,13 @@ export interface HttpRoute {
 }
 
 /** Returns the routes of the `health`, `ready` and `prometheus` plugins. */
-export function httpRoutes(state: HttpState): readonly HttpRoute[] {
+export function createHttpRoutes(state: HttpState): readonly HttpRoute[] {
   // The plugins that have been ready at least once. The set holds plugin objects rather than names, so that readiness
   // does not carry over to the plugins of a reloaded Corefile.
-  const wasReady = new WeakSet<object>()
+  const onceReadyPlugins = new WeakSet<object>()
   const ready = async (): Promise<EndpointReply> => {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }
-    const notReadyHere = notReady(state.server, wasReady)
+    const notReadyHere = findNotReadyPlugins(state.server, onceReadyPlugins)
     // One plugin that is not ready here already decides the status, so the other workers need not be queried then.
     const notReadyNames = new Set(notReadyHere.length > 0 ? notReadyHere : await state.notReadyInWorkers?.())
     if (notReadyNames.size > 0) return { status: 503, body: [...notReadyNames].join(',') }
@@ -47,19 +47,19 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
 }
 
 /**
- * Returns the names of the plugins that are not ready, and adds the ready ones to `wasReady`. The `monitor` option of
+ * Returns the names of the plugins that are not ready, and adds the ready ones to `onceReadyPlugins`. The `monitor` option of
  * the Corefile's first `ready` directive applies to all server blocks. With `until-ready`, the default, a plugin that
  * was ready once is not checked again.
  */
-function notReady({ blocks }: DnsServer, wasReady: WeakSet<object>): readonly string[] {
+function findNotReadyPlugins({ blocks }: DnsServer, onceReadyPlugins: WeakSet<object>): readonly string[] {
   const config = blocks
     .flatMap(({ plan }) => plan.plugins)
     .find(({ definition }) => definition.name === 'ready')?.config
   const checksOnce = (config as ReadyConfig | undefined)?.monitor !== 'continuously'
   const notReadyNames: string[] = []
   for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
-    if (plugin.isReady === undefined || (checksOnce && wasReady.has(plugin))) continue
-    if (plugin.isReady()) wasReady.add(plugin)
+    if (plugin.isReady === undefined || (checksOnce && onceReadyPlugins.has(plugin))) continue
+    if (plugin.isReady()) onceReadyPlugins.add(plugin)
     else notReadyNames.push(name)
   }
   return notReadyNames

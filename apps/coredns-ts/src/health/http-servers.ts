@@ -5,9 +5,14 @@
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { readWebConfig } from '../metrics/web-config.ts'
-import { type HttpRoute, type HttpState, httpRoutes } from './http-routes.ts'
-import { canonicalAddress, type HttpSocketSpec, httpSocketSpecsOf, rethrowWithPlugins } from './http-socket-specs.ts'
-import { probeHealth } from './probe-health.ts'
+import { createHttpRoutes, type HttpRoute, type HttpState } from './http-routes.ts'
+import {
+  canonicalAddress,
+  type HttpSocketSpec,
+  resolveHttpSocketSpecs,
+  rethrowWithPluginNames,
+} from './http-socket-specs.ts'
+import { startHealthProbe } from './probe-health.ts'
 
 export interface HttpServers {
   /**
@@ -20,7 +25,7 @@ export interface HttpServers {
 }
 
 interface OpenHttpSocket {
-  /** The socket's address and port, the plugins that it serves, and the path of its web configuration (`tlsConfig`). */
+  /** The socket's address and port, the plugins that it serves, and the path of its web configuration (`webConfigPath`). */
   spec: HttpSocketSpec
   /**
    * Switches to the routes of a reloaded Corefile, and rereads the web configuration file.
@@ -34,14 +39,14 @@ const webConfigPollMs = 1000
 
 /** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
-  const routes = httpRoutes(state)
+  const routes = createHttpRoutes(state)
   // The open sockets, keyed by `address:port`.
-  const open = new Map<string, OpenHttpSocket>()
+  const openSockets = new Map<string, OpenHttpSocket>()
   let stopProbing: (() => void) | undefined
   const closeWhere = async (shouldClose: (spec: HttpSocketSpec, key: string) => boolean): Promise<void> => {
-    for (const [key, openSocket] of open) {
+    for (const [key, openSocket] of openSockets) {
       if (!shouldClose(openSocket.spec, key)) continue
-      open.delete(key)
+      openSockets.delete(key)
       await openSocket.close()
     }
   }
@@ -50,38 +55,39 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     // A new socket can conflict with an open one, as `:8080` does with `127.0.0.1:8080`, and the open one must then be
     // closed first. Open the sockets without a conflict first, so that if one fails to bind, nothing has been closed.
     const hasConflict = (spec: HttpSocketSpec): boolean =>
-      [...open.values()].some((openSocket) => conflictsWith(openSocket.spec, spec))
+      [...openSockets.values()].some((openSocket) => conflictsWith(openSocket.spec, spec))
     const unobstructed = [...specs].filter(([, spec]) => !hasConflict(spec))
     const conflicting = [...specs].filter(([, spec]) => hasConflict(spec))
     for (const [key, spec] of [...unobstructed, ...conflicting]) {
       await closeWhere((other) => conflictsWith(other, spec))
-      if (!open.has(key)) open.set(key, await openHttpSocket(spec, routes, log))
+      if (!openSockets.has(key)) openSockets.set(key, await openHttpSocket(spec, routes, log))
     }
   }
   // Completes a switch: closes the unused sockets, updates the routes of the others, and measures the
   // `coredns_health_*` metrics if the `health` plugin is configured.
   const commit = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
     await closeWhere((_spec, key) => !specs.has(key))
-    for (const [key, spec] of specs) open.get(key)?.update(spec)
-    const hasHealth = [...specs.values()].some((spec) => spec.routes.some(({ plugin }) => plugin === 'health'))
+    for (const [key, spec] of specs) openSockets.get(key)?.update(spec)
+    const hasHealth = [...specs.values()].some((spec) => spec.servedPlugins.some(({ plugin }) => plugin === 'health'))
     stopProbing?.()
-    stopProbing = hasHealth ? probeHealth(metrics, log) : undefined
+    stopProbing = hasHealth ? startHealthProbe(metrics, log) : undefined
   }
   return {
     async switchTo(server, finishReload) {
-      const wanted = await httpSocketSpecsOf(server)
+      const wantedSpecs = await resolveHttpSocketSpecs(server)
       // `readWebConfig` throws for an unusable file, so the switch fails before any socket changes.
-      for (const { tlsConfig } of wanted.values()) if (tlsConfig !== undefined) readWebConfig(tlsConfig)
-      const before = new Map([...open].map(([key, { spec }]) => [key, spec]))
+      for (const { webConfigPath } of wantedSpecs.values())
+        if (webConfigPath !== undefined) readWebConfig(webConfigPath)
+      const previousSpecs = new Map([...openSockets].map(([key, { spec }]) => [key, spec]))
       try {
-        await openMissing(wanted)
+        await openMissing(wantedSpecs)
         await finishReload?.()
       } catch (error) {
-        await closeWhere((_spec, key) => !before.has(key))
-        await openMissing(before)
+        await closeWhere((_spec, key) => !previousSpecs.has(key))
+        await openMissing(previousSpecs)
         throw error
       }
-      await commit(wanted)
+      await commit(wantedSpecs)
     },
     close: () => commit(new Map()),
   }
@@ -91,7 +97,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
 function conflictsWith(existing: HttpSocketSpec, wanted: HttpSocketSpec): boolean {
   if (existing.port !== wanted.port) return false
   // A socket on the same address is reused, unless its web configuration path differs.
-  if (existing.address === wanted.address) return existing.tlsConfig !== wanted.tlsConfig
+  if (existing.address === wanted.address) return existing.webConfigPath !== wanted.webConfigPath
   // An empty address is the wildcard, which overlaps every address on its port.
   return existing.address === '' || wanted.address === ''
 }
@@ -101,15 +107,17 @@ function conflictsWith(existing: HttpSocketSpec, wanted: HttpSocketSpec): boolea
  * arrived on.
  */
 async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[], log: Log): Promise<OpenHttpSocket> {
-  const { address, port, tlsConfig } = spec
-  const webConfig = tlsConfig === undefined ? undefined : readWebConfig(tlsConfig)
+  const { address, port, webConfigPath } = spec
+  const webConfig = webConfigPath === undefined ? undefined : readWebConfig(webConfigPath)
   const handlerOf =
     ({ plugin, answer }: HttpRoute): EndpointHandler =>
     ({ localAddress = '', headers }) => {
       // A plugin is served if it is configured for the wildcard, this socket's address or the request's local address.
-      // `opened.spec` is read on each request, because a reload replaces it.
-      const addresses = ['', opened.spec.address, canonicalAddress(localAddress)]
-      const isServed = opened.spec.routes.some((route) => route.plugin === plugin && addresses.includes(route.address))
+      // `openSocket.spec` is read on each request, because a reload replaces it.
+      const addresses = ['', openSocket.spec.address, canonicalAddress(localAddress)]
+      const isServed = openSocket.spec.servedPlugins.some(
+        (route) => route.plugin === plugin && addresses.includes(route.address),
+      )
       if (!isServed) return { status: 404, body: '404 page not found\n' }
       // `guard` calls `answer` only if the request passes the rate limit and authentication.
       return webConfig === undefined ? answer() : webConfig.guard(answer, headers.authorization)
@@ -120,13 +128,13 @@ async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[]
     log,
     routes: Object.fromEntries(routes.map((route) => [route.path, handlerOf(route)])),
     ...(webConfig?.tls && { tls: webConfig.tls }),
-  }).catch(rethrowWithPlugins(spec.routes.map(({ plugin }) => plugin)))
+  }).catch(rethrowWithPluginNames(spec.servedPlugins.map(({ plugin }) => plugin)))
   const refresh = (): void => webConfig?.refresh(endpoints.setTls, log)
   const timer = webConfig && setInterval(refresh, webConfigPollMs)
-  const opened: OpenHttpSocket = {
+  const openSocket: OpenHttpSocket = {
     spec,
     update(next) {
-      opened.spec = next
+      openSocket.spec = next
       refresh()
     },
     close() {
@@ -134,5 +142,5 @@ async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[]
       return endpoints.close()
     },
   }
-  return opened
+  return openSocket
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { httpSocketSpecsOf } from './http-socket-specs.ts'
+import { resolveHttpSocketSpecs } from './http-socket-specs.ts'
 
 it.each([
   [['health :80', 'errors', 'ready 0.0.0.0:80', 'prometheus [::]:80'], ':80 health ready prometheus'],
@@ -13,9 +13,10 @@ it.each([
     .map((line) => line.split(' '))
     .map(([name, address, tlsConfig]) => ({ definition: { name }, config: { address, tlsConfig } }))
   const printRoute = ({ plugin, address }) => (address ? `${plugin}@${address}` : plugin)
-  const print = ([key, { tlsConfig = [], routes }]) => [key, tlsConfig, routes.map(printRoute)].flat().join(' ')
+  const print = ([key, { webConfigPath: tlsConfig = [], servedPlugins: routes }]) =>
+    [key, tlsConfig, routes.map(printRoute)].flat().join(' ')
   expect(
-    await httpSocketSpecsOf({ blocks: [{ plan: { plugins } }] }).then(
+    await resolveHttpSocketSpecs({ blocks: [{ plan: { plugins } }] }).then(
       (specs) => [...specs].map(print).join('; '),
       ({ message }) => message,
     ),

@@ -15,17 +15,17 @@ export interface HttpSocketSpec {
   readonly address: string
   readonly port: number
   /** The web configuration file of `prometheus { tls FILE }`. */
-  readonly tlsConfig: string | undefined
+  readonly webConfigPath: string | undefined
   /** The plugins on this socket, each with its own resolved address. That may be specific on a wildcard socket. */
-  readonly routes: { readonly plugin: HttpPlugin; readonly address: string }[]
+  readonly servedPlugins: { readonly plugin: HttpPlugin; readonly address: string }[]
 }
 
 /** Where one server block has one plugin listen. */
 interface PluginAddress {
   readonly plugin: HttpPlugin
-  readonly tlsConfig: string | undefined
+  readonly webConfigPath: string | undefined
   /** The address as the Corefile has it, such as `localhost:9153`. `address` and `port` are what it resolves to. */
-  readonly text: string
+  readonly addressText: string
   readonly address: string
   readonly port: number
 }
@@ -34,22 +34,22 @@ interface PluginAddress {
  * Returns the sockets that a server needs, keyed by canonical `address:port`. Rejects if one socket would need
  * different TLS settings, such as both HTTP and HTTPS.
  */
-export async function httpSocketSpecsOf({ blocks }: DnsServer): Promise<Map<string, HttpSocketSpec>> {
-  const wanted = await resolvePluginAddresses(blocks)
+export async function resolveHttpSocketSpecs({ blocks }: DnsServer): Promise<Map<string, HttpSocketSpec>> {
+  const pluginAddresses = await resolvePluginAddresses(blocks)
   const specs = new Map<string, HttpSocketSpec>()
-  const seen = new Set<string>()
-  for (const { plugin, tlsConfig, text, address, port } of wanted) {
+  const seenPluginAddresses = new Set<string>()
+  for (const { plugin, webConfigPath, addressText, address, port } of pluginAddresses) {
     // COMPAT: if several server blocks give a plugin the same address string, the first block's TLS setting applies.
-    if (seen.has(`${plugin} ${text}`)) continue
-    seen.add(`${plugin} ${text}`)
+    if (seenPluginAddresses.has(`${plugin} ${addressText}`)) continue
+    seenPluginAddresses.add(`${plugin} ${addressText}`)
     // If any plugin listens on the wildcard of this port, that socket serves this plugin too.
-    const hasWildcard = wanted.some((other) => other.port === port && other.address === '')
+    const hasWildcard = pluginAddresses.some((other) => other.port === port && other.address === '')
     const socketAddress = hasWildcard ? '' : address
     const key = joinHostPort(socketAddress, port)
-    const spec = specs.get(key) ?? { address: socketAddress, port, tlsConfig, routes: [] }
-    if (spec.tlsConfig !== tlsConfig)
-      throw new Error(`plugin/${plugin}: ${text} is already in use with other TLS settings`)
-    spec.routes.push({ plugin, address })
+    const spec = specs.get(key) ?? { address: socketAddress, port, webConfigPath, servedPlugins: [] }
+    if (spec.webConfigPath !== webConfigPath)
+      throw new Error(`plugin/${plugin}: ${addressText} is already in use with other TLS settings`)
+    spec.servedPlugins.push({ plugin, address })
     specs.set(key, spec)
   }
   return specs
@@ -61,9 +61,9 @@ async function resolvePluginAddresses(blocks: DnsServer['blocks']): Promise<read
     const plugin = definition.name
     if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
     // All three plugins have `address`. Only `prometheus` has `tlsConfig`.
-    const { address: text, tlsConfig } = config as PrometheusConfig
-    const { address, port } = await resolveAddress(text).catch(rethrowWithPlugins([plugin]))
-    resolved.push({ plugin, tlsConfig, text, address, port })
+    const { address: addressText, tlsConfig: webConfigPath } = config as PrometheusConfig
+    const { address, port } = await resolveAddress(addressText).catch(rethrowWithPluginNames([plugin]))
+    resolved.push({ plugin, webConfigPath, addressText, address, port })
   }
   return resolved
 }
@@ -72,7 +72,7 @@ async function resolvePluginAddresses(blocks: DnsServer['blocks']): Promise<read
  * Returns a rejection handler that prefixes an error's message with the plugin names, and keeps its `code` and other
  * fields.
  */
-export function rethrowWithPlugins(plugins: readonly HttpPlugin[]): (cause: Error) => never {
+export function rethrowWithPluginNames(plugins: readonly HttpPlugin[]): (cause: Error) => never {
   return (cause) => {
     const names = [...new Set(plugins)].map((plugin) => `plugin/${plugin}`).join(', ')
     throw Object.assign(new Error(`${names}: ${cause.message}`, { cause }), cause)
@@ -87,8 +87,8 @@ async function resolveAddress(text: string): Promise<{ readonly address: string;
   if (host === '') return { address: '', port }
   // As in CoreDNS, a hostname resolves to its first IPv4 address if it has one, and `0.0.0.0` and `::` each listen on
   // both IP families.
-  const found = await lookup(host, { all: true })
-  const preferred = found.find(({ family }) => family === 4) ?? found[0]
+  const lookupResults = await lookup(host, { all: true })
+  const preferred = lookupResults.find(({ family }) => family === 4) ?? lookupResults[0]
   const address = canonicalAddress(preferred?.address ?? host)
   return { address: address === '0.0.0.0' || address === '::' ? '' : address, port }
 }

@@ -1,7 +1,7 @@
 import { metricDefinitions } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createMetricStore } from '../metrics/metric-store.ts'
-import { probeHealth } from './probe-health.ts'
+import { startHealthProbe } from './probe-health.ts'
 
 it('counts a failure and logs a warning when the event loop was blocked for 4 s', () => {
   vi.useFakeTimers()
@@ -9,7 +9,7 @@ it('counts a failure and logs a warning when the event loop was blocked for 4 s'
   const metrics = createMetricStore(metricDefinitions)
   const warn = vi.fn()
   let nowMs = 0
-  onTestFinished(probeHealth(metrics, { warn }, () => nowMs))
+  onTestFinished(startHealthProbe(metrics, { warn }, () => nowMs))
   for (const elapsedMs of [1000, 5000, 1000]) {
     nowMs += elapsedMs
     vi.advanceTimersByTime(1000)

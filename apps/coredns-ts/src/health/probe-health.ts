@@ -9,23 +9,23 @@ import type { Log } from '@kubewire/daemon-kit'
 import type { MetricsPort } from '@kubewire/dns-core'
 import { monotonicMs } from '../process/clock.ts'
 
-const everyMs = 1000
+const probeIntervalMs = 1000
 /** A longer delay counts as a health request that timed out. */
 const timeoutSeconds = 3
 
 /** Starts measuring once a second. Returns a function that stops it. */
-export function probeHealth(
+export function startHealthProbe(
   metrics: MetricsPort,
   log: Pick<Log, 'warn'>,
   nowMs: () => number = monotonicMs,
 ): () => void {
-  let dueMs = nowMs() + everyMs
+  let dueMs = nowMs() + probeIntervalMs
   const timer = setInterval(() => {
     const seconds = Math.max(0, nowMs() - dueMs) / 1000
-    dueMs = nowMs() + everyMs
+    dueMs = nowMs() + probeIntervalMs
     metrics.observe('coredns_health_request_duration_seconds', [], seconds)
     if (seconds > timeoutSeconds) metrics.add('coredns_health_request_failures_total', [])
     if (seconds > 1) log.warn(`plugin/health: Local health request took more than 1s: ${seconds.toFixed(3)}s`)
-  }, everyMs)
+  }, probeIntervalMs)
   return () => clearInterval(timer)
 }

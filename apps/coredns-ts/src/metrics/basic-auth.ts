@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 /** `busy` means that the password was not checked, because another check for this user is running or too recent. */
 export type AuthResult = 'accepted' | 'rejected' | 'busy'
 
-type Compare = (password: string, hash: string) => Promise<boolean>
+type ComparePassword = (password: string, hash: string) => Promise<boolean>
 
 /**
  * The pause after a bcrypt check, as a multiple of its duration. A 100 ms check is followed by 1900 ms without one, so
@@ -14,7 +14,7 @@ type Compare = (password: string, hash: string) => Promise<boolean>
  */
 const pauseFactor = 19
 
-const compareBcrypt: Compare = async (password, hash) => (await import('bcryptjs')).compare(password, hash)
+const compareBcrypt: ComparePassword = async (password, hash) => (await import('bcryptjs')).compare(password, hash)
 
 /**
  * Returns a function that checks an `Authorization` header against `users`, which maps names to bcrypt hashes. Without
@@ -23,9 +23,9 @@ const compareBcrypt: Compare = async (password, hash) => (await import('bcryptjs
 export function createBasicAuth(
   users: Readonly<Record<string, string>>,
   nowMs: () => number,
-  compare: Compare = compareBcrypt,
+  compare: ComparePassword = compareBcrypt,
 ): (authorization: string | undefined) => Promise<AuthResult> {
-  const checks = new Map(Object.entries(users).map(([name, hash]) => [name, passwordCheck(hash, nowMs, compare)]))
+  const checks = new Map(Object.entries(users).map(([name, hash]) => [name, createPasswordCheck(hash, nowMs, compare)]))
   return async (authorization = '') => {
     if (checks.size === 0) return 'accepted'
     const [, encoded = ''] = /^basic (.*)/i.exec(authorization) ?? []
@@ -36,26 +36,30 @@ export function createBasicAuth(
 }
 
 /** Returns the rate-limited password check of one user. It caches the accepted password and the latest attempt. */
-function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (password: string) => Promise<AuthResult> {
+function createPasswordCheck(
+  hash: string,
+  nowMs: () => number,
+  compare: ComparePassword,
+): (password: string) => Promise<AuthResult> {
   let acceptedDigest: string | undefined
-  let latest: { readonly digest: string; readonly isRight: Promise<boolean> } | undefined
+  let latestAttempt: { readonly digest: string; readonly isCorrect: Promise<boolean> } | undefined
   let notBeforeMs = 0
   return async (password) => {
     // Compare digests rather than passwords, so that the comparison's timing reveals nothing about the password.
     const digest = createHash('sha256').update(hash).update(password).digest('hex')
     if (digest === acceptedDigest) return 'accepted'
     // A repeat of the latest attempt shares its result, even if that is still pending. Other passwords need bcrypt.
-    if (digest !== latest?.digest) {
+    if (digest !== latestAttempt?.digest) {
       const startMs = nowMs()
       if (startMs < notBeforeMs) return 'busy'
       // Allow no other bcrypt check for this user until this one has finished.
       notBeforeMs = Number.POSITIVE_INFINITY
-      const isRight = compare(password, hash).finally(() => {
+      const isCorrect = compare(password, hash).finally(() => {
         notBeforeMs = nowMs() + pauseFactor * (nowMs() - startMs)
       })
-      latest = { digest, isRight }
+      latestAttempt = { digest, isCorrect }
     }
-    if (!(await latest.isRight)) return 'rejected'
+    if (!(await latestAttempt.isCorrect)) return 'rejected'
     acceptedDigest = digest
     return 'accepted'
   }

@@ -4,7 +4,7 @@
 // The cache has one entry, called a group (`HotGroup`), for each combination of server block, plugin, response code and
 // query type. A group holds these label values and the time series that have them.
 //
-// A query is recorded in one of two ways. If it ran through the plugin chain, `finished` looks up its group. If it was
+// A query is recorded in one of two ways. If it ran through the plugin chain, `countFinished` looks up its group. If it was
 // answered with a pre-encoded response (the cached bytes of an earlier reply), its group is already known, and the
 // listener calls `countInGroup` directly. The imported `Hot*` types are named after this fast path.
 
@@ -24,7 +24,7 @@ import { addObservation, type MetricStore, type TimeSeries } from './metric-stor
 export interface FinishedRequest {
   readonly query: Query
   /** The server block's `server`, `zone` and `view` labels. `isMeasured` is true if it has the `prometheus` plugin. */
-  readonly facts: ServerFacts
+  readonly serverBlock: ServerFacts
   readonly rcode: number
   /** The plugin that wrote the response, or an empty string if none did. */
   readonly plugin: string
@@ -41,8 +41,8 @@ export interface QueryTransport extends HotArrival {
 }
 
 /** Records queries in the metrics. */
-export interface CountRequest {
-  finished(request: FinishedRequest): void
+export interface RequestCounter {
+  countFinished(request: FinishedRequest): void
   /**
    * Records a query whose label values are already known, as they are for a pre-encoded response. `group` holds those
    * values and their cached time series.
@@ -69,16 +69,16 @@ const tcp4: QueryTransport = { transport: 'tcp', isDatagram: false, family: 4, i
 const tcp6: QueryTransport = { transport: 'tcp', isDatagram: false, family: 6, index: 3 }
 
 /** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
-export function createRequestCounter(store: MetricStore): CountRequest {
+export function createRequestCounter(store: MetricStore): RequestCounter {
   const seriesOf = store.series
   const groups: GroupCache = new WeakMap()
-  const finished: CountRequest['finished'] = (request) => {
-    const { query, facts, replyBytes, seconds } = request
-    if (!facts.isMeasured) return
+  const countFinished: RequestCounter['countFinished'] = (request) => {
+    const { query, serverBlock, replyBytes, seconds } = request
+    if (!serverBlock.isMeasured) return
     const queryTransport = queryTransportOf(query.transport, query.client.address.includes(':') ? 6 : 4)
     // COMPAT: a dropped query is counted as a response of zero bytes.
     countInGroup(
-      groupOf(groups, request),
+      getOrCreateGroup(groups, request),
       query.edns?.dnssecOk === true,
       queryTransport,
       query.sizeBytes,
@@ -86,7 +86,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
       seconds * 1000,
     )
   }
-  const countInGroup: CountRequest['countInGroup'] = (
+  const countInGroup: RequestCounter['countInGroup'] = (
     group,
     isDnssecOk,
     queryTransport,
@@ -111,7 +111,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     addObservation(series.requestSizes, requestBytes)
     addObservation(series.responseSizes, replyBytes)
   }
-  return { finished, countInGroup }
+  return { countFinished, countInGroup }
 }
 
 /**
@@ -121,19 +121,19 @@ export function createRequestCounter(store: MetricStore): CountRequest {
 type GroupCache = WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>
 
 /** Returns the group of a request, and creates it on first use. */
-function groupOf(groups: GroupCache, { query, facts, rcode, plugin }: FinishedRequest): HotGroup {
-  let byPlugin = groups.get(facts)
+function getOrCreateGroup(groups: GroupCache, { query, serverBlock, rcode, plugin }: FinishedRequest): HotGroup {
+  let byPlugin = groups.get(serverBlock)
   if (byPlugin === undefined) {
     byPlugin = new Map()
-    groups.set(facts, byPlugin)
+    groups.set(serverBlock, byPlugin)
   }
   // All query types with the label `other` share the group of type 0.
-  const type = monitoredName(query.type) === 'other' ? 0 : query.type
+  const type = typeLabelOf(query.type) === 'other' ? 0 : query.type
   // A type has 16 bits, so the two numbers fit in one key.
   const key = (rcode << 16) | type
   let group = byPlugin.get(plugin)?.get(key)
   if (group === undefined) {
-    group = { facts, rcode, type, plugin, counters: undefined }
+    group = { facts: serverBlock, rcode, type, plugin, counters: undefined }
     const byRcodeAndType = byPlugin.get(plugin) ?? new Map<number, HotGroup>()
     byRcodeAndType.set(key, group)
     byPlugin.set(plugin, byRcodeAndType)
@@ -159,7 +159,7 @@ function createGroupSeries(
   const { server, zone, view } = facts
   const protocol = transport === 'udp' ? 'udp' : 'tcp'
   // The `family` label is 1 for IPv4 and 2 for IPv6, as in CoreDNS.
-  const labels = [server, zone, view, protocol, family === 4 ? '1' : '2', monitoredName(type)]
+  const labels = [server, zone, view, protocol, family === 4 ? '1' : '2', typeLabelOf(type)]
   return {
     requests: seriesOf('coredns_dns_requests_total', labels),
     dnssecOk: undefined,
@@ -171,7 +171,7 @@ function createGroupSeries(
 }
 
 /** Returns the `type` label for a query type. Types that CoreDNS does not monitor become `other`. */
-function monitoredName(type: number): string {
+function typeLabelOf(type: number): string {
   const name = typeName(type)
   return monitoredTypes.has(name) ? name : 'other'
 }

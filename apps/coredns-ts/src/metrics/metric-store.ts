@@ -5,16 +5,16 @@
 import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
 
 /**
- * One time series. For a histogram, `counts` has the non-cumulative count of each bucket, and `value` is the sum of the
+ * One time series. For a histogram, `bucketCounts` has the non-cumulative count of each bucket, and `value` is the sum of the
  * observations.
  */
 export interface TimeSeries {
   value: number
   /** The number of observations of a histogram. */
-  count: number
-  readonly counts: number[]
+  observationCount: number
+  readonly bucketCounts: number[]
   /** The upper bounds of a histogram's buckets. Empty for counters and gauges. */
-  readonly buckets: readonly number[]
+  readonly bucketBounds: readonly number[]
 }
 
 /** The store that plugins write to and that `/metrics` prints. */
@@ -25,7 +25,7 @@ export interface MetricStore extends MetricsPort {
    * Deletes every time series of these metrics, so that a reload can set them from scratch. A series that a caller has
    * kept is no longer printed.
    */
-  forget(names: readonly string[]): void
+  deleteSeries(names: readonly string[]): void
   /** Returns the body of a `/metrics` response. */
   text(): string
 }
@@ -43,7 +43,7 @@ interface PrintableSeries {
 interface MetricFamily {
   readonly definition: MetricDefinition
   readonly allSeries: PrintableSeries[]
-  index: LabelNode
+  labelTrie: LabelNode
 }
 
 /** A trie of time series with one level per label, so that a lookup does not have to build a string key. */
@@ -58,17 +58,17 @@ function emptyNode(): LabelNode {
 
 /** Creates a store for the given metrics. Using any other metric name is a bug, and throws. */
 export function createMetricStore(definitions: readonly MetricDefinition[]): MetricStore {
-  const metrics = new Map<string, MetricFamily>(
-    definitions.map((definition) => [definition.name, { definition, allSeries: [], index: emptyNode() }]),
+  const familiesByName = new Map<string, MetricFamily>(
+    definitions.map((definition) => [definition.name, { definition, allSeries: [], labelTrie: emptyNode() }]),
   )
   const familyOf = (name: string): MetricFamily => {
-    const family = metrics.get(name)
+    const family = familiesByName.get(name)
     if (family === undefined) throw new Error(`no metric ${name} is defined`)
     return family
   }
   const series = (name: string, labels: readonly string[]): TimeSeries => {
-    const { definition, allSeries, index } = familyOf(name)
-    let node = index
+    const { definition, allSeries, labelTrie } = familyOf(name)
+    let node = labelTrie
     for (const label of labels) {
       let child = node.children.get(label)
       if (child === undefined) {
@@ -95,29 +95,29 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
       series(name, labels).value = value
     },
     observe: (name, labels, value) => addObservation(series(name, labels), value),
-    forget: (names) => {
+    deleteSeries: (names) => {
       for (const family of names.map(familyOf)) {
         family.allSeries.length = 0
-        family.index = emptyNode()
+        family.labelTrie = emptyNode()
       }
     },
-    text: () => [...metrics.values()].map(printFamily).join(''),
+    text: () => [...familiesByName.values()].map(printFamily).join(''),
   }
 }
 
 /** Adds an observation to a histogram. */
 export function addObservation(series: TimeSeries, value: number): void {
-  const { buckets, counts } = series
+  const { bucketBounds, bucketCounts } = series
   let at = 0
-  while (at < buckets.length && value > (buckets[at] as number)) at++
-  // A value above the last bound belongs only to the `+Inf` bucket, which is printed from `series.count`.
-  if (at < buckets.length) counts[at] = (counts[at] as number) + 1
-  series.count++
+  while (at < bucketBounds.length && value > (bucketBounds[at] as number)) at++
+  // A value above the last bound belongs only to the `+Inf` bucket, which is printed from `series.observationCount`.
+  if (at < bucketBounds.length) bucketCounts[at] = (bucketCounts[at] as number) + 1
+  series.observationCount++
   series.value += value
 }
 
-function emptySeries({ buckets = [] }: MetricDefinition): TimeSeries {
-  return { value: 0, count: 0, counts: buckets.map(() => 0), buckets }
+function emptySeries({ buckets: bucketBounds = [] }: MetricDefinition): TimeSeries {
+  return { value: 0, observationCount: 0, bucketCounts: bucketBounds.map(() => 0), bucketBounds }
 }
 
 function printFamily({ definition, allSeries }: MetricFamily): string {
@@ -134,22 +134,23 @@ function printFamily({ definition, allSeries }: MetricFamily): string {
 }
 
 /** Returns the number for each line of a histogram: the cumulative buckets, the `+Inf` bucket, `_sum` and `_count`. */
-function histogramNumbers({ counts, count, value: sum }: TimeSeries): readonly number[] {
+function histogramNumbers({ bucketCounts, observationCount, value: sum }: TimeSeries): readonly number[] {
   const numbers: number[] = []
   let cumulativeCount = 0
-  for (const bucketCount of counts) {
+  for (const bucketCount of bucketCounts) {
     cumulativeCount += bucketCount
     numbers.push(cumulativeCount)
   }
-  numbers.push(count, sum, count)
+  numbers.push(observationCount, sum, observationCount)
   return numbers
 }
 
 function createSeries(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
   const { name, kind, labels, buckets = [] } = definition
   const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
-  const bucketPrefix = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `
-  const linePrefix = (suffix: string): string => `${name}${suffix}${braces(pairs)} `
+  const bucketPrefix = (bound: number | string): string =>
+    `${name}_bucket${printLabelSet([...pairs, `le="${bound}"`])} `
+  const linePrefix = (suffix: string): string => `${name}${suffix}${printLabelSet(pairs)} `
   const linePrefixes =
     kind === 'histogram'
       ? [...[...buckets, '+Inf'].map(bucketPrefix), linePrefix('_sum'), linePrefix('_count')]
@@ -157,7 +158,7 @@ function createSeries(definition: MetricDefinition, values: readonly string[]): 
   return { series: emptySeries(definition), linePrefixes }
 }
 
-function braces(pairs: readonly string[]): string {
+function printLabelSet(pairs: readonly string[]): string {
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sumExpositions } from './sum-expositions.ts'
+import { mergeMetricsTexts } from './sum-expositions.ts'
 
 const metric = (kind: string, name: string, ...samples: readonly string[]): string =>
   `# HELP ${name} Text.\n# TYPE ${name} ${kind}\n${samples.join('\n')}\n`
@@ -37,6 +37,6 @@ describe('merging the metrics of several processes', () => {
       metric('counter', 'a_total', 'a_total 1') + metric('counter', 'b_total', 'b_total{x="a b"} 1'),
     ],
   ])('%s', (_name, texts, sum) => {
-    expect(sumExpositions(texts)).toBe(sum)
+    expect(mergeMetricsTexts(texts)).toBe(sum)
   })
 })

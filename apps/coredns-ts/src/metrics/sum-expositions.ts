@@ -13,7 +13,7 @@ interface MergedMetric {
 }
 
 /** Merges texts in the Prometheus exposition format. Metrics and series keep the order of their first appearance. */
-export function sumExpositions(texts: readonly string[]): string {
+export function mergeMetricsTexts(texts: readonly string[]): string {
   const metrics = new Map<string, MergedMetric>()
   for (const text of texts) {
     let commentLines: string[] = []

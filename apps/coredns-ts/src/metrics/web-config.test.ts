@@ -41,7 +41,14 @@ async function start(lines) {
   }
   const log = createDaemonLog(false, () => {})
   const error = vi.spyOn(log, 'error')
-  const serving = await serve({ conf, defaultPort: dnsPort, extension: '', udpBackend: 'dgram', workers: 1, log })
+  const serving = await serve({
+    conf,
+    defaultPort: dnsPort,
+    extensionPath: '',
+    udpBackendName: 'dgram',
+    workerCount: 1,
+    log,
+  })
   onTestFinished(serving.shutDown)
   return { error, reload: serving.reload }
 }

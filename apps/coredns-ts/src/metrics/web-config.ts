@@ -18,10 +18,10 @@ interface KeyPair {
   readonly key: string
 }
 
-/** A PEM certificate and key, with the allowed TLS versions, ciphers and curves (`handshake`). */
-type ServerTls = KeyPair & WebSettings['handshake']
+/** A PEM certificate and key, with the allowed TLS versions, ciphers and curves (`handshakeOptions`). */
+type ServerTls = KeyPair & WebSettings['handshakeOptions']
 
-const tooMany: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
+const tooManyRequests: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
 const unauthorized: EndpointReply = { status: 401, headers: { 'WWW-Authenticate': 'Basic' }, body: 'Unauthorized\n' }
 
 /** The web configuration of one listening socket. */
@@ -48,17 +48,18 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   } catch (cause) {
     throw new Error(describe(cause), { cause })
   }
-  let tls = pair && { ...pair, ...settings.handshake }
-  // `unsupported` lists the keys of the file that this server cannot apply.
-  let isDenied = settings.unsupported.length > 0
+  let tls = pair && { ...pair, ...settings.handshakeOptions }
+  // `unsupportedKeys` lists the keys of the file that this server cannot apply.
+  let deniesAllScrapes = settings.unsupportedKeys.length > 0
   // The messages of the previous refresh, which are not logged again. An empty string means that there was none.
-  const logged = { warn: '', error: '' }
+  const loggedMessages = { warn: '', error: '' }
   const takeToken = createTokenBucket(nowMs)
-  let authenticate = createBasicAuth(settings.users, nowMs)
+  let authenticate = createBasicAuth(settings.passwordHashByUser, nowMs)
   const rereadSettings = (): void => {
-    const previousUsers = settings.users
+    const previousUsers = settings.passwordHashByUser
     settings = readSettings(path)
-    if (!deepEqual(previousUsers, settings.users)) authenticate = createBasicAuth(settings.users, nowMs)
+    if (!deepEqual(previousUsers, settings.passwordHashByUser))
+      authenticate = createBasicAuth(settings.passwordHashByUser, nowMs)
     const wantsTls = settings.keyPair !== undefined
     const usesTls = tls !== undefined
     if (wantsTls !== usesTls) throw new Error('turning TLS on or off needs a restart')
@@ -80,26 +81,27 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
       try {
         rereadSettings()
         messages.warn = rereadKeyPair()
-        const nextTls = pair && { ...pair, ...settings.handshake }
+        const nextTls = pair && { ...pair, ...settings.handshakeOptions }
         if (nextTls !== undefined && !deepEqual(nextTls, tls)) applyTls(nextTls)
         tls = nextTls
-        if (settings.unsupported.length > 0) throw new Error(`cannot apply ${settings.unsupported.join(', ')}`)
+        if (settings.unsupportedKeys.length > 0) throw new Error(`cannot apply ${settings.unsupportedKeys.join(', ')}`)
       } catch (error) {
         messages.error = `${describe(error)}; denying all scrapes`
       }
-      isDenied = messages.error !== ''
+      deniesAllScrapes = messages.error !== ''
       for (const level of ['warn', 'error'] as const) {
-        if (messages[level] !== '' && messages[level] !== logged[level]) log[level](messages[level])
-        logged[level] = messages[level]
+        if (messages[level] !== '' && messages[level] !== loggedMessages[level]) log[level](messages[level])
+        loggedMessages[level] = messages[level]
       }
     },
     async guard(answer, authorization) {
-      if (isDenied) return { status: 403, body: "the web configuration cannot be applied; see the server's log\n" }
+      if (deniesAllScrapes)
+        return { status: 403, body: "the web configuration cannot be applied; see the server's log\n" }
       const { rateLimit, headers } = settings
-      if (rateLimit !== undefined && !takeToken(rateLimit)) return tooMany
+      if (rateLimit !== undefined && !takeToken(rateLimit)) return tooManyRequests
       const result = await authenticate(authorization)
       // `busy` means that the password was not checked, because another one for this user was checked too recently.
-      if (result !== 'accepted') return result === 'busy' ? tooMany : unauthorized
+      if (result !== 'accepted') return result === 'busy' ? tooManyRequests : unauthorized
       return { ...(await answer()), headers }
     },
   }

@@ -12,21 +12,21 @@ export type PemSource = { readonly file: string } | { readonly text: string }
 export interface WebSettings {
   /** The certificate and key, or `undefined` for plain HTTP. */
   readonly keyPair: { readonly cert: PemSource; readonly key: PemSource } | undefined
-  readonly handshake: Pick<SecureContextOptions, 'minVersion' | 'maxVersion' | 'ciphers' | 'ecdhCurve'>
+  readonly handshakeOptions: Pick<SecureContextOptions, 'minVersion' | 'maxVersion' | 'ciphers' | 'ecdhCurve'>
   readonly headers: Readonly<Record<string, string>>
   /** Maps user names to bcrypt hashes. If it is empty, no authentication is required. */
-  readonly users: Readonly<Record<string, string>>
+  readonly passwordHashByUser: Readonly<Record<string, string>>
   readonly rateLimit: { readonly intervalMs: number; readonly burst: number } | undefined
   /**
    * The keys that cannot be applied. Any of them might restrict access, so all scrapes are denied unless this is empty.
    */
-  readonly unsupported: readonly string[]
+  readonly unsupportedKeys: readonly string[]
 }
 
 type Mapping = Readonly<Record<string, unknown>>
 
 // TLS 1.0 and 1.1 are never enabled, so their names map to 1.2.
-const versions = new Map<unknown, SecureVersion>([
+const tlsVersions = new Map<unknown, SecureVersion>([
   ['TLS10', 'TLSv1.2'],
   ['TLS11', 'TLSv1.2'],
   ['TLS12', 'TLSv1.2'],
@@ -50,7 +50,7 @@ const ciphers = new Map<unknown, string>(
     }).map(([iana, openssl]) => [`TLS_ECDHE_${signature}_WITH_${iana}`, `ECDHE-${signature}-${openssl}`] as const),
   ),
 )
-const headerNames = [
+const supportedHeaderNames = [
   'Strict-Transport-Security',
   'X-Content-Type-Options',
   'X-Frame-Options',
@@ -58,33 +58,36 @@ const headerNames = [
   'Content-Security-Policy',
 ]
 
-const always = (): boolean => true
+const acceptsAnyValue = (): boolean => true
 const isBcryptHash = (value: unknown): boolean =>
   /^\$2[aby]\$(?:0[4-9]|[12]\d|3[01])\$[./A-Za-z\d]{53}$/.test(String(value))
 const isHeaderValue = (value: unknown): boolean => typeof value !== 'object' && /^[ -~]*$/.test(String(value))
 
 /** A schema of the supported keys. Each key has a nested schema, or a predicate that accepts the supported values. */
-interface Supported {
-  readonly [key: string]: Supported | ((value: unknown) => boolean)
+interface KeySchema {
+  readonly [key: string]: KeySchema | ((value: unknown) => boolean)
 }
 
 // `http2`, `prefer_server_cipher_suites` and `client_auth_type: RequestClientCert` are accepted but have no effect.
-const supported: Supported = {
+const supportedKeySchema: KeySchema = {
   basic_auth_users: (value) => isMapping(value) && Object.values(value).every(isBcryptHash),
   tls_server_config: {
-    cert: always,
-    cert_file: always,
-    key: always,
-    key_file: always,
+    cert: acceptsAnyValue,
+    cert_file: acceptsAnyValue,
+    key: acceptsAnyValue,
+    key_file: acceptsAnyValue,
     client_auth_type: (value) => value === 'NoClientCert' || value === 'RequestClientCert',
-    min_version: (value) => versions.has(value),
-    max_version: (value) => versions.has(value),
+    min_version: (value) => tlsVersions.has(value),
+    max_version: (value) => tlsVersions.has(value),
     // A list without any supported cipher suite still allows TLS 1.3, but a list of curves needs a supported curve.
     cipher_suites: Array.isArray,
     curve_preferences: (value) => opensslList(value, curves) !== '',
-    prefer_server_cipher_suites: always,
+    prefer_server_cipher_suites: acceptsAnyValue,
   },
-  http_server_config: { http2: always, headers: Object.fromEntries(headerNames.map((name) => [name, isHeaderValue])) },
+  http_server_config: {
+    http2: acceptsAnyValue,
+    headers: Object.fromEntries(supportedHeaderNames.map((name) => [name, isHeaderValue])),
+  },
   rate_limit: { interval: (value) => parseGoDuration(String(value)) !== undefined, burst: Number.isInteger },
 }
 
@@ -102,11 +105,11 @@ export function decodeWebSettings(value: unknown): WebSettings {
   const intervalMs = parseGoDuration(String(interval)) ?? 0
   return {
     keyPair: isEmpty(tls) ? undefined : { cert: pemSource(tls, 'cert'), key: pemSource(tls, 'key') },
-    handshake: decodeHandshake(tls),
+    handshakeOptions: decodeHandshake(tls),
     headers: Object.fromEntries(headers.flatMap(([name, text]) => (isEmpty(text) ? [] : [[name, String(text)]]))),
-    users: Object.fromEntries(users.map(([name, hash]) => [name, String(hash)])),
+    passwordHashByUser: Object.fromEntries(users.map(([name, hash]) => [name, String(hash)])),
     rateLimit: intervalMs > 0 ? { intervalMs, burst: Number(burst ?? 0) } : undefined,
-    unsupported: unsupportedKeys(file, supported),
+    unsupportedKeys: findUnsupportedKeys(file, supportedKeySchema),
   }
 }
 
@@ -118,14 +121,14 @@ function pemSource(tls: Mapping, name: string): PemSource {
   throw new Error('missing cert_file or key_file in tls_server_config')
 }
 
-function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
+function decodeHandshake(tls: Mapping): WebSettings['handshakeOptions'] {
   const suites = opensslList(tls['cipher_suites'], ciphers)
   const ecdhCurve = opensslList(tls['curve_preferences'], curves)
   // If no listed cipher suite is supported, only TLS 1.3 remains. As in the toolkit, the list does not restrict it.
   const allowsTls12 = isEmpty(tls['cipher_suites']) || suites !== ''
   return {
-    minVersion: allowsTls12 ? (versions.get(tls['min_version']) ?? 'TLSv1.2') : 'TLSv1.3',
-    maxVersion: versions.get(tls['max_version']) ?? 'TLSv1.3',
+    minVersion: allowsTls12 ? (tlsVersions.get(tls['min_version']) ?? 'TLSv1.2') : 'TLSv1.3',
+    maxVersion: tlsVersions.get(tls['max_version']) ?? 'TLSv1.3',
     ...(suites && { ciphers: suites }),
     ...(ecdhCurve && { ecdhCurve }),
   }
@@ -140,13 +143,13 @@ function opensslList(value: unknown, names: ReadonlyMap<unknown, string>): strin
 }
 
 /** Returns the dotted paths of the keys that are unknown or have an unsupported value. Empty values count as unset. */
-function unsupportedKeys(mapping: Mapping, known: Supported): readonly string[] {
+function findUnsupportedKeys(mapping: Mapping, schema: KeySchema): readonly string[] {
   return Object.entries(mapping).flatMap(([key, value]) => {
     if (isEmpty(value)) return []
-    const rule = Object.hasOwn(known, key) ? known[key] : undefined
+    const rule = Object.hasOwn(schema, key) ? schema[key] : undefined
     if (typeof rule === 'function') return rule(value) ? [] : [key]
     if (rule === undefined || !isMapping(value)) return [key]
-    return unsupportedKeys(value, rule).map((inner) => `${key}.${inner}`)
+    return findUnsupportedKeys(value, rule).map((inner) => `${key}.${inner}`)
   })
 }
 

@@ -1,6 +1,6 @@
 import { normalize } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { cpuLimitMillicores, throttledPeriods } from './cpu-cgroup.ts'
+import { readCpuLimitMillicores, readThrottledPeriods } from './cpu-cgroup.ts'
 
 const v1 = (quota = -1) => ({ 'cpu.cfs_quota_us': `${quota}\n`, 'cpu.cfs_period_us': '50000\n' })
 const v2 = (quota = 'max') => ({ 'cpu.max': `${quota} 50000\n` })
@@ -15,12 +15,12 @@ describe.each([
     path === '/proc/self/cgroup' ? membership : (files[normalize(path).replace(`${directory}/`, '')] ?? '')
 
   test('reads nr_throttled from cpu.stat', () => {
-    expect(throttledPeriods(reader({ 'cpu.stat': 'nr_periods 900\nnr_throttled 7\n' }))).toBe(7)
+    expect(readThrottledPeriods(reader({ 'cpu.stat': 'nr_periods 900\nnr_throttled 7\n' }))).toBe(7)
   })
 
   test('returns a CPU limit only if a quota is set', () => {
-    expect(cpuLimitMillicores(reader(quotaFiles(5000)))).toBe(100)
-    expect(cpuLimitMillicores(reader(quotaFiles()))).toBeUndefined()
-    expect(cpuLimitMillicores(reader({}))).toBeUndefined()
+    expect(readCpuLimitMillicores(reader(quotaFiles(5000)))).toBe(100)
+    expect(readCpuLimitMillicores(reader(quotaFiles()))).toBeUndefined()
+    expect(readCpuLimitMillicores(reader({}))).toBeUndefined()
   })
 })

@@ -9,7 +9,7 @@ type ReadText = (path: string) => string
  * Returns the CPU limit, such as 100 for the Kubernetes quantity `100m`, or `undefined` if there is none or it cannot
  * be read.
  */
-export function cpuLimitMillicores(readText: ReadText): number | undefined {
+export function readCpuLimitMillicores(readText: ReadText): number | undefined {
   const read = (name: string): string => readCpuFile(readText, name).trim()
   // cgroup v2 has "QUOTA PERIOD" in one file, and v1 has a file for each.
   const bandwidth = read('cpu.max') || `${read('cpu.cfs_quota_us')} ${read('cpu.cfs_period_us')}`
@@ -19,7 +19,7 @@ export function cpuLimitMillicores(readText: ReadText): number | undefined {
 }
 
 /** Returns the number of scheduler periods in which the cgroup was throttled, or `undefined` if it cannot be read. */
-export function throttledPeriods(readText: ReadText): number | undefined {
+export function readThrottledPeriods(readText: ReadText): number | undefined {
   const count = /^nr_throttled (\d+)$/m.exec(readCpuFile(readText, 'cpu.stat'))?.[1]
   return count === undefined ? undefined : Number(count)
 }

@@ -12,15 +12,15 @@ const minutesInARow = 3
  * container used up its CPU quota, or `undefined` if it is unreadable. If the first read fails, nothing is watched.
  */
 export function watchThrottling(readCount: () => number | undefined, log: Pick<Log, 'warn'>): void {
-  let last = readCount()
-  if (last === undefined) return
-  let minutes = 0
+  let previousCount = readCount()
+  if (previousCount === undefined) return
+  let throttledMinutes = 0
   const timer = setInterval(() => {
-    const current = readCount()
-    const wasThrottled = current !== undefined && last !== undefined && current > last
-    last = current
-    minutes = wasThrottled ? minutes + 1 : 0
-    if (minutes < minutesInARow) return
+    const currentCount = readCount()
+    const wasThrottled = currentCount !== undefined && previousCount !== undefined && currentCount > previousCount
+    previousCount = currentCount
+    throttledMinutes = wasThrottled ? throttledMinutes + 1 : 0
+    if (throttledMinutes < minutesInARow) return
     clearInterval(timer)
     log.warn(
       `The CPU limit has delayed answers in each of the last ${minutesInARow} minutes. ` +

@@ -1,22 +1,22 @@
 // The daemon's logger. It writes CoreDNS's text format, or its JSON format with `-log-format json`.
 
 import { createLog, type Log, type LogFields } from '@kubewire/daemon-kit'
-import { logWriter } from '@kubewire/daemon-kit/internal'
+import { createLogWriter } from '@kubewire/daemon-kit/internal'
 
 /** A `Log` with additional methods for startup lines and fatal errors. */
 export interface DaemonLog extends Log {
   readonly isJson: boolean
   /** Writes startup lines, which have no level in the text format. */
-  announce(text: string): void
+  writeStartupLines(text: string): void
   /** Flushes the buffered lines and writes a FATAL line at once. The caller is responsible for exiting. */
   fatal(message: string): void
   /** Called when lines are dropped because standard output is not being read. Does nothing until it is reassigned. */
-  onDrop: () => void
+  onLinesDropped: () => void
 }
 
 /** Creates a logger that writes to `sink`, or by default to standard output. */
 export function createDaemonLog(isJson: boolean, sink?: (lines: string) => void): DaemonLog {
-  const write = sink ?? logWriter(process.stdout, () => log.onDrop())
+  const write = sink ?? createLogWriter(process.stdout, () => log.onLinesDropped())
   const base = isJson ? createJsonLog(write) : createLog({ format: 'coredns', level: 'debug', write })
   const writeNow = (text: string): void => {
     base.flush()
@@ -25,9 +25,9 @@ export function createDaemonLog(isJson: boolean, sink?: (lines: string) => void)
   const log: DaemonLog = {
     ...base,
     isJson,
-    announce: (text) => writeNow(isJson && text !== '' ? jsonLine('INFO', text.trimEnd()) : text),
+    writeStartupLines: (text) => writeNow(isJson && text !== '' ? jsonLine('INFO', text.trimEnd()) : text),
     fatal: (message) => writeNow(isJson ? jsonLine('FATAL', message) : `[FATAL] ${message}\n`),
-    onDrop: () => {},
+    onLinesDropped: () => {},
   }
   return log
 }

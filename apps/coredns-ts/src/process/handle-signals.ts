@@ -4,9 +4,9 @@
 import type { DaemonLog } from './daemon-log.ts'
 
 /** What the signals act on: the server in this process or, with `-workers N`, all worker processes. */
-export interface Running {
+export interface DaemonControl {
   /** The lines to print at startup, which list the served zones and the version. */
-  readonly startText: string
+  readonly startupText: string
   reload(): Promise<unknown>
   /** Shuts down gracefully and resolves to the exit code. */
   shutDown(): Promise<number>
@@ -14,14 +14,14 @@ export interface Running {
 
 /**
  * Installs the handlers, and returns a function to call once the server has started. Until then, SIGTERM and SIGINT
- * exit at once and SIGUSR1 is deferred. `finish` runs after a graceful shutdown.
+ * exit at once and SIGUSR1 is deferred. `afterShutdown` runs after a graceful shutdown.
  */
 export function handleSignals(
   process: Pick<NodeJS.Process, 'on' | 'exit'>,
   log: DaemonLog,
-  finish: () => void,
-): (started: Running) => void {
-  let running: Running | undefined
+  afterShutdown: () => void,
+): (started: DaemonControl) => void {
+  let daemon: DaemonControl | undefined
   let isReloadDue = false
   let isShuttingDown = false
   const shutDownOn = async (signal: string): Promise<void> => {
@@ -31,8 +31,8 @@ export function handleSignals(
     }
     isShuttingDown = true
     log.info(`${signal}: Shutting down servers then terminating`)
-    const exitCode = (await running?.shutDown()) ?? 0
-    if (running !== undefined) finish()
+    const exitCode = (await daemon?.shutDown()) ?? 0
+    if (daemon !== undefined) afterShutdown()
     log.flush()
     process.exit(exitCode)
   }
@@ -42,11 +42,11 @@ export function handleSignals(
   process.on('SIGUSR1', () => {
     log.info('SIGUSR1: Reloading')
     // If the server is still starting, remember to reload once it has started.
-    isReloadDue = running === undefined
-    void running?.reload()
+    isReloadDue = daemon === undefined
+    void daemon?.reload()
   })
   return (started) => {
-    running = started
+    daemon = started
     if (isReloadDue) void started.reload()
   }
 }

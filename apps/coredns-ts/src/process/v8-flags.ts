@@ -2,7 +2,7 @@
 // that must be given at launch. docs/performance-limits.md has the measurements.
 
 /** The properties of the process that determine the flags. */
-export interface Runtime {
+export interface V8FlagInputs {
   readonly nodeMajor: number
   readonly cpuLimitMillicores: number | undefined
   /** The options that Node was started with. */
@@ -16,7 +16,7 @@ export interface Runtime {
 const smallLimitMillicores = 250
 
 /** Returns the flags to set. A flag that the user passed to Node, with any value, is omitted. */
-export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, userFlags }: Runtime): string[] {
+export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, userFlags }: V8FlagInputs): string[] {
   // Let the heap grow 40% beyond its live size. The default, up to four times that size, can exceed a memory limit.
   const flags = ['--heap-growing-percent=40']
   // V8 has two optimizing compilers: the cheap Maglev and the expensive TurboFan. The flags below shift work away from
@@ -28,8 +28,8 @@ export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, userFlags }: Runt
     if (cpuLimitMillicores !== undefined && cpuLimitMillicores <= smallLimitMillicores)
       flags.push('--no-turbofan', '--no-maglev-inlining')
   }
-  const given = new Set(userFlags.map(settingName))
-  return flags.filter((flag) => !given.has(settingName(flag)))
+  const userSettingNames = new Set(userFlags.map(settingName))
+  return flags.filter((flag) => !userSettingNames.has(settingName(flag)))
 }
 
 /**

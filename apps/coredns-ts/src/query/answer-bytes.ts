@@ -1,5 +1,5 @@
 // Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. The UDP, TCP, TLS and
-// HTTPS listeners all call `answerBytes`. A repeated query usually bypasses this file: the fast path
+// HTTPS listeners all call `answerThroughPlugins`. A repeated query usually bypasses this file: the fast path
 // (answer-pre-encoded.ts) answers it from a cache of the bytes of earlier replies.
 
 import { performance } from 'node:perf_hooks'
@@ -16,30 +16,30 @@ import {
   type Reply,
   rcode,
 } from '@kubewire/dns-core'
-import type { CountRequest } from '../metrics/count-requests.ts'
-import type { InFlight } from './in-flight.ts'
+import type { RequestCounter } from '../metrics/count-requests.ts'
+import type { InFlightQueries } from './in-flight.ts'
 
 /** The state needed to answer the queries of one listener. Each reload creates a new one. */
 export interface QueryHandler {
   /** Passes a query to the plugin chain of the Corefile server block that matches it. */
   readonly listener: Listener
   /** The fast path's cache, which this file fills. */
-  readonly preEncoded: HotAnswers
+  readonly preEncodedCache: HotAnswers
   /** Records the request and response metrics. */
-  readonly count: CountRequest
+  readonly requestCounter: RequestCounter
   /** Logs and counts unexpected exceptions. */
-  readonly boundary: ErrorBoundary
+  readonly errorBoundary: ErrorBoundary
   /** Counts the unfinished queries, which shutdown waits for, and limits the memory of zone transfers. */
-  readonly inFlight: InFlight
+  readonly inFlight: InFlightQueries
 }
 
 /** The destination of the reply to one query. */
 export interface ReplyTarget {
   /**
-   * Sends one message of the reply. It may be called before `answerBytes` returns, or later. The buffer is reused, so
+   * Sends one message of the reply. It may be called before `answerThroughPlugins` returns, or later. The buffer is reused, so
    * the target must copy any bytes that it keeps.
    */
-  send(reply: Uint8Array): void
+  sendMessage(reply: Uint8Array): void
   /** Awaited between the messages of a zone transfer. Resolves to false if the client has disconnected. */
   whenWritable?(): Promise<boolean>
   /** Called once when the query is finished, whether or not a reply was sent. */
@@ -50,7 +50,7 @@ export interface ReplyTarget {
  * Answers one DNS message. If a plugin or the encoding of its reply throws, the client gets SERVFAIL. The caller may
  * reuse `bytes` as soon as the call returns.
  */
-export function answerBytes(
+export function answerThroughPlugins(
   queryHandler: QueryHandler,
   bytes: Uint8Array,
   arrival: Arrival,
@@ -59,12 +59,12 @@ export function answerBytes(
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind !== 'query') {
     // The message is not a usable query. It either gets a prepared error response, such as FORMERR, or is ignored.
-    if (decoded.kind === 'refuse') target.send(decoded.bytes)
+    if (decoded.kind === 'refuse') target.sendMessage(decoded.bytes)
     target.done?.()
     return
   }
   const request: PendingQuery = { queryHandler, query: decoded.query, target, startMs: performance.now() }
-  queryHandler.inFlight.queries++
+  queryHandler.inFlight.queryCount++
   let answer: Answer | Promise<Answer>
   try {
     // This file does not inspect the reply's records, so records from an upstream server need not be decoded.
@@ -72,15 +72,15 @@ export function answerBytes(
     const noObserver = undefined
     answer = queryHandler.listener.answer(request.query, noObserver, acceptsEncoded)
   } catch (cause) {
-    fail(request, cause)
+    replyWithServfail(request, cause)
     return
   }
   if (answer instanceof Promise) {
     answer.then(
-      (value) => finish(request, value),
-      (cause) => fail(request, cause),
+      (value) => sendAndCountAnswer(request, value),
+      (cause) => replyWithServfail(request, cause),
     )
-  } else finish(request, answer)
+  } else sendAndCountAnswer(request, answer)
 }
 
 interface PendingQuery {
@@ -95,44 +95,44 @@ const serverFailure = { ...emptyReply, rcode: rcode.SERVFAIL }
 /**
  * Sends and counts the plugin chain's answer: one reply, a zone transfer (`stream`), or nothing for a dropped query.
  */
-function finish(request: PendingQuery, answer: Answer): void {
+function sendAndCountAnswer(request: PendingQuery, answer: Answer): void {
   if (answer.kind === 'stream') {
     sendTransfer(request, answer).then(
-      () => end(request),
-      (cause) => fail(request, cause),
+      () => markQueryDone(request),
+      (cause) => replyWithServfail(request, cause),
     )
     return
   }
   try {
-    const sentBytes = answer.kind === 'reply' ? send(request, answer.reply) : 0
+    const sentBytes = answer.kind === 'reply' ? sendMessage(request, answer.reply) : 0
     // Offer the answer to the cache of pre-encoded responses.
-    request.queryHandler.preEncoded.learn(request.query, answer)
+    request.queryHandler.preEncodedCache.learn(request.query, answer)
     countAnswer(request, answer, sentBytes)
   } catch (cause) {
-    fail(request, cause)
+    replyWithServfail(request, cause)
     return
   }
-  end(request)
+  markQueryDone(request)
 }
 
-function fail(request: PendingQuery, cause: unknown): void {
-  request.queryHandler.boundary.report(`query ${request.query.name}`, cause)
+function replyWithServfail(request: PendingQuery, cause: unknown): void {
+  request.queryHandler.errorBoundary.report(`query ${request.query.name}`, cause)
   try {
-    send(request, serverFailure)
+    sendMessage(request, serverFailure)
   } finally {
-    end(request)
+    markQueryDone(request)
   }
 }
 
-function end({ queryHandler, target }: PendingQuery): void {
-  queryHandler.inFlight.queries--
+function markQueryDone({ queryHandler, target }: PendingQuery): void {
+  queryHandler.inFlight.queryCount--
   target.done?.()
 }
 
 /** Encodes and sends one message, and returns its size in bytes. */
-function send({ query, target }: PendingQuery, reply: Reply): number {
+function sendMessage({ query, target }: PendingQuery, reply: Reply): number {
   const message = borrowEncodedReply(query, reply)
-  target.send(message)
+  target.sendMessage(message)
   return message.length
 }
 
@@ -146,9 +146,9 @@ async function sendTransfer(request: PendingQuery, answer: Answer & { readonly k
   const { replies, facts } = answer
   // A transfer that fits into one message needs no memory reservation.
   const reservedRecords = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
-  const mayStart = reservedRecords === 0 || inFlight.startTransfer(reservedRecords)
+  const mayStart = reservedRecords === 0 || inFlight.tryReserveTransfer(reservedRecords)
   if (!mayStart) {
-    const failureBytes = send(request, serverFailure)
+    const failureBytes = sendMessage(request, serverFailure)
     countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, failureBytes)
     return
   }
@@ -159,16 +159,16 @@ async function sendTransfer(request: PendingQuery, answer: Answer & { readonly k
         const isConnected = await request.target.whenWritable?.()
         if (isConnected === false) break
       }
-      sentBytes += send(request, reply)
+      sentBytes += sendMessage(request, reply)
     }
     countAnswer(request, answer, sentBytes)
   } finally {
-    inFlight.endTransfer(reservedRecords)
+    inFlight.releaseTransfer(reservedRecords)
   }
 }
 
 function countAnswer(
-  { queryHandler: { count }, query, startMs }: PendingQuery,
+  { queryHandler: { requestCounter }, query, startMs }: PendingQuery,
   answer: Answer,
   sentBytes: number,
 ): void {
@@ -176,8 +176,15 @@ function countAnswer(
   // COMPAT: `plugin` is empty if the server built the reply because no plugin wrote one. CoreDNS records such a reply
   // with size 0, because its metrics plugin runs before the reply is built. The exception is the REFUSED reply to a
   // query that matches no server block, which has the zone label `dropped` and is recorded with its real size.
-  const isUnwritten = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
+  const isServerBuiltReply = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
   const code = answer.kind === 'reply' ? answer.reply.rcode : 0
   const plugin = answer.kind === 'reply' ? answer.plugin : ''
-  count.finished({ query, facts: answer.facts, rcode: code, plugin, replyBytes: isUnwritten ? 0 : sentBytes, seconds })
+  requestCounter.countFinished({
+    query,
+    serverBlock: answer.facts,
+    rcode: code,
+    plugin,
+    replyBytes: isServerBuiltReply ? 0 : sentBytes,
+    seconds,
+  })
 }

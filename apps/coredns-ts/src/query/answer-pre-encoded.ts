@@ -25,26 +25,26 @@ export function answerPreEncoded(
   requestBytes: number,
   queryTransport: QueryTransport,
   out: Uint8Array,
-  reusesEndTime: boolean,
+  reusesPreviousEndTime: boolean,
   sender: { client(): PeerAddress },
 ): number {
-  const startMs = reusesEndTime ? previousEndMs : performance.now()
-  const { preEncoded, count } = queryHandler
-  const replyBytes = preEncoded.answer(bytes, requestBytes, queryTransport, out, sender)
+  const startMs = reusesPreviousEndTime ? previousEndMs : performance.now()
+  const { preEncodedCache, requestCounter } = queryHandler
+  const replyBytes = preEncodedCache.answer(bytes, requestBytes, queryTransport, out, sender)
   previousEndMs = performance.now()
   // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   if (replyBytes === 0) return 0
-  // `preEncoded.answer` has just set these two fields to the query's metric labels and its DNSSEC OK (DO) bit.
-  const { answered: labels, isDnssecOk } = preEncoded
-  count.countInGroup(labels, isDnssecOk, queryTransport, requestBytes, replyBytes, previousEndMs - startMs)
+  // `preEncodedCache.answer` has just set these two fields to the query's metric labels and its DNSSEC OK (DO) bit.
+  const { answered: labels, isDnssecOk } = preEncodedCache
+  requestCounter.countInGroup(labels, isDnssecOk, queryTransport, requestBytes, replyBytes, previousEndMs - startMs)
   return replyBytes
 }
 
 /**
- * Passes the query that `answerPreEncoded` has just answered to the `log` plugin. That call sets `preEncoded.logger` if
+ * Passes the query that `answerPreEncoded` has just answered to the `log` plugin. That call sets `preEncodedCache.logger` if
  * the plugin applies to the response. Otherwise there is nothing to log, and callers can skip this function.
  */
-export function logPreEncoded({ preEncoded }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
+export function logPreEncoded({ preEncodedCache }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
   const decoded = decodeQuery(bytes, arrival)
-  if (decoded.kind === 'query') preEncoded.logger?.(decoded.query)
+  if (decoded.kind === 'query') preEncodedCache.logger?.(decoded.query)
 }

@@ -9,7 +9,7 @@ import type { StreamSocket } from '../sockets/stream-socket.ts'
 import type { QueryHandler } from './answer-bytes.ts'
 
 /** Limits on concurrent connections. */
-export interface ConnectionBounds {
+export interface ConnectionLimits {
   readonly maxConnections: number
   /** The limit for one client IP address. */
   readonly maxPerClient: number
@@ -18,12 +18,12 @@ export interface ConnectionBounds {
 /** One listener of the Corefile, with its query handler, connection limits and connection handler. */
 export interface ListenerHandler {
   readonly queryHandler: QueryHandler
-  readonly bounds: ConnectionBounds
+  readonly connectionLimits: ConnectionLimits
   /**
    * A fingerprint of the scheme and the TLS client authentication settings. If a reload changes it, open connections
    * are closed.
    */
-  readonly admissionFingerprint: string
+  readonly clientAuthFingerprint: string
   accept(socket: StreamSocket): void
 }
 
@@ -34,7 +34,7 @@ export interface ListenEndpoint {
   readonly address: string
   readonly port: number
   /** The listeners' handlers by their `bind` address. The empty string is the key of the wildcard. */
-  readonly handlers: Map<string, ListenerHandler>
+  readonly handlersByAddress: Map<string, ListenerHandler>
   /**
    * Returns the handler that is bound to a local address, or else the endpoint's first one, which is the wildcard's if
    * there is one.
@@ -53,7 +53,7 @@ export interface OpenEndpoint {
  * Groups listeners into endpoints. A key is `PROTOCOL PORT ADDRESS`, such as `udp 53 10.0.0.1`, with an empty address
  * for the wildcard, so keys are stable across reloads. Throws if two listeners need the same socket.
  */
-export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
+export function buildListenEndpoints(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
   // A listener without `bind` addresses uses the wildcard. It sorts first, so that others can join its endpoint.
   const wildcardsFirst = allHandlers.toSorted(
@@ -68,10 +68,10 @@ export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string
         const key = `${network} ${port} ${address}`
         const wildcardKey = `${network} ${port} `
         const existing = endpoints.get(wildcardKey) ?? endpoints.get(key)
-        if (existing?.handlers.has(address))
+        if (existing?.handlersByAddress.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)
         if (existing === undefined) endpoints.set(key, createEndpoint(network, address, port, handler))
-        else existing.handlers.set(address, handler)
+        else existing.handlersByAddress.set(address, handler)
       }
     }
   }
@@ -84,8 +84,8 @@ function createEndpoint(
   port: number,
   firstHandler: ListenerHandler,
 ): ListenEndpoint {
-  const handlers = new Map([[address, firstHandler]])
+  const handlersByAddress = new Map([[address, firstHandler]])
   const handlerAt = (localAddress: string): ListenerHandler =>
-    handlers.size === 1 ? firstHandler : (handlers.get(localAddress) ?? firstHandler)
-  return { network, address, port, handlers, handlerAt }
+    handlersByAddress.size === 1 ? firstHandler : (handlersByAddress.get(localAddress) ?? firstHandler)
+  return { network, address, port, handlersByAddress, handlerAt }
 }

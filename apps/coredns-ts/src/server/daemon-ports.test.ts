@@ -3,10 +3,11 @@
 import { pluginRegistry } from '@kubewire/dns-core'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createDaemonLog } from '../process/daemon-log.ts'
-import { memoryLimitBytes } from '../process/process-memory.ts'
-import { daemonPorts } from './daemon-ports.ts'
+import { workerMemoryLimitBytes } from '../process/process-memory.ts'
+import { createDaemonPorts } from './daemon-ports.ts'
 
-const portsOf = (options) => daemonPorts({ log: {}, metrics: {}, upstreams: {}, limits: {}, ...options })
+const portsOf = (options) =>
+  createDaemonPorts({ log: {}, metrics: {}, upstreamClient: {}, memoryLimits: {}, ...options })
 
 it.each([
   [2 ** 27, 2 ** 25],
@@ -15,12 +16,16 @@ it.each([
 ])('with a memory limit of %d bytes, each of four workers gets %s', (limit, share) => {
   const spy = vi.spyOn(process, 'constrainedMemory').mockReturnValue(limit)
   onTestFinished(() => spy.mockRestore())
-  expect(memoryLimitBytes(4)).toBe(share)
+  expect(workerMemoryLimitBytes(4)).toBe(share)
 })
 
 it('passes the memory limits and abandonExchange to plugins', () => {
   const [limits, upstreams] = [{ pendingQueries: { total: 5 } }, { abandonExchange() {} }]
-  expect(portsOf({ cacheBytes: 7, limits, upstreams })).toMatchObject({ cacheBytes: 7, ...limits, ...upstreams })
+  expect(portsOf({ cacheBytes: 7, memoryLimits: limits, upstreamClient: upstreams })).toMatchObject({
+    cacheBytes: 7,
+    ...limits,
+    ...upstreams,
+  })
 })
 
 it.each([true, false])('writes debug lines only if the debug plugin is enabled (%s)', (isDebugging) => {
@@ -33,11 +38,11 @@ it('drops log lines once 2 MiB are unread, and handles errors on standard output
   const stdout = { on: vi.fn(), write: vi.fn(), writableLength: 2 ** 21 }
   const spy = vi.spyOn(process, 'stdout', 'get').mockReturnValue(stdout)
   onTestFinished(() => spy.mockRestore())
-  const log = Object.assign(createDaemonLog(false), { onDrop: vi.fn() })
-  log.announce('kept')
+  const log = Object.assign(createDaemonLog(false), { onLinesDropped: vi.fn() })
+  log.writeStartupLines('kept')
   stdout.writableLength++
-  log.announce('dropped')
-  expect([stdout.write.mock.calls, log.onDrop.mock.calls.length, stdout.on.mock.lastCall[0]]).toEqual([
+  log.writeStartupLines('dropped')
+  expect([stdout.write.mock.calls, log.onLinesDropped.mock.calls.length, stdout.on.mock.lastCall[0]]).toEqual([
     [['kept']],
     1,
     'error',
@@ -51,7 +56,10 @@ it.each([
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   const [exchange, answered] = [vi.fn().mockResolvedValueOnce({ kind: 'error' }).mockResolvedValue({ kind }), vi.fn()]
-  const stop = portsOf({ probeClient: { exchange }, addressOf: async () => ({}) }).probeLoop('a.test.', answered)
+  const stop = portsOf({ loopProbeClient: { exchange }, listeningAddressOf: async () => ({}) }).probeLoop(
+    'a.test.',
+    answered,
+  )
   await vi.advanceTimersByTimeAsync(2500)
   stop()
   await vi.advanceTimersByTimeAsync(5000)

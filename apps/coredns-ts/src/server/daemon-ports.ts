@@ -3,7 +3,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { hostname, networkInterfaces } from 'node:os'
-import { wallMs } from '@kubewire/daemon-kit/internal'
+import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import type { Ports, Upstream } from '@kubewire/dns-core'
 import { encodeReply, queryOf, rrType } from '@kubewire/dns-core'
 import type { BlockFacts } from '@kubewire/dns-core/corefile'
@@ -14,39 +14,39 @@ import { monotonicMs } from '../process/clock.ts'
 import type { DaemonLog } from '../process/daemon-log.ts'
 import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 import { createHostResolver } from '../upstream/resolve-hosts.ts'
-import type { UpstreamClient, UpstreamOptions } from '../upstream/upstream.ts'
+import type { UpstreamClient, UpstreamServices } from '../upstream/upstream.ts'
 
-/** The dependencies of `daemonPorts`. */
-export interface PortsOptions extends UpstreamOptions {
+/** The dependencies of `createDaemonPorts`. */
+export interface DaemonPortsOptions extends UpstreamServices {
   readonly log: DaemonLog
   /** The memory limit of each `cache` plugin. */
   readonly cacheBytes: number
   readonly files: PluginFiles['ports']
   readonly metrics: MetricStore
-  readonly upstreams: UpstreamClient
+  readonly upstreamClient: UpstreamClient
   /** The client for the `loop` plugin's probes to this server. It records no connection metrics. */
-  readonly probeClient: UpstreamClient
+  readonly loopProbeClient: UpstreamClient
   /** Whether lines of level `debug` are written. */
   readonly isDebugging: boolean
   /** Provides Kubernetes objects from watches that are shared between plugins and across reloads. */
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
   /** The resolved addresses of the hostnames in `forward` directives. */
-  readonly hosts: ReadonlyMap<string, readonly string[]>
+  readonly forwardHostAddresses: ReadonlyMap<string, readonly string[]>
   /**
    * Resolves to the address at which a server block answers, once it is listening. The `loop` plugin sends its probe
    * there.
    */
-  addressOf(block: BlockFacts | undefined): Promise<Upstream | undefined>
+  listeningAddressOf(block: BlockFacts | undefined): Promise<Upstream | undefined>
   /** Reports an error that must stop the server, such as a forwarding loop. */
   fatal(message: string): void
 }
 
-export function daemonPorts(options: PortsOptions): Ports {
-  const { log, metrics, upstreams, isDebugging, schedule, cacheBytes } = options
+export function createDaemonPorts(options: DaemonPortsOptions): Ports {
+  const { log, metrics, upstreamClient, isDebugging, schedule, cacheBytes } = options
   const requestCounter = createRequestCounter(metrics)
   return {
     nowMs: monotonicMs,
-    wallMs,
+    wallMs: wallClockMs,
     random: Math.random,
     // Scales 48 random bits to the range [0, 1), like `Math.random`.
     secureRandom: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
@@ -57,7 +57,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     schedule,
     cacheBytes,
     // The memory budget for queries that are waiting for an upstream server.
-    pendingQueries: options.limits.pendingQueries,
+    pendingQueries: options.memoryLimits.pendingQueries,
     interfaceAddresses,
     // A JSON log gets the `log` plugin's queries as structured records.
     ...(log.isJson ? { logQuery: log.info } : {}),
@@ -67,21 +67,21 @@ export function daemonPorts(options: PortsOptions): Ports {
       // Never called. Plugins start a watch of their own only if there is no shared one, which `options.watches` has.
       throw new Error('the daemon feeds only shared indexes')
     },
-    hostAddresses: (host) => options.hosts.get(host) ?? [],
+    hostAddresses: (host) => options.forwardHostAddresses.get(host) ?? [],
     resolveHost: createHostResolver(),
-    exchange: upstreams.exchange,
-    abandonExchange: upstreams.abandonExchange,
-    probeLoop: (...args) => probeSelf(options, ...args),
+    exchange: upstreamClient.exchange,
+    abandonExchange: upstreamClient.abandonExchange,
+    probeLoop: (...args) => startLoopProbe(options, ...args),
     localAddresses,
     hostName: hostname,
     // Records the metrics of a query that a plugin sent to this server internally, such as to resolve a CNAME target.
-    // `facts` has the metric labels, and `plugin` names the plugin that wrote the response.
-    askedItself(query, facts, { reply, plugin }, durationMs) {
+    // `serverBlock` has the metric labels, and `plugin` names the plugin that wrote the response.
+    askedItself(query, serverBlock, { reply, plugin }, durationMs) {
       // As in CoreDNS, the size is 0 if the query was dropped or no plugin wrote the response.
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length
-      requestCounter.finished({
+      requestCounter.countFinished({
         query,
-        facts,
+        serverBlock,
         rcode: reply?.rcode ?? 0,
         plugin,
         replyBytes,
@@ -97,17 +97,20 @@ export function daemonPorts(options: PortsOptions): Ports {
  * comes back through a forwarding loop. Retries 1 s after each failure, and gives up after about 30 s (CoreDNS
  * plugin/loop setup.go). Returns a function that cancels the probing.
  */
-function probeSelf(options: PortsOptions, ...[name, onAnswered, loop]: Parameters<Ports['probeLoop']>): () => void {
+function startLoopProbe(
+  options: DaemonPortsOptions,
+  ...[name, onAnswered, loop]: Parameters<Ports['probeLoop']>
+): () => void {
   const deadlineMs = monotonicMs() + 30_000
-  const address = options.addressOf(loop?.block)
+  const address = options.listeningAddressOf(loop?.block)
   let timer: NodeJS.Timeout | undefined
   let isStopped = false
   const probe = async (): Promise<void> => {
     const target = await address
     if (target === undefined || isStopped) return
     loop?.onAttempt()
-    const exchange = { useTcp: false, timeoutMs: 2000, expireMs: 1000, maxIdle: 0 }
-    const result = await options.probeClient.exchange(target, queryOf(name, rrType.HINFO), exchange)
+    const exchangeOptions = { useTcp: false, timeoutMs: 2000, expireMs: 1000, maxIdle: 0 }
+    const result = await options.loopProbeClient.exchange(target, queryOf(name, rrType.HINFO), exchangeOptions)
     if (isStopped) return
     if (result.kind === 'reply') onAnswered()
     else if (monotonicMs() < deadlineMs) timer = setTimeout(() => void probe(), 1000)

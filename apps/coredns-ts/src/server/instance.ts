@@ -1,4 +1,4 @@
-// Loads a Corefile into an `Instance`: its parsed server blocks (`ServerPlan`), API server connections and running
+// Loads a Corefile into an `CorefileInstance`: its parsed server blocks (`ServerPlan`), API server connections and running
 // plugins. `serve` starts one at startup. A reload starts a second one alongside it, and closes the old one once the
 // new one is serving.
 
@@ -18,7 +18,7 @@ import {
 import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'
 import { connectPlugins } from '../cluster/connect-plugins.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
-import { type CorefileText, processEnvironment } from '../config/corefile-files.ts'
+import { type CorefileText, processEnvAndFiles } from '../config/corefile-files.ts'
 import { type LoadedExtension, loadExtension } from '../config/extension-file.ts'
 import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
@@ -26,34 +26,34 @@ import { monotonicMs } from '../process/clock.ts'
 import type { DaemonLog } from '../process/daemon-log.ts'
 import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 import { resolveHosts } from '../upstream/resolve-hosts.ts'
-import { createUpstreamClient, type UpstreamOptions } from '../upstream/upstream.ts'
-import { daemonPorts } from './daemon-ports.ts'
+import { createUpstreamClient, type UpstreamServices } from '../upstream/upstream.ts'
+import { createDaemonPorts } from './daemon-ports.ts'
 
 /** One loaded Corefile with its running plugins. It has no listening sockets, because those outlive a reload. */
-export interface Instance {
+export interface CorefileInstance {
   readonly server: DnsServer
   readonly plans: readonly ServerPlan[]
   /** The SHA-512 of the parsed configuration, which ignores comments and whitespace. */
-  readonly hash: string
+  readonly corefileHash: string
   readonly files: PluginFiles
   /** The custom plugins: those of the `-extension` file, and those of `InstanceOptions.plugins`. */
   readonly extension: LoadedExtension
   /** Resolves when each plugin that reads the cluster has received its initial lists, or its wait has timed out. */
-  waitForClusters(): Promise<void>
+  waitForSync(): Promise<void>
   /** Reports whether every plugin that reads the cluster has received its initial lists. */
   hasSynced(): boolean
   /** Signals that the sockets now serve this configuration, so that the `loop` plugin can send its probes. */
-  onListening(): void
+  markListening(): void
   close(): Promise<void>
 }
 
 /** The settings and services that all instances of a process share. */
-export interface InstanceOptions extends UpstreamOptions {
+export interface InstanceOptions extends UpstreamServices {
   readonly log: DaemonLog
   readonly metrics: MetricStore
   readonly defaultPort: number
   /** The path of the `-extension` file, which defines custom plugins. Empty if there is none. */
-  readonly extension: string
+  readonly extensionPath: string
   /** Custom plugins that are passed in code, in addition to those of the `-extension` file. */
   readonly plugins: LoadedExtension['plugins']
   /** Returns a new reference to the API server connections and watches, which are shared across reloads. */
@@ -65,73 +65,73 @@ export interface InstanceOptions extends UpstreamOptions {
  * Parses a Corefile and starts its plugins, without opening listening sockets. Rejects with an error that lists one
  * problem per line.
  */
-export async function startInstance(corefile: CorefileText, options: InstanceOptions): Promise<Instance> {
-  const fromFile = await loadExtension(options.extension)
-  const extension = { ...fromFile, plugins: [...fromFile.plugins, ...options.plugins] }
-  const clusters = options.leaseClusters()
+export async function startInstance(corefile: CorefileText, options: InstanceOptions): Promise<CorefileInstance> {
+  const extensionFromFile = await loadExtension(options.extensionPath)
+  const extension = { ...extensionFromFile, plugins: [...extensionFromFile.plugins, ...options.plugins] }
+  const clusterLease = options.leaseClusters()
   try {
-    return await startPlans(validPlans(corefile, extension, options), extension, clusters, options)
+    return await startPlugins(planCorefileOrThrow(corefile, extension, options), extension, clusterLease, options)
   } catch (error) {
     extension.close()
-    await clusters.close()
+    await clusterLease.close()
     throw error
   }
 }
 
-function validPlans(
+function planCorefileOrThrow(
   corefile: CorefileText,
   extension: LoadedExtension,
   options: InstanceOptions,
 ): readonly ServerPlan[] {
   const { value: plans, problems } = planCorefile(corefile, options.defaultPort, extension)
   const errors = problems.filter((problem) => problem.severity === 'error')
-  const mayNeedExtension = options.extension === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
+  const mayNeedExtension = options.extensionPath === '' && errors.some(({ reason }) => reason === 'NoSuchPlugin')
   const hint = mayNeedExtension ? ['If it is a plugin of your own, load its file with -extension.'] : []
   if (errors.length > 0) throw new Error([...errors.map(printCorefileProblem), ...hint].join('\n'))
   return plans
 }
 
-async function startPlans(
+async function startPlugins(
   plans: readonly ServerPlan[],
   extension: LoadedExtension,
-  clusters: ClusterLease,
+  clusterLease: ClusterLease,
   options: InstanceOptions,
-): Promise<Instance> {
-  const { log, metrics, limits } = options
-  const upstreams = createUpstreamClient(options, metrics)
-  for (const config of forwardConfigs(plans)) upstreams.loadTls(config)
-  const watches = await connectPlugins(plans, clusters)
+): Promise<CorefileInstance> {
+  const { log, metrics, memoryLimits } = options
+  const upstreamClient = createUpstreamClient(options, metrics)
+  for (const config of forwardConfigs(plans)) upstreamClient.loadTls(config)
+  const watches = await connectPlugins(plans, clusterLease)
   // A second client, without metrics, for the probes of the `loop` plugin.
-  const probeClient = createUpstreamClient(options)
+  const loopProbeClient = createUpstreamClient(options)
   // The memory for caching is divided equally among the server blocks that have the `cache` directive.
   const cacheCount = plans.filter(({ facts }) => facts.directives.includes('cache')).length
-  let onListening = (): void => {}
+  let markListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
-    onListening = resolve
+    markListening = resolve
   })
   const files = createPluginFiles()
   // "Ports" are the functions through which plugins do their I/O, not network ports.
-  const ports = daemonPorts({
+  const ports = createDaemonPorts({
     ...options,
     files: files.ports,
-    cacheBytes: limits.cacheBytes / Math.max(1, cacheCount),
-    hosts: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
-    upstreams,
-    probeClient,
+    cacheBytes: memoryLimits.cacheBytes / Math.max(1, cacheCount),
+    forwardHostAddresses: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
+    upstreamClient,
+    loopProbeClient,
     // The `debug` plugin in any server block enables debug lines for all of them.
     isDebugging: plans.some((plan) => plan.plugins.some(({ definition }) => definition.name === 'debug')),
     watches,
-    addressOf: (block) => listening.then(() => addressOf(server, block)),
+    listeningAddressOf: (block) => listening.then(() => plainDnsAddressOf(server, block)),
   })
   const server: DnsServer = createDnsServer(plans, ports)
   // After a failed start, `startInstance` closes the extension.
   const closeExceptExtension = async (): Promise<void> => {
     server.close()
-    upstreams.close()
-    probeClient.close()
-    await clusters.close()
+    upstreamClient.close()
+    loopProbeClient.close()
+    await clusterLease.close()
   }
-  const startErrors = startErrorsOf(server)
+  const startErrors = findStartErrors(server)
   if (startErrors.length > 0) {
     await closeExceptExtension()
     throw new Error(startErrors.join('\n'))
@@ -139,12 +139,12 @@ async function startPlans(
   return {
     server,
     plans,
-    hash: hashPlans(plans),
+    corefileHash: hashPlans(plans),
     files,
     extension,
-    waitForClusters: () => waitForSync(server, log),
+    waitForSync: () => pollUntilSynced(server, log),
     hasSynced: () => clusterPluginsOf(server).every(({ hasSynced }) => hasSynced()),
-    onListening,
+    markListening,
     async close() {
       await closeExceptExtension()
       extension.close()
@@ -153,7 +153,7 @@ async function startPlans(
 }
 
 /** Returns the configuration of the named plugin from every server block that uses it. */
-export function configsOf<C>(instance: Instance, name: string): C[] {
+export function pluginConfigsOf<C>(instance: CorefileInstance, name: string): C[] {
   const plugins = instance.plans.flatMap((plan) => plan.plugins)
   return plugins.filter(({ definition }) => definition.name === name).map(({ config }) => config as C)
 }
@@ -162,7 +162,7 @@ export function configsOf<C>(instance: Instance, name: string): C[] {
  * Returns the errors that prevent startup. Reports only the first kind found: missing TLS files, invalid `bind`
  * arguments, or errors of the plugins.
  */
-function startErrorsOf({ blocks }: DnsServer): string[] {
+function findStartErrors({ blocks }: DnsServer): string[] {
   const tlsErrors = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingTlsFileErrors)
   if (tlsErrors.length > 0) return tlsErrors
   const invalidBinds = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddressOrInterface(text)))
@@ -208,7 +208,7 @@ export function planCorefile(
     // Relative paths are resolved against the working directory.
     root: '',
     defaultPort,
-    surroundings: processEnvironment,
+    surroundings: processEnvAndFiles,
     plugins: extension?.plugins,
   })
 }
@@ -238,23 +238,27 @@ interface ClusterPlugin {
 }
 
 function clusterPluginsOf({ blocks }: DnsServer): ClusterPlugin[] {
-  const found: ClusterPlugin[] = []
+  const clusterPlugins: ClusterPlugin[] = []
   for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
     if (isKubernetes(plugin)) {
-      found.push({ name, timeoutMs: plugin.config.watch.startupTimeoutMs, hasSynced: () => plugin.index.hasSynced() })
+      clusterPlugins.push({
+        name,
+        timeoutMs: plugin.config.watch.startupTimeoutMs,
+        hasSynced: () => plugin.index.hasSynced(),
+      })
     } else if (plugin.inputs !== undefined) {
       // Other plugins have `inputs` only if they watch cluster objects.
-      found.push({ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced })
+      clusterPlugins.push({ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced })
     }
   }
-  return found
+  return clusterPlugins
 }
 
 /**
  * Waits until each plugin has synced or timed out. The timeouts run one after another. The polling and its log
  * line follow CoreDNS (plugin/kubernetes/kubernetes.go InitKubeCache).
  */
-async function waitForSync(server: DnsServer, log: Log): Promise<void> {
+async function pollUntilSynced(server: DnsServer, log: Log): Promise<void> {
   for (const { name, timeoutMs, hasSynced } of clusterPluginsOf(server)) {
     const deadlineMs = monotonicMs() + timeoutMs
     for (let pollCount = 1; !hasSynced(); pollCount++) {
@@ -270,7 +274,7 @@ async function waitForSync(server: DnsServer, log: Log): Promise<void> {
  * Returns the address at which a server block answers plain DNS, or `undefined` if it has no such listener. `block` is
  * the object that describes the block to its plugins, and is compared by identity.
  */
-function addressOf({ listeners }: DnsServer, block: ServerPlan['facts'] | undefined): Upstream | undefined {
+function plainDnsAddressOf({ listeners }: DnsServer, block: ServerPlan['facts'] | undefined): Upstream | undefined {
   const listener = listeners.find(
     ({ scheme, blocks }) => scheme === 'dns' && blocks.some(({ plan }) => plan.facts === block),
   )

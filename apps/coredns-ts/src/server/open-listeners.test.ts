@@ -24,10 +24,10 @@ import {
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { createRequestCounter } from '../metrics/count-requests.ts'
 import { createMetricStore } from '../metrics/metric-store.ts'
-import { InFlight } from '../query/in-flight.ts'
+import { InFlightQueries } from '../query/in-flight.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
 import { planCorefile } from './instance.ts'
-import { checkAddresses, createOpenListeners } from './open-listeners.ts'
+import { checkBindAddresses, createDnsSockets } from './open-listeners.ts'
 
 const it = test.skipIf(spawnSync('openssl', ['version']).error !== undefined)
 
@@ -56,13 +56,13 @@ function serverOf(text) {
 
 async function listen(text, limits = {}, backend = 'auto') {
   const metrics = createMetricStore(metricDefinitions)
-  const listeners = createOpenListeners({
+  const listeners = createDnsSockets({
     socketOptions: { backend: chooseUdpBackend(backend), checksPortIsUnused: true },
     metrics,
-    count: createRequestCounter(metrics),
-    boundary: createErrorBoundary(plainPorts()),
-    limits: { ...divideMemory(), ...limits },
-    inFlight: new InFlight(),
+    requestCounter: createRequestCounter(metrics),
+    errorBoundary: createErrorBoundary(plainPorts()),
+    memoryLimits: { ...divideMemory(), ...limits },
+    inFlight: new InFlightQueries(),
   })
   onTestFinished(listeners.close)
   const reload = (next) => listeners.switchTo(serverOf(next))
@@ -141,7 +141,7 @@ it('closes a TLS connection without a client certificate when a reload starts to
 })
 
 it('rejects a bind address that the machine does not have with EADDRNOTAVAIL', async () => {
-  await expect(checkAddresses(serverOf(block('dns', '', 1, 'bind 198.51.100.77')))).rejects.toThrow('EADDRNOTAVAIL')
+  await expect(checkBindAddresses(serverOf(block('dns', '', 1, 'bind 198.51.100.77')))).rejects.toThrow('EADDRNOTAVAIL')
 })
 
 describe('DNS over HTTP', () => {

@@ -2,15 +2,15 @@
 // connections, timers, memory limits and the UDP backend (which uses either Node's sockets or direct libc calls).
 
 import { createMetrics } from '@kubewire/daemon-kit'
-import { createContactMetric, type TrackContact } from '@kubewire/daemon-kit/internal'
+import { createApiSilenceMetric, type TrackApiServerContact } from '@kubewire/daemon-kit/internal'
 import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core'
 import { connectToApiServer } from '../cluster/connect-access.ts'
-import { shareClusters } from '../cluster/shared-clusters.ts'
+import { createClusterLeaser } from '../cluster/shared-clusters.ts'
 import { watchCluster } from '../cluster/watch-cluster.ts'
 import { watchObjects } from '../cluster/watch-objects.ts'
 import { createMetricStore, type MetricStore } from '../metrics/metric-store.ts'
 import { monotonicMs } from '../process/clock.ts'
-import { memoryLimitBytes } from '../process/process-memory.ts'
+import { workerMemoryLimitBytes } from '../process/process-memory.ts'
 import type { DnsServeOptions } from '../serve-options.ts'
 import { chooseUdpBackend } from '../udp/choose-udp-backend.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
@@ -18,14 +18,14 @@ import type { InstanceOptions } from './instance.ts'
 
 /** The process-wide services that every loaded configuration is started with. */
 export interface ProcessServices extends InstanceOptions {
-  readonly boundary: ErrorBoundary
+  readonly errorBoundary: ErrorBoundary
   /** Returns all metrics of this process in the Prometheus text format. */
   metricsText(): Promise<string>
 }
 
 /** Creates the services. No socket or connection is opened until a configuration needs it. */
 export function createProcessServices(options: DnsServeOptions): ProcessServices {
-  const { log, defaultPort, extension, plugins = [], fatal } = options
+  const { log, defaultPort, extensionPath, plugins = [], fatal } = options
   // There are two registries, which `metricsText` concatenates. `metrics` has the metrics of the DNS server and its
   // plugins. `processMetrics` has general ones, such as `process_*`.
   const metrics = createMetricStore(metricDefinitions)
@@ -33,23 +33,27 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
   // This metric counts what is dropped to stay within the memory limit. Initialize its series to 0, because Prometheus'
   // rate() would otherwise miss their first increase.
   for (const kind of ['query', 'connection', 'log']) metrics.add('kubewire_dns_shed_total', [kind], 0)
-  log.onDrop = () => metrics.add('kubewire_dns_shed_total', ['log'])
+  log.onLinesDropped = () => metrics.add('kubewire_dns_shed_total', ['log'])
 
   // The error boundary catches, logs and counts exceptions, so that one failing callback does not end the process.
-  const boundary = createErrorBoundary({ metrics, nowMs: monotonicMs, log: (_level, message) => log.error(message) })
-  const runTimer = boundary.guard('timer', (callback: () => void) => callback())
+  const errorBoundary = createErrorBoundary({
+    metrics,
+    nowMs: monotonicMs,
+    log: (_level, message) => log.error(message),
+  })
+  const runTimer = errorBoundary.guard('timer', (callback: () => void) => callback())
   let backend: UdpBackend | undefined
   return {
     log,
     defaultPort,
-    extension,
+    extensionPath,
     plugins,
     fatal,
     metrics,
-    boundary,
+    errorBoundary,
     // Split this process's share of the memory limit among caches, waiting queries and connections.
-    limits: divideMemory(memoryLimitBytes(options.workers)),
-    leaseClusters: watchClusters(options, metrics, boundary, createContactMetric(processMetrics)),
+    memoryLimits: divideMemory(workerMemoryLimitBytes(options.workerCount)),
+    leaseClusters: createSharedClusters(options, metrics, errorBoundary, createApiSilenceMetric(processMetrics)),
     metricsText: async () => `${metrics.text()}${await processMetrics.text()}`,
     schedule(delayMs, callback) {
       const timer = setTimeout(runTimer, delayMs, callback)
@@ -58,7 +62,7 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
     // Choosing the backend may load a native module for the libc calls, which is slow. Defer it until first use, so
     // that it does not delay the initial list requests to the API server.
     udpBackend() {
-      backend ??= chooseUdpBackend(options.udpBackend)
+      backend ??= chooseUdpBackend(options.udpBackendName)
       return backend
     },
   }
@@ -70,20 +74,20 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
  *
  * @param trackContact - wraps a connection so that its watches update `kubewire_apiserver_silence_seconds`
  */
-function watchClusters(
+function createSharedClusters(
   { log, cluster: defaultAccess }: DnsServeOptions,
   metrics: MetricStore,
   boundary: ErrorBoundary,
-  trackContact: TrackContact,
+  trackContact: TrackApiServerContact,
 ): InstanceOptions['leaseClusters'] {
-  return shareClusters({
+  return createClusterLeaser({
     connect(access) {
       // `access` has the Corefile's connection settings. `defaultAccess` has those of a program that embeds the server,
       // and applies only if the Corefile names no API server.
       const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
       return connectToApiServer(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
     },
-    watch: (cluster, request, index) => watchCluster(cluster, request, index, { log, metrics, boundary }),
+    watchIntoIndex: (cluster, request, index) => watchCluster(cluster, request, index, { log, metrics, boundary }),
     watchObjects: (cluster, resource) => watchObjects(cluster, resource, log),
   })
 }

@@ -5,21 +5,21 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 function configuration(isSynced = true) {
-  const one = { isSynced, hasSynced: () => one.isSynced, waitForClusters: async () => {}, close: vi.fn(async () => {}) }
+  const one = { isSynced, hasSynced: () => one.isSynced, waitForSync: async () => {}, close: vi.fn(async () => {}) }
   return one
 }
 
 function serving(first) {
-  const state = { running: first }
+  const state = { runningInstance: first }
   const steps = {
-    running: () => state.running,
-    prepare: vi.fn(),
-    switchTo: vi.fn(async (next) => Object.assign(state, { running: next })),
+    runningInstance: () => state.runningInstance,
+    loadInstance: vi.fn(),
+    switchTo: vi.fn(async (next) => Object.assign(state, { runningInstance: next })),
     ...{ onStart() {}, onFailure: vi.fn(), retry: vi.fn(), log: { info() {}, error() {} } },
   }
   const reload = createReload(steps)
   const reloadTo = (next) => {
-    steps.prepare.mockImplementationOnce(async () => next ?? Promise.reject(new Error('mistyped')))
+    steps.loadInstance.mockImplementationOnce(async () => next ?? Promise.reject(new Error('mistyped')))
     return reload('test')
   }
   return { state, steps, reloadTo }
@@ -33,7 +33,7 @@ it.each([
   const [before, next] = [configuration(wasSynced), configuration(isSynced)]
   const { state, steps, reloadTo } = serving(before)
   expect(await reloadTo(next)).toBe(switches)
-  expect(state.running).toBe(switches ? next : before)
+  expect(state.runningInstance).toBe(switches ? next : before)
   expect([before.close, steps.onFailure].map(({ mock }) => mock.calls.length)).toEqual(switches ? [1, 0] : [0, 1])
 })
 
@@ -69,9 +69,8 @@ it('closes an unsynced configuration at the next reload, even if that reload fai
 it('waits for the initial lists of one reload before it starts the next', async () => {
   const { state, reloadTo } = serving(configuration())
   const [slow, last] = [configuration(false), configuration()]
-  slow.waitForClusters = () =>
-    new Promise((done) => setTimeout(() => done(Object.assign(slow, { isSynced: true })), 1000))
+  slow.waitForSync = () => new Promise((done) => setTimeout(() => done(Object.assign(slow, { isSynced: true })), 1000))
   const both = Promise.all([reloadTo(slow), reloadTo(last)])
   await vi.advanceTimersByTimeAsync(1000)
-  expect([await both, state.running === last]).toEqual([[true, true], true])
+  expect([await both, state.runningInstance === last]).toEqual([[true, true], true])
 })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLog } from '@kubewire/daemon-kit'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { hashPlans, type Instance, planCorefile } from './instance.ts'
+import { type CorefileInstance, hashPlans, planCorefile } from './instance.ts'
 import { createCorefileWatch } from './watch-corefile.ts'
 
 const block = (lines: string): string => `.:53 {\n${lines}\nwhoami\n}`
@@ -29,11 +29,11 @@ function setUp(text: string) {
   const watch = createCorefileWatch({ conf, defaultPort: 53, log }, () => {
     told.count++
     watch.stop()
-    watch.resume()
+    watch.resumeAfterFailure()
   })
   write(text)
   const { value: plans } = planCorefile({ text, fileName: conf }, 53)
-  watch.setRunning({ plans, hash: hashPlans(plans) } as unknown as Instance)
+  watch.setRunningInstance({ plans, corefileHash: hashPlans(plans) } as unknown as CorefileInstance)
   const after = (content: string): number => {
     write(content)
     vi.advanceTimersByTime(10_000)
@@ -81,17 +81,23 @@ describe('a watched Corefile', () => {
 
 it.each([true, false])(
   'a changed extension is reported only by the first worker (isFirst: %s), and a missing one by none',
-  (isFirst) => {
-    const [conf, extension] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
-    const [group, changed] = [{ isFirst, reportChange: vi.fn() }, vi.fn()]
+  (isFirstWorker) => {
+    const [conf, extensionPath] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
+    const [workerGroup, changed] = [{ isFirstWorker, requestReload: vi.fn() }, vi.fn()]
     const { value: plans } = planCorefile(conf, 53)
-    createCorefileWatch({ conf, defaultPort: 53, extension, group, log: { info() {} } }, changed).setRunning({
+    createCorefileWatch(
+      { conf, defaultPort: 53, extensionPath, workerGroup, log: { info() {} } },
+      changed,
+    ).setRunningInstance({
       plans,
-      hash: hashPlans(plans),
+      corefileHash: hashPlans(plans),
     })
     vi.advanceTimersByTime(10_000)
-    writeFileSync(extension, 'new')
+    writeFileSync(extensionPath, 'new')
     vi.advanceTimersByTime(10_000)
-    expect([group.reportChange, changed].map(({ mock }) => mock.calls.length)).toEqual([Number(isFirst), 0])
+    expect([workerGroup.requestReload, changed].map(({ mock }) => mock.calls.length)).toEqual([
+      Number(isFirstWorker),
+      0,
+    ])
   },
 )

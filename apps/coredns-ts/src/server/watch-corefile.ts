@@ -5,21 +5,21 @@
 import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
 import { type CorefileText, readCorefile } from '../config/corefile-files.ts'
-import { extensionHash, type LoadedExtension } from '../config/extension-file.ts'
-import type { Group } from '../workers/join-group.ts'
-import { configsOf, hashPlans, type Instance, planCorefile } from './instance.ts'
+import { type LoadedExtension, readExtensionHash } from '../config/extension-file.ts'
+import type { WorkerGroup } from '../workers/join-group.ts'
+import { type CorefileInstance, hashPlans, planCorefile, pluginConfigsOf } from './instance.ts'
 
 export interface CorefileWatchOptions {
   /** The path of the Corefile, `stdin`, or the Corefile's text. Standard input is not polled. */
   readonly conf: string | CorefileText
   readonly defaultPort: number
   /** The module of `-extension`, which defines custom plugins. A change to it also triggers a reload. */
-  readonly extension?: string
+  readonly extensionPath?: string
   /**
    * The connection to the other processes, if the `-workers` flag starts several. The first worker polls for changes on
    * behalf of all. Another worker polls only to retry after its own reload has failed.
    */
-  readonly group?: Group
+  readonly workerGroup?: WorkerGroup
   readonly log: Log
   /** Called on each poll that fails to read the Corefile, an imported file or the extension. */
   readonly onUnreadable?: (reason: string) => void
@@ -31,10 +31,10 @@ export interface CorefileWatch {
    * Records `instance` as the running configuration, and starts polling at the interval of its `reload` plugin, if it
    * has one.
    */
-  setRunning(instance: Instance): void
+  setRunningInstance(instance: CorefileInstance): void
   stop(): void
   /** Resumes polling after a failed reload, without treating the same contents as a new change. */
-  resume(): void
+  resumeAfterFailure(): void
 }
 
 /** The minimum delay before a valid Corefile that failed to load is tried again. */
@@ -42,7 +42,7 @@ const retryMs = 10_000
 
 /** Creates a watch that calls `onChange` when a reload is due. With several workers it notifies the group instead. */
 export function createCorefileWatch(
-  { conf, defaultPort, extension = '', group, log, onUnreadable }: CorefileWatchOptions,
+  { conf, defaultPort, extensionPath = '', workerGroup, log, onUnreadable }: CorefileWatchOptions,
   onChange: () => void,
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
@@ -55,12 +55,12 @@ export function createCorefileWatch(
   // The time since the last failed reload, or `undefined` if the last load succeeded. Each poll adds its interval.
   let sinceFailureMs: number | undefined
   // A process without `-workers` counts as the first worker.
-  const isFirstWorker = group?.isFirst ?? true
+  const isFirstWorker = workerGroup?.isFirstWorker ?? true
   // Reads the files, and returns the hash of their current contents and whether they might load.
   const inspectFiles = (): { readonly hash: string; readonly mayBeValid: boolean } => {
     // `plans` are the parsed server blocks.
     const { value: plans, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
-    const currentExtensionHash = extensionHash(extension)
+    const currentExtensionHash = readExtensionHash(extensionPath)
     // An invalid Corefile is identified by its problems, so it counts as changed only when they change.
     const corefileHash = problems.length === 0 ? hashPlans(plans) : JSON.stringify(problems)
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
@@ -84,8 +84,8 @@ export function createCorefileWatch(
       onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
     }
-    if (group === undefined) onChange()
-    else group.reportChange()
+    if (workerGroup === undefined) onChange()
+    else workerGroup.requestReload()
   }
   const stop = (): void => clearInterval(timer)
   const start = (): void => {
@@ -95,19 +95,19 @@ export function createCorefileWatch(
     if (isFirstWorker || sinceFailureMs !== undefined) timer = setInterval(poll, pollIntervalMs)
   }
   return {
-    setRunning(instance) {
+    setRunningInstance(instance) {
       loadedExtension = instance.extension
-      lastSeenHash = instance.hash + (loadedExtension?.hash ?? '')
+      lastSeenHash = instance.corefileHash + (loadedExtension?.hash ?? '')
       servedHash = lastSeenHash
       sinceFailureMs = undefined
-      const [config] = configsOf<ReloadConfig>(instance, 'reload')
+      const [config] = pluginConfigsOf<ReloadConfig>(instance, 'reload')
       // The period is INTERVAL plus or minus up to half of JITTER, drawn again at each load (CoreDNS plugin/reload).
       pollIntervalMs = config && config.intervalMs + (Math.random() - 0.5) * config.jitterMs
-      if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.hash}`)
+      if (config !== undefined) log.info(`plugin/reload: Running configuration SHA512 = ${instance.corefileHash}`)
       start()
     },
     stop,
-    resume() {
+    resumeAfterFailure() {
       sinceFailureMs = 0
       start()
     },

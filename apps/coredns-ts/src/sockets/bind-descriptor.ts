@@ -18,23 +18,23 @@ type SocketOption = readonly [number, number, number]
  * Returns a bound UDP socket for one IP family. With `wantsLocalAddress`, the kernel reports each datagram's
  * destination address, which a wildcard socket needs in order to reply from that address.
  */
-export function bindDatagrams(libc: Libc, bindAddress: PeerAddress, wantsLocalAddress: boolean): number {
-  const flag = wantsLocalAddress ? 1 : 0
-  const byFamily: readonly SocketOption[] = bindAddress.address.includes(':')
+export function bindUdpDescriptor(libc: Libc, bindAddress: PeerAddress, wantsLocalAddress: boolean): number {
+  const packetInfoFlag = wantsLocalAddress ? 1 : 0
+  const familyOptions: readonly SocketOption[] = bindAddress.address.includes(':')
     ? [
         [linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 1],
-        [linux.IPPROTO_IPV6, linux.IPV6_RECVPKTINFO, flag],
+        [linux.IPPROTO_IPV6, linux.IPV6_RECVPKTINFO, packetInfoFlag],
       ]
-    : [[linux.IPPROTO_IP, linux.IP_PKTINFO, flag]]
+    : [[linux.IPPROTO_IP, linux.IP_PKTINFO, packetInfoFlag]]
   return bindDescriptor(libc, linux.SOCK_DGRAM, bindAddress, [
-    ...byFamily,
+    ...familyOptions,
     [linux.SOL_SOCKET, linux.SO_RCVBUF, socketBufferBytes],
     [linux.SOL_SOCKET, linux.SO_SNDBUF, socketBufferBytes],
   ])
 }
 
 /** Returns a bound TCP socket. The address `::` accepts both IP families. */
-export function bindStreams(libc: Libc, bindAddress: PeerAddress): number {
+export function bindTcpDescriptor(libc: Libc, bindAddress: PeerAddress): number {
   return bindDescriptor(libc, linux.SOCK_STREAM, bindAddress, [
     ...(bindAddress.address.includes(':') ? [[linux.IPPROTO_IPV6, linux.IPV6_V6ONLY, 0] as const] : []),
     [linux.SOL_SOCKET, linux.SO_REUSEADDR, 1],

@@ -17,7 +17,7 @@ function start() {
   }
   const polls = {
     watch: (_fd, watched, wake) => Object.assign(kernel, { watched, wake }),
-    close: () => kernel.log.push('closed'),
+    closeDescriptor: () => kernel.log.push('closed'),
   }
   const socket = new DescriptorSocket(libc, polls, 7, {}, {})
   for (const event of ['data', 'drain', 'end']) socket.on(event, (chunk) => kernel.log.push(`${event} ${chunk}`.trim()))

@@ -5,11 +5,11 @@ import { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
 import { copyOf } from './copy-of.ts'
 import { type Libc, linux } from './libc.ts'
-import type { PollSet } from './poll-set.ts'
+import type { EpollSet } from './poll-set.ts'
 import type { StreamEvent, StreamSocket } from './stream-socket.ts'
 
 /** The read buffer that all connections share. */
-const input = new Uint8Array(65_536)
+const readBuffer = new Uint8Array(65_536)
 
 type Listener = (chunk: Buffer) => void
 /** The argument for every event other than `data`, so that all listeners have one type. */
@@ -35,10 +35,10 @@ export class DescriptorSocket implements StreamSocket {
   readableEnded = false
   private readonly libc: Libc
   /** The epoll instance that reports when `fd` is ready. Its `close(fd)` closes the descriptor. */
-  private readonly polls: PollSet
+  private readonly epollSet: EpollSet
   private readonly fd: number
-  private readonly unsent: Buffer[] = []
-  private readonly onReady = (events: number): void => this.handle(events)
+  private readonly unsentChunks: Buffer[] = []
+  private readonly onReady = (events: number): void => this.handleEpollEvents(events)
   private readonly listeners: { [event in StreamEvent]: Listener | undefined } = {
     data: undefined,
     timeout: undefined,
@@ -54,9 +54,9 @@ export class DescriptorSocket implements StreamSocket {
   /** The `net.Socket` that owns the descriptor after `toNodeSocket`. */
   private nodeSocket: Socket | undefined
 
-  constructor(libc: Libc, polls: PollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
+  constructor(libc: Libc, epollSet: EpollSet, fd: number, remote: PeerAddress, local: PeerAddress) {
     this.libc = libc
-    this.polls = polls
+    this.epollSet = epollSet
     this.fd = fd
     this.remoteAddress = remote.address
     this.remotePort = remote.port
@@ -84,33 +84,33 @@ export class DescriptorSocket implements StreamSocket {
     if (!this.writable) return
     this.writableLength += bytes.length
     // If earlier data is still queued, this data is sent after it, once the socket is writable.
-    this.unsent.push(bytes)
-    if (this.unsent.length === 1) this.sendUnsent()
+    this.unsentChunks.push(bytes)
+    if (this.unsentChunks.length === 1) this.sendUnsent()
   }
 
   pause(): void {
     this.isPaused = true
-    this.watch()
+    this.updateEpollEvents()
   }
 
   resume(): void {
     this.isPaused = false
-    this.watch()
+    this.updateEpollEvents()
   }
 
   end(): void {
     if (!this.writable) return
     this.writable = false
-    if (this.unsent.length === 0) this.finishWriting()
+    if (this.unsentChunks.length === 0) this.finishWriting()
   }
 
   destroy(): void {
     if (this.destroyed) return
     this.destroyed = true
     this.writable = false
-    this.unsent.length = 0
+    this.unsentChunks.length = 0
     clearTimeout(this.idleTimer)
-    if (this.nodeSocket === undefined) this.polls.close(this.fd)
+    if (this.nodeSocket === undefined) this.epollSet.closeDescriptor(this.fd)
     else this.nodeSocket.destroy()
     this.listeners.close?.(noChunk)
   }
@@ -122,19 +122,19 @@ export class DescriptorSocket implements StreamSocket {
   }
 
   /** Updates the epoll registration: readable unless paused or ended, and writable while data is unsent. */
-  private watch(): void {
+  private updateEpollEvents(): void {
     const readEvents = this.isPaused || this.readableEnded ? 0 : linux.EPOLLIN
-    const writeEvents = this.unsent.length === 0 ? 0 : linux.EPOLLOUT
+    const writeEvents = this.unsentChunks.length === 0 ? 0 : linux.EPOLLOUT
     const events = readEvents | writeEvents
     if (this.destroyed || events === this.watchedEvents) return
     this.watchedEvents = events
-    if (!this.polls.watch(this.fd, events, this.onReady)) this.destroy()
+    if (!this.epollSet.watch(this.fd, events, this.onReady)) this.destroy()
   }
 
-  private handle(events: number): void {
-    if ((events & linux.EPOLLOUT) !== 0 && this.unsent.length > 0) {
+  private handleEpollEvents(events: number): void {
+    if ((events & linux.EPOLLOUT) !== 0 && this.unsentChunks.length > 0) {
       this.sendUnsent()
-      if (this.unsent.length === 0 && !this.destroyed) this.listeners.drain?.(noChunk)
+      if (this.unsentChunks.length === 0 && !this.destroyed) this.listeners.drain?.(noChunk)
     }
     if (this.destroyed) return
     if ((this.watchedEvents & linux.EPOLLIN) !== 0) this.receive()
@@ -143,21 +143,21 @@ export class DescriptorSocket implements StreamSocket {
   }
 
   private receive(): void {
-    const length = this.libc.read(this.fd, input, input.length)
+    const length = this.libc.read(this.fd, readBuffer, readBuffer.length)
     if (length > 0) {
       this.idleTimer?.refresh()
-      this.listeners.data?.(copyOf(input.subarray(0, length)))
+      this.listeners.data?.(copyOf(readBuffer.subarray(0, length)))
     } else if (length === 0) {
       // The client has sent FIN. Close the socket if this side has finished writing too.
       this.readableEnded = true
       this.listeners.end?.(noChunk)
-      if (!this.writable && this.unsent.length === 0) this.destroy()
-      this.watch()
+      if (!this.writable && this.unsentChunks.length === 0) this.destroy()
+      this.updateEpollEvents()
     } else if (this.libc.errno() !== linux.EAGAIN) this.destroy()
   }
 
   private sendUnsent(): void {
-    for (let bytes = this.unsent[0]; bytes !== undefined; bytes = this.unsent[0]) {
+    for (let bytes = this.unsentChunks[0]; bytes !== undefined; bytes = this.unsentChunks[0]) {
       const sent = this.libc.write(this.fd, bytes, bytes.length)
       if (sent < 0) {
         if (this.libc.errno() !== linux.EAGAIN) this.destroy()
@@ -165,11 +165,11 @@ export class DescriptorSocket implements StreamSocket {
       }
       this.idleTimer?.refresh()
       this.writableLength -= sent
-      if (sent === bytes.length) this.unsent.shift()
-      else this.unsent[0] = bytes.subarray(sent)
+      if (sent === bytes.length) this.unsentChunks.shift()
+      else this.unsentChunks[0] = bytes.subarray(sent)
     }
-    if (!this.writable && !this.destroyed && this.unsent.length === 0) this.finishWriting()
-    this.watch()
+    if (!this.writable && !this.destroyed && this.unsentChunks.length === 0) this.finishWriting()
+    this.updateEpollEvents()
   }
 
   /** Sends FIN once all data is written, or closes the socket if the client has already sent its own FIN. */

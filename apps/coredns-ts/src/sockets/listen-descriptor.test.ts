@@ -2,7 +2,7 @@
 
 import { constants } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { bindDatagrams, bindStreams } from './bind-descriptor.ts'
+import { bindTcpDescriptor, bindUdpDescriptor } from './bind-descriptor.ts'
 import { linux } from './libc.ts'
 import { listenDescriptor } from './listen-descriptor.ts'
 
@@ -20,8 +20,8 @@ function createLibc() {
 }
 
 it.each([
-  ['TCP', bindStreams, { IPV6_V6ONLY: 0, SO_REUSEADDR: 1, TCP_NODELAY: 1 }],
-  ['UDP', bindDatagrams, { IPV6_V6ONLY: 1, IPV6_RECVPKTINFO: 1, SO_RCVBUF: 2 ** 22, SO_SNDBUF: 2 ** 22 }],
+  ['TCP', bindTcpDescriptor, { IPV6_V6ONLY: 0, SO_REUSEADDR: 1, TCP_NODELAY: 1 }],
+  ['UDP', bindUdpDescriptor, { IPV6_V6ONLY: 1, IPV6_RECVPKTINFO: 1, SO_RCVBUF: 2 ** 22, SO_SNDBUF: 2 ** 22 }],
 ])('creates a %s socket with SO_REUSEPORT, SOCK_NONBLOCK and SOCK_CLOEXEC', (_, bind, options) => {
   const libc = createLibc()
   bind(libc, where, true)

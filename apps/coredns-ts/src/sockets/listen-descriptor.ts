@@ -3,12 +3,12 @@
 // through SO_REUSEPORT.
 
 import type { PeerAddress } from '@kubewire/dns-core'
-import { bindStreams } from './bind-descriptor.ts'
+import { bindTcpDescriptor } from './bind-descriptor.ts'
 import { DescriptorSocket } from './descriptor-socket.ts'
 import { type Libc, linux, systemError } from './libc.ts'
-import type { PollSet } from './poll-set.ts'
+import type { EpollSet } from './poll-set.ts'
 import { decodeSocketAddress, socketAddressBytes } from './socket-address.ts'
-import { backlog, type StreamListener, type StreamListenerEvents } from './stream-socket.ts'
+import { listenBacklog, type StreamListener, type StreamListenerEvents } from './stream-socket.ts'
 
 /**
  * How long to stop accepting after an error such as EMFILE. The socket stays readable, so retrying at once would spin.
@@ -21,17 +21,17 @@ const pauseMs = 100
 const acceptsPerTurn = 32
 
 /**
- * Binds and listens, and passes each connection to `events.onConnection`. `polls` is the epoll set that watches the
+ * Binds and listens, and passes each connection to `events.onConnection`. `epollSet` is the epoll set that watches the
  * accepted connections. Rejects if `bind` or `listen` fails.
  */
 export async function listenDescriptor(
   libc: Libc,
-  polls: PollSet,
+  epollSet: EpollSet,
   bindAddress: PeerAddress,
   events: StreamListenerEvents,
 ): Promise<StreamListener> {
-  const fd = bindStreams(libc, bindAddress)
-  if (libc.listen(fd, backlog) < 0) {
+  const fd = bindTcpDescriptor(libc, bindAddress)
+  if (libc.listen(fd, listenBacklog) < 0) {
     const error = systemError(libc, 'listen', bindAddress)
     libc.close(fd)
     throw error
@@ -39,28 +39,28 @@ export async function listenDescriptor(
   const sockaddr = new Uint8Array(socketAddressBytes)
   const sockaddrLength = new Int32Array(1)
   // The kernel overwrites `sockaddrLength` with the size of the address, so it is reset before each call.
-  const localOf = (socket: number): PeerAddress => {
+  const localAddressOf = (socketFd: number): PeerAddress => {
     sockaddrLength[0] = sockaddr.length
-    libc.getsockname(socket, sockaddr, sockaddrLength)
+    libc.getsockname(socketFd, sockaddr, sockaddrLength)
     return decodeSocketAddress(sockaddr, 0)
   }
   // Stops accepting: it cancels the wait for connections or, during a pause, the timer that would resume that wait.
   let stopAccepting: () => void
   const startAccepting = (): void => {
-    stopAccepting = libc.onReadable(fd, acceptWaiting)
+    stopAccepting = libc.onReadable(fd, acceptQueuedConnections)
   }
-  const acceptWaiting = (): void => {
+  const acceptQueuedConnections = (): void => {
     for (let count = 0; count < acceptsPerTurn; count++) {
       sockaddrLength[0] = sockaddr.length
-      const socket = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
-      if (socket < 0) {
+      const socketFd = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
+      if (socketFd < 0) {
         // Unlike an empty queue (EAGAIN) or a client that gave up (ECONNABORTED), any other error may persist.
         if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED)
           pauseAndReport(systemError(libc, 'accept', bindAddress))
         return
       }
       const remote = decodeSocketAddress(sockaddr, 0)
-      events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
+      events.onConnection(new DescriptorSocket(libc, epollSet, socketFd, remote, localAddressOf(socketFd)))
     }
   }
   const pauseAndReport = (error: Error): void => {
@@ -71,7 +71,7 @@ export async function listenDescriptor(
   }
   startAccepting()
   return {
-    port: localOf(fd).port,
+    port: localAddressOf(fd).port,
     close() {
       stopAccepting()
       libc.close(fd)

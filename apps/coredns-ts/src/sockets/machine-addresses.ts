@@ -21,7 +21,7 @@ export function interfaceAddresses(name: string): readonly string[] | undefined 
   if (upAddresses !== undefined) return upAddresses
   // Node does not list an interface that is down, such as the dummy interface of NodeLocal DNSCache.
   // Each line of `/proc/net/if_inet6` starts with an address in 32 hex digits, and ends with the interface name.
-  const ipv6 = kernelTable('if_inet6')
+  const ipv6 = readProcNetFile('if_inet6')
     .split('\n')
     .filter((line) => line.endsWith(` ${name}`) && !line.startsWith('fe80'))
     .map((line) => ipOf(6, BigInt(`0x${line.slice(0, 32)}`)).text)
@@ -64,12 +64,14 @@ export function machineAddresses(): string[] {
     entries.map(({ address }) => address),
   )
   // `fib_trie` lists each local address on a `|-- ADDRESS` line, followed by a `/32 host LOCAL` line.
-  const ipv4 = kernelTable('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
-  const ipv6 = (kernelTable('if_inet6').match(/^[0-9a-f]{32}/gm) ?? []).map((hex) => ipOf(6, BigInt(`0x${hex}`)).text)
+  const ipv4 = readProcNetFile('fib_trie').match(/(?<=-- )[0-9.]+(?=\n(?: +\/.*\n)*? +\/32 host LOCAL)/g) ?? []
+  const ipv6 = (readProcNetFile('if_inet6').match(/^[0-9a-f]{32}/gm) ?? []).map(
+    (hex) => ipOf(6, BigInt(`0x${hex}`)).text,
+  )
   return [...new Set([...upAddresses, ...ipv4, ...ipv6])].filter((address) => !address.startsWith('fe80:'))
 }
 
-function kernelTable(name: string): string {
+function readProcNetFile(name: string): string {
   try {
     return readFileSync(`/proc/net/${name}`, 'latin1')
   } catch {

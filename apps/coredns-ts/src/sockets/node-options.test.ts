@@ -6,9 +6,9 @@ import { syncBuiltinESMExports } from 'node:module'
 import net from 'node:net'
 import tls from 'node:tls'
 import { afterEach, expect, it, vi } from 'vitest'
-import { freePort, onUnusedPorts } from '../server/free-port.ts'
-import { checkAddresses } from '../server/open-listeners.ts'
-import { boundsOf, listenBounded } from '../streams/listen-bounded.ts'
+import { findFreePort, listenIfPortsUnused } from '../server/free-port.ts'
+import { checkBindAddresses } from '../server/open-listeners.ts'
+import { connectionLimitsOf, listenBounded } from '../streams/listen-bounded.ts'
 import { dgramBackend } from '../udp/dgram-backend.ts'
 import { dialStream } from '../upstream/dial-stream.ts'
 import { UpstreamTlsCache } from '../upstream/upstream-tls-cache.ts'
@@ -46,14 +46,14 @@ it.each([
   ['::1', 6, false],
 ])(
   'a UDP listener on %s uses one IP family, has a 4 MiB receive buffer, and ignores socket errors',
-  async (address, family, isWildcard) => {
+  async (address, family, isWildcardListener) => {
     const socket = stub(dgram, 'createSocket')
-    await dgramBackend.open({ address, port: 53, family, isWildcard }, {})
+    await dgramBackend.open({ address, port: 53, family, isWildcardListener }, {})
     expect(socket.create.mock.lastCall[0]).toMatchObject({
       type: `udp${family}`,
       ipv6Only: family === 6,
       recvBufferSize: 2 ** 22,
-      ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcard }),
+      ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcardListener }),
     })
     expect(socket.bind).toHaveBeenCalledWith({ address, port: 53 })
     expect(() => socket.emit('error', new Error('ENOBUFS'))).not.toThrow()
@@ -68,7 +68,7 @@ it('a UDP listener that cannot be bound is closed', async () => {
 
 it('a wildcard TCP listener binds ::, sets noDelay, and uses reusePort where Node supports it', async () => {
   const server = stub(net, 'createServer')
-  await listenBounded({ address: '', port: 53 }, boundsOf(1), () => {}, {}, server.create)
+  await listenBounded({ address: '', port: 53 }, connectionLimitsOf(1), () => {}, {}, server.create)
   const [{ backlog, ...where }] = server.listen.mock.lastCall
   expect([server.create.mock.lastCall[0], where]).toEqual([
     { noDelay: true },
@@ -92,8 +92,8 @@ it.each([
 ])('checks the address %s with exclusive binds, and closes the sockets', async (address, type) => {
   const [tcp, udp] = [stub(net, 'createServer'), stub(dgram, 'createSocket')]
   const server = { listeners: [{ bind: [address], port: 53, scheme: 'dns' }] }
-  await onUnusedPorts(server, async () => {})
-  await checkAddresses(server)
+  await listenIfPortsUnused(server, async () => {})
+  await checkBindAddresses(server)
   expect(tcp.listen.mock.calls).toEqual([[{ host: address, port: 53, exclusive: true }]])
   expect(udp.bind.mock.calls.flat()).toEqual([
     { address, port: 53, exclusive: true },
@@ -108,7 +108,7 @@ it.each([
 ])('when the first %i ports are in use for UDP, freePort gives %s', async (count, expected) => {
   stub(net, 'createServer')
   stub(dgram, 'createSocket', new Array(count).fill(new Error('EADDRINUSE')))
-  expect(await freePort().catch(({ message }) => message)).toBe(expected)
+  expect(await findFreePort().catch(({ message }) => message)).toBe(expected)
 })
 
 it('TLS to an upstream trusts a listed intermediate CA, offers no ALPN, and resumes its session until a handshake fails', () => {

@@ -15,40 +15,40 @@ const dataWord = eventWords - 2
 const maxEvents = 64
 
 /** Calls a handler from Node's event loop whenever its descriptor is ready (level-triggered). */
-export class PollSet {
+export class EpollSet {
   private readonly libc: Libc
-  private readonly epoll: number
+  private readonly epollFd: number
   /** The handlers, indexed by descriptor. */
   private readonly handlers: (((events: number) => void) | undefined)[] = []
   /** The `struct epoll_event` that is passed to `epoll_ctl`. Four words fit either layout. */
-  private readonly wanted = new Int32Array(4)
+  private readonly controlEvent = new Int32Array(4)
 
   constructor(libc: Libc) {
     this.libc = libc
-    this.epoll = libc.epollCreate(linux.EPOLL_CLOEXEC)
-    const ready = new Int32Array(maxEvents * eventWords)
+    this.epollFd = libc.epollCreate(linux.EPOLL_CLOEXEC)
+    const readyEvents = new Int32Array(maxEvents * eventWords)
     const dispatch = (): void => {
       // The timeout is 0, because the event loop must not block.
-      const count = libc.epollWait(this.epoll, ready, maxEvents, 0)
+      const count = libc.epollWait(this.epollFd, readyEvents, maxEvents, 0)
       for (let at = 0; at < count * eventWords; at += eventWords) {
-        this.handlers[ready[at + dataWord] as number]?.(ready[at] as number)
+        this.handlers[readyEvents[at + dataWord] as number]?.(readyEvents[at] as number)
       }
     }
     // Only listening sockets keep the process alive, so that a program can exit after closing an embedded server.
-    libc.onReadable(this.epoll, dispatch, { keepsProcessAlive: false })
+    libc.onReadable(this.epollFd, dispatch, { keepsProcessAlive: false })
   }
 
   /** Adds a descriptor, or changes the events that it waits for. Returns false if `epoll_ctl` fails. */
   watch(fd: number, events: number, handler: (events: number) => void): boolean {
     const operation = this.handlers[fd] === undefined ? linux.EPOLL_CTL_ADD : linux.EPOLL_CTL_MOD
     this.handlers[fd] = handler
-    this.wanted[0] = events
-    this.wanted[dataWord] = fd
-    return this.libc.epollControl(this.epoll, operation, fd, this.wanted) === 0
+    this.controlEvent[0] = events
+    this.controlEvent[dataWord] = fd
+    return this.libc.epollControl(this.epollFd, operation, fd, this.controlEvent) === 0
   }
 
   /** Closes a descriptor, which also removes it from the set. */
-  close(fd: number): void {
+  closeDescriptor(fd: number): void {
     this.handlers[fd] = undefined
     this.libc.close(fd)
   }

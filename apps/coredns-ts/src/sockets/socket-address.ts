@@ -14,8 +14,8 @@ export const socketAddressBytes = 28
  * an IP address.
  */
 export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array {
-  const [plain = '', device] = address.split('%')
-  const ip = parseIp(plain)
+  const [unscopedAddress = '', device] = address.split('%')
+  const ip = parseIp(unscopedAddress)
   if (ip === undefined) throw new Error(`expected an IP address, got "${address}"`)
   const bytes = new Uint8Array(ip.family === 6 ? socketAddressBytes : 16)
   const view = new DataView(bytes.buffer)
@@ -28,7 +28,7 @@ export function encodeSocketAddress({ address, port }: PeerAddress): Uint8Array 
   else {
     view.setBigUint64(8, ip.value >> 64n)
     view.setBigUint64(16, ip.value & 0xffff_ffff_ffff_ffffn)
-    view.setUint32(24, device === undefined ? 0 : scopeOf(device), true)
+    view.setUint32(24, device === undefined ? 0 : scopeIdOf(device), true)
   }
   return bytes
 }
@@ -55,7 +55,7 @@ export function decodeIpAddress(bytes: Uint8Array, at: number, family: 4 | 6): s
 }
 
 /** Returns the IPv6 scope ID of an interface, which is given by name or by number. An unknown name gives 0 (none). */
-function scopeOf(device: string): number {
+function scopeIdOf(device: string): number {
   return networkInterfaces()[device]?.find(({ scopeid }) => scopeid)?.scopeid ?? (Number(device) || 0)
 }
 

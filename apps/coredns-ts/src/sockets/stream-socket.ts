@@ -47,7 +47,7 @@ export interface StreamListenerEvents {
  * Opens a listening TCP socket. The address `::` accepts both IP families. Rejects with a Node-style error if the bind
  * fails.
  */
-export type ListenStreams = (where: PeerAddress, events: StreamListenerEvents) => Promise<StreamListener>
+export type ListenTcp = (bindAddress: PeerAddress, events: StreamListenerEvents) => Promise<StreamListener>
 
 /** The listen backlog: how many connections the kernel queues until they are accepted. */
-export const backlog = 1024
+export const listenBacklog = 1024

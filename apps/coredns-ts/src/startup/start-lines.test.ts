@@ -4,7 +4,7 @@ import { createDnsServer, plainPorts } from '@kubewire/dns-core'
 import { noSurroundings, serverPlans } from '@kubewire/dns-core/corefile'
 import { snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
-import { startLines } from './start-lines.ts'
+import { printStartupLines } from './start-lines.ts'
 
 it.each([
   ['a zone and its port', '.:53 {\nwhoami\n}', ['.:53']],
@@ -24,5 +24,5 @@ it.each([
 ])('prints %s', (_name, corefile, lines) => {
   const options = { fileName: 'Corefile', root: '.', defaultPort: 53, surroundings: noSurroundings }
   const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot: snapshotOf([]) }))
-  expect(startLines(server).trimEnd().split('\n')).toEqual(lines)
+  expect(printStartupLines(server).trimEnd().split('\n')).toEqual(lines)
 })

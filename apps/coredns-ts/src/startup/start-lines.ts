@@ -4,23 +4,25 @@
 import type { DnsServer, Listener } from '@kubewire/dns-core'
 
 /** Returns lines such as `cluster.local.:53` or `example.org.:53 on 192.0.2.53`. */
-export function startLines({ listeners }: Pick<DnsServer, 'listeners'>): string {
+export function printStartupLines({ listeners }: Pick<DnsServer, 'listeners'>): string {
   return listeners
     .flatMap((listener) =>
-      (listener.bind.length === 0 ? [''] : listener.bind).flatMap((address) => linesOf(listener, address)),
+      (listener.bind.length === 0 ? [''] : listener.bind).flatMap((address) => zoneLinesOf(listener, address)),
     )
     .join('')
 }
 
-function linesOf({ scheme, port, zones }: Listener, address: string): string[] {
+function zoneLinesOf({ scheme, port, zones }: Listener, address: string): string[] {
   const protocol = scheme === 'dns' ? '' : `${scheme}://`
   const addressSuffix = address === '' ? '' : ` on ${address}`
   return [...zones]
     .sort()
-    .map((zone) => `${hasPreferredSyntax(zone) ? '' : warningOf(zone)}${protocol}${zone}:${port}${addressSuffix}\n`)
+    .map(
+      (zone) => `${hasPreferredSyntax(zone) ? '' : syntaxWarningOf(zone)}${protocol}${zone}:${port}${addressSuffix}\n`,
+    )
 }
 
-function warningOf(zone: string): string {
+function syntaxWarningOf(zone: string): string {
   return `Warning: Domain ${JSON.stringify(zone)} does not follow RFC1035 preferred syntax\n`
 }
 

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
-import { type BoundedServer, boundsOf, type ExceededLimit, listenBounded } from './listen-bounded.ts'
+import { type BoundedServer, connectionLimitsOf, type ExceededLimit, listenBounded } from './listen-bounded.ts'
 
 // Only Linux has all of 127.0.0.0/8 on its loopback interface.
 describe.runIf(process.platform === 'linux')('a listener with connection limits', () => {
@@ -43,7 +43,7 @@ describe.runIf(process.platform === 'linux')('a listener with connection limits'
   })
 
   it('lets one address use half of a limit, or all of a small one', () => {
-    expect([1, 2, 4, 8, 200].map((limit) => boundsOf(limit).maxPerClient)).toEqual([1, 2, 4, 4, 100])
+    expect([1, 2, 4, 8, 200].map((limit) => connectionLimitsOf(limit).maxPerClient)).toEqual([1, 2, 4, 4, 100])
   })
 
   it('closes a connection above the total limit', async () => {
@@ -103,7 +103,7 @@ it.each([
   ['192.0.2.1', 'EADDRNOTAVAIL', ['192.0.2.1']],
 ])('when listening on %j fails with %s, tries the addresses %j', async (address, code, expected) => {
   const tried = []
-  const listenStreams = (where) => tried.push(where.address) && Promise.reject({ code })
-  await expect(listenBounded({ address, port: 53, listenStreams }, boundsOf(1))).rejects.toEqual({ code })
+  const listenTcp = (where) => tried.push(where.address) && Promise.reject({ code })
+  await expect(listenBounded({ address, port: 53, listenTcp }, connectionLimitsOf(1))).rejects.toEqual({ code })
   expect(tried).toEqual(expected)
 })

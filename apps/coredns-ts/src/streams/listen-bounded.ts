@@ -5,15 +5,15 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
-import type { ConnectionBounds } from '../query/endpoint.ts'
+import type { ConnectionLimits } from '../query/endpoint.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
-import { backlog, type ListenStreams, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
+import { type ListenTcp, listenBacklog, type StreamListener, type StreamSocket } from '../sockets/stream-socket.ts'
 
 /** The limit that a rejected connection exceeded: the listener's total, or the one per client address. */
 export type ExceededLimit = 'listener' | 'client'
 
 /** Callbacks of an open listener. */
-export interface ListenerEvents {
+export interface BoundedServerEvents {
   /** Called when a new connection is closed because it exceeds a limit. */
   onRefused?(reason: ExceededLimit): void
   /** Called when accepting fails, such as for lack of memory or file descriptors. The listener stays open. */
@@ -26,7 +26,7 @@ export interface BoundedServer {
   /** Returns the open connections. */
   connections(): readonly StreamSocket[]
   /** Changes the limits for new connections. Open connections are not affected. */
-  setBounds(bounds: ConnectionBounds): void
+  setLimits(limits: ConnectionLimits): void
   /** Stops listening and destroys every open connection. */
   close(): Promise<void>
 }
@@ -34,27 +34,27 @@ export interface BoundedServer {
 /** The address and port to listen on. An empty address means all addresses of both IP families. */
 export interface ListenAddress extends PeerAddress {
   /** An implementation to use instead of `node:net`. */
-  readonly listenStreams?: ListenStreams | undefined
+  readonly listenTcp?: ListenTcp | undefined
 }
 
 /**
  * Derives the per-client limit from the total. One client may use half of the connections, rounded up, but at least 4.
  * If the total is less than 4, one client may use them all.
  */
-export function boundsOf(maxConnections: number): ConnectionBounds {
+export function connectionLimitsOf(maxConnections: number): ConnectionLimits {
   return { maxConnections, maxPerClient: Math.max(Math.min(maxConnections, 4), Math.ceil(maxConnections / 2)) }
 }
 
 /**
  * Opens the socket, and calls `serve` for each connection that is within the limits. Rejects with Node's error if the
- * address cannot be bound. Tests pass `create` to replace `createServer` of `node:net`.
+ * address cannot be bound. Tests pass `createNetServer` to replace `createServer` of `node:net`.
  */
 export async function listenBounded(
   listenAddress: ListenAddress,
-  bounds: ConnectionBounds,
+  limits: ConnectionLimits,
   serve: (socket: StreamSocket, clientAddress: string) => void,
-  events: ListenerEvents = {},
-  create: typeof createServer = createServer,
+  events: BoundedServerEvents = {},
+  createNetServer: typeof createServer = createServer,
 ): Promise<BoundedServer> {
   // The open connections. A closed one leaves an empty slot, whose index is kept in `freeSlots` for reuse. A Set would
   // use more memory: V8 replaces its hash table as entries come and go, and the old tables keep closed connections
@@ -62,33 +62,33 @@ export async function listenBounded(
   const slots: (StreamSocket | undefined)[] = []
   const freeSlots: number[] = []
   const connections = (): StreamSocket[] => slots.filter((socket) => socket !== undefined)
-  let { maxConnections, maxPerClient } = bounds
-  const perClient = new Map<string, number>()
+  let { maxConnections, maxPerClient } = limits
+  const connectionsByClient = new Map<string, number>()
   const onConnection = (socket: StreamSocket): void => {
     // The address is missing if the client closed the connection before it was accepted.
     if (socket.remoteAddress === undefined) return void socket.destroy()
-    const client = plainAddress(socket.remoteAddress)
-    const clientConnections = perClient.get(client) ?? 0
+    const client = normalizeAddress(socket.remoteAddress)
+    const clientConnections = connectionsByClient.get(client) ?? 0
     const isFull = slots.length - freeSlots.length >= maxConnections
     if (isFull || clientConnections >= maxPerClient) {
       events.onRefused?.(isFull ? 'listener' : 'client')
       return void socket.destroy()
     }
-    perClient.set(client, clientConnections + 1)
+    connectionsByClient.set(client, clientConnections + 1)
     const slot = freeSlots.pop() ?? slots.length
     slots[slot] = socket
     socket.on('close', () => {
       slots[slot] = undefined
       freeSlots.push(slot)
-      const left = (perClient.get(client) ?? 1) - 1
-      if (left === 0) perClient.delete(client)
-      else perClient.set(client, left)
+      const remainingConnections = (connectionsByClient.get(client) ?? 1) - 1
+      if (remainingConnections === 0) connectionsByClient.delete(client)
+      else connectionsByClient.set(client, remainingConnections)
     })
     socket.on('error', () => socket.destroy())
     serve(socket, client)
   }
   const listen = (address: string): Promise<StreamListener> =>
-    (listenAddress.listenStreams ?? listenWithNode(create))(
+    (listenAddress.listenTcp ?? listenWithNode(createNetServer))(
       { address, port: listenAddress.port },
       { onConnection, onError: (error) => events.onError?.(error) },
     )
@@ -101,7 +101,7 @@ export async function listenBounded(
   return {
     port: listener.port,
     connections,
-    setBounds(next) {
+    setLimits(next) {
       maxPerClient = next.maxPerClient
       maxConnections = next.maxConnections
     },
@@ -113,16 +113,16 @@ export async function listenBounded(
 }
 
 /** Removes the `%scope` suffix, and converts an IPv4-mapped IPv6 address to IPv4. */
-export function plainAddress(address: string): string {
+export function normalizeAddress(address: string): string {
   if (!address.includes(':')) return address
   const scope = address.indexOf('%')
   return (scope < 0 ? address : address.slice(0, scope)).replace(/^::ffff:(?=[0-9.]+$)/, '')
 }
 
-function listenWithNode(create: typeof createServer): ListenStreams {
+function listenWithNode(createNetServer: typeof createServer): ListenTcp {
   return async ({ address, port }, { onConnection, onError }) => {
-    const server = create({ noDelay: true }, onConnection)
-    const options = { host: address, port, backlog, reusePort: hasReusePort }
+    const server = createNetServer({ noDelay: true }, onConnection)
+    const options = { host: address, port, backlog: listenBacklog, reusePort: hasReusePort }
     await once(server.listen(options), 'listening')
     server.on('error', onError)
     return { port: (server.address() as AddressInfo).port, close: () => void server.close() }

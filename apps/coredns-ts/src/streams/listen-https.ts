@@ -8,12 +8,12 @@ import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse }
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { decodeMessage } from '@kubewire/dns-core'
-import { answerBytes } from '../query/answer-bytes.ts'
+import { answerThroughPlugins } from '../query/answer-bytes.ts'
 import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
-import { plainAddress } from './listen-bounded.ts'
-import type { StreamOptions } from './listen-tcp.ts'
+import { normalizeAddress } from './listen-bounded.ts'
+import type { StreamListenerOptions } from './listen-tcp.ts'
 import { maxAgeSeconds } from './max-age.ts'
-import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
+import { enableTlsKeyLog, satisfiesClientAuth, serverTlsOptions } from './server-tls.ts'
 
 const contentType = 'application/dns-message'
 const maxMessageBytes = 65_535
@@ -35,8 +35,8 @@ type Response = ServerResponse | Http2ServerResponse
  * Returns a handler that serves an accepted connection with HTTPS, or with plain HTTP if there is no certificate. A
  * `maxStreams` of 0 selects the default.
  */
-export function acceptHttps(
-  options: StreamOptions,
+export function createHttpsAcceptor(
+  options: StreamListenerOptions,
   maxStreams: number,
   countStatus: (status: number) => void,
 ): (socket: StreamSocket) => void {
@@ -44,7 +44,7 @@ export function acceptHttps(
   // Keyed by client address and port. Only a complete query or response resets a timer, so a client cannot hold a
   // connection open by sending slowly.
   const idleTimers = new Map<string, NodeJS.Timeout>()
-  const server = serverOf(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
+  const server = createDohServer(options, idleMs, maxStreams || defaultMaxStreams, (request, response) => {
     const { socket } = request
     const resetIdleTimer = (): void => void idleTimers.get(peerKey(socket))?.refresh()
     response.on('finish', resetIdleTimer)
@@ -63,8 +63,8 @@ export function acceptHttps(
 }
 
 /** Creates an HTTP server that does not listen itself. The caller passes it connections by emitting `connection`. */
-function serverOf(
-  { tls }: StreamOptions,
+function createDohServer(
+  { tls }: StreamListenerOptions,
   idleMs: number,
   maxStreams: number,
   onRequest: (request: Request, response: Response) => void,
@@ -73,23 +73,23 @@ function serverOf(
   const options = { ...serverTlsOptions(tls, idleMs), allowHTTP1: true, settings: { maxConcurrentStreams: maxStreams } }
   const server = createSecureServer(options, onRequest)
   // Write the TLS session secrets to the `keylog` file, if the `tls` plugin names one.
-  logKeys(tls, server)
+  enableTlsKeyLog(tls, server)
   // The handshake enforces only `client_auth require_and_verify`. Check the other modes before HTTP is served.
   server.prependListener('secureConnection', (socket: TLSSocket) => {
-    if (!admitsClient(tls, socket)) socket.destroy()
+    if (!satisfiesClientAuth(tls, socket)) socket.destroy()
   })
   return server
 }
 
 /** Identifies a connection by its client, because a request's socket may be a wrapper of the accepted socket. */
 function peerKey({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
-  return `${plainAddress(remoteAddress ?? '')} ${remotePort}`
+  return `${normalizeAddress(remoteAddress ?? '')} ${remotePort}`
 }
 
 async function answerRequest(
   request: Request,
   response: Response,
-  options: StreamOptions,
+  options: StreamListenerOptions,
   countStatus: (status: number) => void,
   resetIdleTimer: () => void,
 ): Promise<void> {
@@ -108,29 +108,38 @@ async function answerRequest(
   if (message === undefined) return sendError(400, 'invalid request')
   resetIdleTimer()
   const { remoteAddress = '', remotePort = 0, localAddress = '', localPort = 0 } = request.socket
-  const client = { address: plainAddress(remoteAddress), port: remotePort }
-  const local = { address: plainAddress(localAddress), port: localPort }
+  const client = { address: normalizeAddress(remoteAddress), port: remotePort }
+  const local = { address: normalizeAddress(localAddress), port: localPort }
   let reply: Uint8Array | undefined
   // An HTTP response carries one DNS message, so further messages of a zone transfer are dropped.
   const keepFirst = (bytes: Uint8Array): void => {
     reply ??= Buffer.from(bytes)
   }
   // The connection may have outlived a reload, so prefer the handler of the current configuration.
-  const queryHandler = options.queryHandlerAt(local) ?? options.queryHandler
+  const queryHandler = options.queryHandlerAt(local) ?? options.fallbackQueryHandler
   await new Promise<void>((resolve) => {
-    answerBytes(queryHandler, message, { transport: 'https', client, local }, { send: keepFirst, done: resolve })
+    answerThroughPlugins(
+      queryHandler,
+      message,
+      { transport: 'https', client, local },
+      { sendMessage: keepFirst, done: resolve },
+    )
   })
   if (reply === undefined) return sendError(500, 'No response')
   write(200, { 'content-type': contentType, 'cache-control': `max-age=${maxAgeSeconds(reply)}` }, reply)
 }
 
 /** Returns the DNS message of a request, or `undefined` if it is missing, too large or malformed. */
-async function readMessage(request: Request, url: URL, options: StreamOptions): Promise<Uint8Array | undefined> {
+async function readMessage(
+  request: Request,
+  url: URL,
+  options: StreamListenerOptions,
+): Promise<Uint8Array | undefined> {
   const bytes = await readBytes(request, url, options)
   return bytes === undefined || decodeMessage(bytes) === undefined ? undefined : bytes
 }
 
-async function readBytes(request: Request, url: URL, options: StreamOptions): Promise<Uint8Array | undefined> {
+async function readBytes(request: Request, url: URL, options: StreamListenerOptions): Promise<Uint8Array | undefined> {
   if (request.method === 'GET') {
     const texts = url.searchParams.getAll('dns')
     return texts.length === 1 ? Buffer.from(texts[0] ?? '', 'base64url') : undefined
@@ -141,10 +150,10 @@ async function readBytes(request: Request, url: URL, options: StreamOptions): Pr
   try {
     for await (const chunk of request as AsyncIterable<Buffer>) {
       if (length + chunk.length > maxMessageBytes) return undefined
-      // `buffers` limits the memory that all connections together may buffer. If it is used up, count the dropped
-      // connection in the metrics (`onShed`), and throw so that `acceptHttps` closes it.
-      if (!options.buffers.take(chunk.length)) {
-        options.onShed()
+      // `bufferBudget` limits the memory that all connections together may buffer. If it is used up, count the dropped
+      // connection in the metrics (`onBudgetExceeded`), and throw so that `createHttpsAcceptor` closes it.
+      if (!options.bufferBudget.take(chunk.length)) {
+        options.onBudgetExceeded()
         throw new Error('no memory for the request body')
       }
       length += chunk.length
@@ -152,6 +161,6 @@ async function readBytes(request: Request, url: URL, options: StreamOptions): Pr
     }
     return Buffer.concat(chunks)
   } finally {
-    options.buffers.release(length)
+    options.bufferBudget.release(length)
   }
 }

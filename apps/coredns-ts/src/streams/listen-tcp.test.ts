@@ -3,8 +3,8 @@
 import { EventEmitter } from 'node:events'
 import { ByteBudget, emptyReply, encodeQuery, pluginKit, queryOf, rcode, rrType } from '@kubewire/dns-core'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { InFlight } from '../query/in-flight.ts'
-import { acceptTcp } from './listen-tcp.ts'
+import { InFlightQueries } from '../query/in-flight.ts'
+import { createTcpAcceptor } from './listen-tcp.ts'
 
 beforeEach(() => {
   vi.useFakeTimers()
@@ -21,10 +21,10 @@ const after = (ms) => vi.advanceTimersByTimeAsync(ms)
 function connect({
   answer = () => answered,
   timeouts = {},
-  buffers = new ByteBudget(1e6),
-  inFlight = new InFlight(0, () => {}),
+  bufferBudget = new ByteBudget(1e6),
+  inFlight = new InFlightQueries(0, () => {}),
 } = {}) {
-  const [codes, asked, onShed, report] = [[], vi.fn(answer), vi.fn(), vi.fn()]
+  const [codes, asked, onBudgetExceeded, report] = [[], vi.fn(answer), vi.fn(), vi.fn()]
   const enter = (state) => () => Object.assign(socket, { state })
   const socket = Object.assign(new EventEmitter(), {
     remoteAddress: '::ffff:192.0.2.9',
@@ -39,15 +39,23 @@ function connect({
     end: enter('ended'),
     destroy: () => Object.assign(socket, { state: 'closed', destroyed: true, writable: false }).emit('close'),
   })
-  const queryHandler = {
+  const fallbackQueryHandler = {
     listener: { answer: asked },
-    preEncoded: { answer: () => 0, learn() {} },
-    count: { finished() {} },
-    boundary: { guard: (_, call) => call, report },
+    preEncodedCache: { answer: () => 0, learn() {} },
+    requestCounter: { countFinished() {} },
+    errorBoundary: { guard: (_, call) => call, report },
     inFlight,
   }
-  acceptTcp({ queryHandler, queryHandlerAt() {}, timeouts, buffers, onShed })(socket)
-  return { socket, codes, asked, onShed, report, inFlight, send: (bytes) => socket.emit('data', bytes) }
+  createTcpAcceptor({ fallbackQueryHandler, queryHandlerAt() {}, timeouts, bufferBudget, onBudgetExceeded })(socket)
+  return {
+    socket,
+    codes,
+    asked,
+    onBudgetExceeded,
+    report,
+    inFlight,
+    sendMessage: (bytes) => socket.emit('data', bytes),
+  }
 }
 
 it.each([
@@ -56,7 +64,7 @@ it.each([
   ['sends byte by byte', {}, 1, 3000],
   ['sends byte by byte', { readMs: 500 }, 1, 500],
 ])('closes a connection that %s, with the timeouts %j', async (_, timeouts, bytes, limitMs) => {
-  const { socket, send } = connect({ timeouts })
+  const { socket, sendMessage: send } = connect({ timeouts })
   send(frames(1).subarray(0, bytes))
   await after(limitMs - 1)
   send(frames(1).subarray(bytes, 2 * bytes))
@@ -66,7 +74,7 @@ it.each([
 })
 
 it('answers a slow query that arrived in pieces, even after the client has closed its sending side', async () => {
-  const { socket, send, codes, asked } = connect({ answer: slowly })
+  const { socket, sendMessage: send, codes, asked } = connect({ answer: slowly })
   for (const piece of [frames(1).subarray(0, 5), frames(1).subarray(5)]) send(piece)
   Object.assign(socket, { readableEnded: true }).emit('end')
   await after(59_999)
@@ -77,21 +85,21 @@ it('answers a slow query that arrived in pieces, even after the client has close
 
 it('ends the connection when the client does, or after maxQueries queries', () => {
   const [limited, leaving] = [connect({ timeouts: { maxQueries: 2 } }), connect()]
-  limited.send(frames(3))
+  limited.sendMessage(frames(3))
   Object.assign(leaving.socket, { readableEnded: true }).emit('end')
   expect([limited.codes, limited.socket.state, leaving.socket.state]).toEqual([[0, 0], 'ended', 'ended'])
 })
 
 it('pauses at 32 pending queries, and reads the rest as they finish', async () => {
-  const { socket, send, codes, inFlight } = connect({ answer: slowly })
+  const { socket, sendMessage: send, codes, inFlight } = connect({ answer: slowly })
   send(frames(40))
-  expect([inFlight.queries, socket.state]).toEqual([32, 'paused'])
+  expect([inFlight.queryCount, socket.state]).toEqual([32, 'paused'])
   await after(120_000)
-  expect([inFlight.queries, codes.length]).toEqual([0, 40])
+  expect([inFlight.queryCount, codes.length]).toEqual([0, 40])
 })
 
 it('stops answering while the client does not read, and closes the connection at the idle timeout', async () => {
-  const { socket, send, asked } = connect({ answer: slowly })
+  const { socket, sendMessage: send, asked } = connect({ answer: slowly })
   socket.writableLength = 65_537
   send(frames(1))
   expect([asked.mock.calls.length, socket.state]).toEqual([0, 'paused'])
@@ -108,13 +116,17 @@ it.each([
   (unread, unsent) => {
     const buffers = new ByteBudget(1000)
     const hold = () => {
-      const one = connect({ buffers })
+      const one = connect({ bufferBudget: buffers })
       one.socket.writableLength = unsent
-      one.send(Buffer.alloc(unread, 255))
+      one.sendMessage(Buffer.alloc(unread, 255))
       return one
     }
     const [first, second] = [hold(), hold()]
-    expect([first.socket.state, second.socket.state, second.onShed.mock.calls.length]).toEqual(['reading', 'closed', 1])
+    expect([first.socket.state, second.socket.state, second.onBudgetExceeded.mock.calls.length]).toEqual([
+      'reading',
+      'closed',
+      1,
+    ])
     first.socket.emit('error')
     expect(hold().socket.state).toBe('reading')
   },
@@ -125,14 +137,14 @@ it.each([
   ['rejects', () => Promise.reject(new Error('bug'))],
   ['cannot be encoded', () => ({ kind: 'reply', reply: {} })],
 ])('sends SERVFAIL for an answer that %s', async (_, answer) => {
-  const { send, codes, report, inFlight } = connect({ answer })
+  const { sendMessage: send, codes, report, inFlight } = connect({ answer })
   send(frames(1))
   await after(0)
-  expect([codes, report.mock.calls.length, inFlight.queries]).toEqual([[rcode.SERVFAIL], 1, 0])
+  expect([codes, report.mock.calls.length, inFlight.queryCount]).toEqual([[rcode.SERVFAIL], 1, 0])
 })
 
 it('does not count malformed messages against the limit of pending queries', () => {
-  const { send, codes } = connect()
+  const { sendMessage: send, codes } = connect()
   for (let count = 0; count < 40; count++) send(Buffer.of(0, 1, 7))
   send(frames(1))
   expect(codes).toEqual([0])
@@ -145,13 +157,13 @@ it.each([
   const answer = () => ({ kind: 'stream', replies: [reply, reply], facts: {} })
   const first = connect({ answer })
   const second = connect({ answer, inFlight: first.inFlight })
-  for (const { send } of [first, second]) send(frames(1))
+  for (const { sendMessage: send } of [first, second]) send(frames(1))
   first.socket.writableLength = 65_537
   await after(10)
   expect([first.codes, second.codes.splice(0)]).toEqual([[0], [rcode.SERVFAIL]])
   act(first.socket)
   await after(10)
-  second.send(frames(1))
+  second.sendMessage(frames(1))
   await after(10)
-  expect([first.codes, second.codes, first.inFlight.queries]).toEqual([codes, [0, 0], 0])
+  expect([first.codes, second.codes, first.inFlight.queryCount]).toEqual([codes, [0, 0], 0])
 })

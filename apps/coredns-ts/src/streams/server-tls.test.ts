@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { admissionFingerprintOf, admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
+import { enableTlsKeyLog, readClientAuthFingerprint, satisfiesClientAuth, serverTlsOptions } from './server-tls.ts'
 
 function scratchFile() {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-tls-'))
@@ -22,9 +22,9 @@ it.each([
     authorized: kind === 'valid',
     getPeerCertificate: () => (kind === 'none' ? {} : { subject: kind }),
   })
-  expect(['none', 'foreign', 'valid'].filter((kind) => admitsClient({ clientAuth }, client(kind))).join(' ')).toBe(
-    expected,
-  )
+  expect(
+    ['none', 'foreign', 'valid'].filter((kind) => satisfiesClientAuth({ clientAuth }, client(kind))).join(' '),
+  ).toBe(expected)
   const file = scratchFile()
   writeFileSync(file, 'PEM')
   expect(serverTlsOptions({ cert: file, key: file, ca: file, clientAuth }, 5)).toMatchObject({
@@ -37,10 +37,10 @@ it.each([
 
 it("changes the admission fingerprint with client_auth or the CA's contents, but not with the server's certificate", () => {
   const ca = scratchFile()
-  const withCa = (text, more) => writeFileSync(ca, text) ?? admissionFingerprintOf({ ca, ...more })
+  const withCa = (text, more) => writeFileSync(ca, text) ?? readClientAuthFingerprint({ ca, ...more })
   const all = [
-    admissionFingerprintOf(undefined),
-    admissionFingerprintOf({}),
+    readClientAuthFingerprint(undefined),
+    readClientAuthFingerprint({}),
     withCa('a'),
     withCa('b'),
     withCa('a', { clientAuth: 'require' }),
@@ -51,9 +51,9 @@ it("changes the admission fingerprint with client_auth or the CA's contents, but
 
 it('writes session keys only with keylog, to a file with mode 0600', () => {
   const [keyLog, server] = [scratchFile(), new EventEmitter()]
-  logKeys({}, server)
-  logKeys({ keyLog }, server)
+  enableTlsKeyLog({}, server)
+  enableTlsKeyLog({ keyLog }, server)
   server.emit('keylog', 'secret\n')
   expect([readFileSync(keyLog, 'utf8'), statSync(keyLog).mode & 0o777]).toEqual(['secret\n', 0o600])
-  expect(() => logKeys({ keyLog: join(keyLog, 'below') }, server)).toThrow('unable to write')
+  expect(() => enableTlsKeyLog({ keyLog: join(keyLog, 'below') }, server)).toThrow('unable to write')
 })

@@ -11,7 +11,7 @@ export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): Tl
   return {
     cert: readFileSync(tls.cert),
     key: readFileSync(tls.key),
-    ...(tls.ca === undefined ? {} : { ca: asClientAnchors(readFileSync(tls.ca, 'latin1')) }),
+    ...(tls.ca === undefined ? {} : { ca: markTrustedForClientAuth(readFileSync(tls.ca, 'latin1')) }),
     handshakeTimeout: handshakeTimeoutMs,
     requestCert: tls.clientAuth !== undefined,
     rejectUnauthorized: tls.clientAuth === 'require_and_verify',
@@ -24,20 +24,23 @@ const clientAuthTrust = Buffer.from('300c300a06082b06010505070302', 'hex')
 // Marks each certificate of the CA file as trusted for client authentication. CoreDNS accepts a client whose chain ends
 // at any certificate in that file, even an intermediate CA. OpenSSL requires a root CA unless the certificate has this
 // mark, and Node's servers ignore `allowPartialTrustChain`, the option that would lift the requirement.
-function asClientAnchors(pem: string): Buffer {
-  const trusted = (_block: string, base64: string): string => {
+function markTrustedForClientAuth(pem: string): Buffer {
+  const toTrustedPem = (_block: string, base64: string): string => {
     const bytes = Buffer.concat([Buffer.from(base64, 'base64'), clientAuthTrust])
     const lines = bytes.toString('base64').replace(/.{1,64}/g, '$&\n')
     return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
   }
-  return Buffer.from(pem.replace(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g, trusted), 'latin1')
+  return Buffer.from(
+    pem.replace(/-----BEGIN CERTIFICATE-----([^-]+)-----END CERTIFICATE-----/g, toTrustedPem),
+    'latin1',
+  )
 }
 
 /**
  * Appends the server's TLS session secrets to the `keylog` file, if one is configured. Throws if the file cannot be
  * written.
  */
-export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
+export function enableTlsKeyLog({ keyLog }: TlsConfig, server: EventEmitter): void {
   if (keyLog === undefined) return
   const append = (text: string | Buffer): void => appendFileSync(keyLog, text, { mode: 0o600 })
   try {
@@ -53,7 +56,7 @@ export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
  * Reports whether a client that completed the handshake satisfies `client_auth`. The handshake itself enforces only
  * `require_and_verify`.
  */
-export function admitsClient(tls: TlsConfig, socket: TLSSocket): boolean {
+export function satisfiesClientAuth(tls: TlsConfig, socket: TLSSocket): boolean {
   switch (tls.clientAuth) {
     case undefined:
     case 'request':
@@ -76,6 +79,6 @@ function hasCertificate(socket: TLSSocket): boolean {
  * Returns the `client_auth` mode and the contents of the CA file as one string, or `plain` without TLS. A reload
  * compares it with the previous string, and closes the open connections if it differs.
  */
-export function admissionFingerprintOf(tls: TlsConfig | undefined): string {
+export function readClientAuthFingerprint(tls: TlsConfig | undefined): string {
   return tls === undefined ? 'plain' : `${tls.clientAuth} ${tls.ca === undefined ? '' : readFileSync(tls.ca, 'latin1')}`
 }

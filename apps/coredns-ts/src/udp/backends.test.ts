@@ -7,12 +7,12 @@ import { chooseUdpBackend } from './choose-udp-backend.ts'
 import { listenUdp } from './listen-udp.ts'
 
 // Use a port below the ephemeral range, so that the kernel does not assign it to another socket.
-const where = { address: '127.0.0.1', port: 25_000 + (process.pid % 500), family: 4, isWildcard: false }
+const where = { address: '127.0.0.1', port: 25_000 + (process.pid % 500), family: 4, isWildcardListener: false }
 
 /** Opens a socket that echoes JSON. The datagram `null` is held for the test to answer, and invalid JSON throws. */
 async function open(backend) {
   const [held, onError] = [[], vi.fn()]
-  const answer = (bytes, _ends, target) => (JSON.parse(bytes) === null ? held.push(target) : target.send(bytes))
+  const answer = (bytes, _ends, target) => (JSON.parse(bytes) === null ? held.push(target) : target.sendMessage(bytes))
   const socket = await chooseUdpBackend(backend).open(where, { answerPreEncoded: () => 0, answer, onError })
   let closing: Promise<void> | undefined
   const close = () => (closing ??= socket.close())
@@ -34,7 +34,7 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
   it('keeps serving after an exception, and sends a late reply to the right client', async () => {
     const [{ held, onError }, first, second] = [await open(backend), client(), client()]
     expect([await first('{', 'null', '1'), await second('2'), onError.mock.calls.length]).toEqual(['1', '2', 1])
-    held[0].send(Buffer.from('late'))
+    held[0].sendMessage(Buffer.from('late'))
     expect(await first('3')).toBe('late')
   })
 
@@ -43,7 +43,7 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
     await ask('null', '1')
     await close()
     await open(backend)
-    held[0].send(Buffer.from('late'))
+    held[0].sendMessage(Buffer.from('late'))
     expect(await ask('2')).toBe('2')
   })
 
@@ -51,7 +51,7 @@ describe.each(['auto', 'dgram'])('the backend %s', (backend) => {
     const other = createSocket('udp4')
     await once(other.bind(where.port), 'listening')
     onTestFinished(() => void other.close())
-    const endpoint = { address: '', port: where.port, handlers: new Map([['', {}]]) }
+    const endpoint = { address: '', port: where.port, handlersByAddress: new Map([['', {}]]) }
     await expect(listenUdp({ backend: chooseUdpBackend(backend), checksPortIsUnused: true }, endpoint)).rejects.toThrow(
       'EADDRINUSE',
     )

@@ -3,10 +3,10 @@
 // available synchronously. `chooseUdpBackend` selects it.
 
 import type { ReplyTarget } from '../query/answer-bytes.ts'
-import { bindDatagrams } from '../sockets/bind-descriptor.ts'
+import { bindUdpDescriptor } from '../sockets/bind-descriptor.ts'
 import type { Libc } from '../sockets/libc.ts'
 import { listenDescriptor } from '../sockets/listen-descriptor.ts'
-import { PollSet } from '../sockets/poll-set.ts'
+import { EpollSet } from '../sockets/poll-set.ts'
 import { createBatchedDialer } from './batched-dialer.ts'
 import { DatagramBatch, type ReturnPath } from './datagram-batch.ts'
 import type { DatagramAddresses, DatagramReceiver, UdpBackend } from './udp-backend.ts'
@@ -17,15 +17,19 @@ import type { DatagramAddresses, DatagramReceiver, UdpBackend } from './udp-back
  */
 export function createBatchedBackend(libc: Libc): UdpBackend {
   const batch = new DatagramBatch(libc)
-  const polls = new PollSet(libc)
+  const epollSet = new EpollSet(libc)
   return {
     name: 'batched',
     // The kernel reports each datagram's destination address, so a wildcard socket can reply from that address.
     knowsLocalAddress: true,
-    dial: createBatchedDialer(libc, polls),
-    listenStreams: (where, events) => listenDescriptor(libc, polls, where, events),
+    dial: createBatchedDialer(libc, epollSet),
+    listenTcp: (bindAddress, events) => listenDescriptor(libc, epollSet, bindAddress, events),
     async open(options, receiver) {
-      const socket: OpenSocket = { fd: bindDatagrams(libc, options, options.isWildcard), batch, isOpen: true }
+      const socket: OpenSocket = {
+        fd: bindUdpDescriptor(libc, options, options.isWildcardListener),
+        batch,
+        isOpen: true,
+      }
       // These functions describe whichever datagram of the batch is being processed, so they must be called at once.
       const addresses: DatagramAddresses = {
         client: () => batch.sender(),
@@ -56,20 +60,20 @@ interface OpenSocket {
 function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: DatagramAddresses): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
-  // `answerPreEncoded` is the fast path: it copies a cached response to `batch.out`, and returns its length, or 0 if it
+  // `answerPreEncoded` is the fast path: it copies a cached response to `batch.replyBuffer`, and returns its length, or 0 if it
   // has none. After a hit, it reuses that query's end time as the next one's start time in the latency metric.
   let wasPreEncoded = false
   for (let slot = 0; slot < count; slot++) {
     try {
       const length = batch.select(slot)
-      const written = receiver.answerPreEncoded(batch.message, length, batch.out, wasPreEncoded, addresses)
+      const written = receiver.answerPreEncoded(batch.queryBuffer, length, batch.replyBuffer, wasPreEncoded, addresses)
       wasPreEncoded = written > 0
-      if (wasPreEncoded) batch.queue(written)
+      if (wasPreEncoded) batch.queueReply(written)
       else {
         // Run the plugins, which may reply now or after this batch has been sent.
         const target = new DatagramTarget(socket)
-        receiver.answer(batch.message.subarray(0, length), addresses, target)
-        target.leaveBatch()
+        receiver.answer(batch.queryBuffer.subarray(0, length), addresses, target)
+        target.saveReturnPathIfUnsent()
       }
     } catch (cause) {
       receiver.onError(cause)
@@ -82,24 +86,24 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: 
 class DatagramTarget implements ReplyTarget {
   private readonly socket: OpenSocket
   private isSent = false
-  /** The client and local addresses for a late reply. Set by `leaveBatch` if no reply was sent synchronously. */
-  private path: ReturnPath | undefined
+  /** The client and local addresses for a late reply. Set by `saveReturnPathIfUnsent` if no reply was sent synchronously. */
+  private returnPath: ReturnPath | undefined
 
   constructor(socket: OpenSocket) {
     this.socket = socket
   }
 
   /** Saves the client's address if no reply has been sent yet, because the next batch overwrites it. */
-  leaveBatch(): void {
-    if (!this.isSent) this.path = this.socket.batch.returnPath()
+  saveReturnPathIfUnsent(): void {
+    if (!this.isSent) this.returnPath = this.socket.batch.returnPath()
   }
 
-  send(reply: Uint8Array): void {
+  sendMessage(reply: Uint8Array): void {
     const { fd, batch, isOpen } = this.socket
     if (this.isSent || !isOpen) return
     this.isSent = true
-    batch.out.set(reply)
-    batch.queue(reply.length, this.path)
-    if (this.path !== undefined) batch.flush(fd)
+    batch.replyBuffer.set(reply)
+    batch.queueReply(reply.length, this.returnPath)
+    if (this.returnPath !== undefined) batch.flush(fd)
   }
 }

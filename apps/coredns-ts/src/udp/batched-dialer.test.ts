@@ -8,7 +8,7 @@ import { createBatchedDialer } from './batched-dialer.ts'
 function create(failing, errno = 'EPERM') {
   const results = { socket: 7, setsockopt: 0, bind: 0, connect: 0, write: 1, [failing]: -1 }
   const libc = Object.fromEntries(Object.entries(results).map(([name, result]) => [name, vi.fn(() => result)]))
-  const [polls, onError] = [{ watch: vi.fn(() => failing !== 'watch'), close: vi.fn() }, vi.fn()]
+  const [polls, onError] = [{ watch: vi.fn(() => failing !== 'watch'), closeDescriptor: vi.fn() }, vi.fn()]
   const dialer = createBatchedDialer({ ...libc, errno: () => constants.errno[errno] }, polls)
   return { libc, polls, onError, dial: (address = '::1') => dialer({ address, port: 53 }, address, { onError }) }
 }
@@ -31,7 +31,7 @@ it.each([
 ])('throws if %s fails, and closes the descriptors %j', (call, closed) => {
   const { polls, dial } = create(call)
   expect(() => dial().send(Uint8Array.of(0))).toThrow('EPERM')
-  expect(polls.close.mock.calls.flat()).toEqual(closed)
+  expect(polls.closeDescriptor.mock.calls.flat()).toEqual(closed)
 })
 
 it.each([

@@ -1,5 +1,5 @@
 // Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. `dgram` uses Node's
-// sockets, and `batched` calls libc to transfer many datagrams per system call.
+// sockets, and `batchedBackend` calls libc to transfer many datagrams per system call.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
@@ -7,11 +7,11 @@ import { dgramBackend } from './dgram-backend.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
 /** Created once per process, because each batched backend opens an epoll descriptor that is never closed. */
-let batched: UdpBackend | undefined
+let batchedBackend: UdpBackend | undefined
 
 /**
- * Returns the backend for `dgram`, `batched` or `auto`. `auto` selects `batched` if it is available, and `dgram`
- * otherwise. Throws a one-line error for any other name, or if `batched` is requested but unavailable.
+ * Returns the backend for `dgram`, `batchedBackend` or `auto`. `auto` selects `batchedBackend` if it is available, and `dgram`
+ * otherwise. Throws a one-line error for any other name, or if `batchedBackend` is requested but unavailable.
  */
 export function chooseUdpBackend(name: string): UdpBackend {
   if (name === 'dgram') return dgramBackend
@@ -19,8 +19,8 @@ export function chooseUdpBackend(name: string): UdpBackend {
     throw new Error(`invalid value "${name}" for flag -udp-backend: expected auto, dgram or batched`)
   }
   try {
-    batched ??= createBatchedBackend(loadLibc())
-    return batched
+    batchedBackend ??= createBatchedBackend(loadLibc())
+    return batchedBackend
   } catch (cause) {
     if (name === 'auto') return dgramBackend
     const reason = cause instanceof Error ? cause.message : String(cause)

@@ -11,20 +11,29 @@ const batchSlots = 64
 
 // The C structs are accessed through `Int32Array`s, so their layouts on 64-bit Linux are given in 32-bit words: `words`
 // is the size of a struct, and the other properties are field offsets. Multiplying by 4 converts them to bytes.
-// `header` is `struct mmsghdr` (recvmmsg(2)): a `struct msghdr`, whose `name` is the socket address, and then `length`.
-const header = { words: 16, name: 0, nameLength: 2, iovec: 4, iovecCount: 6, control: 8, controlLength: 10, length: 14 }
+// `mmsghdrLayout` is `struct mmsghdr` (recvmmsg(2)): a `struct msghdr`, whose `name` is the socket address, and then `length`.
+const mmsghdrLayout = {
+  words: 16,
+  name: 0,
+  nameLength: 2,
+  iovec: 4,
+  iovecCount: 6,
+  control: 8,
+  controlLength: 10,
+  length: 14,
+}
 const iovec = { words: 4, length: 2 }
 // A "path" holds both addresses of a datagram: the client's socket address, followed by a control message with the
 // local address in `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
 // `control` is the offset of the control message, and `data` is that of the packet info, after the `cmsghdr`.
-const path = { words: 18, control: 8, data: 12 }
+const pathLayout = { words: 18, control: 8, data: 12 }
 /** The space for the control message: a 16-byte `cmsghdr` and a 20-byte `in6_pktinfo`, padded to a multiple of 8. */
 const controlBytes = 40
 
 /** Each slot fits the largest UDP datagram. Pages that are never touched use no physical memory. */
-const maxDatagram = 65_536
+const maxDatagramBytes = 65_536
 // The padding keeps the slots from all mapping to the same CPU cache sets.
-const slotBytes = maxDatagram + 192
+const slotBytes = maxDatagramBytes + 192
 
 /**
  * The addresses needed to reply to a datagram after its batch has been overwritten: the words of its path, followed by
@@ -33,50 +42,50 @@ const slotBytes = maxDatagram + 192
 export type ReturnPath = readonly number[]
 
 /**
- * A batch of received datagrams and their queued replies. Call `receive`, then `select` and `queue` for each datagram,
+ * A batch of received datagrams and their queued replies. Call `receive`, then `select` and `queueReply` for each datagram,
  * and finally `flush`.
  */
 export class DatagramBatch {
   /** The buffer of the selected datagram. Bytes beyond the length that `select` returned are stale. */
-  message: Buffer
+  queryBuffer: Buffer
   /** The buffer to write the next reply into. */
-  out: Buffer
+  replyBuffer: Buffer
   private readonly libc: Libc
   private readonly incoming: Slots
   private readonly outgoing: Slots
-  private received = 0
-  private selected = 0
-  private queued = 0
+  private receivedCount = 0
+  private selectedSlot = 0
+  private queuedCount = 0
 
   constructor(libc: Libc) {
     this.libc = libc
-    this.incoming = layOut(libc)
-    this.outgoing = layOut(libc)
-    this.message = this.incoming.buffers[0] as Buffer
-    this.out = this.outgoing.buffers[0] as Buffer
+    this.incoming = allocateSlots(libc)
+    this.outgoing = allocateSlots(libc)
+    this.queryBuffer = this.incoming.buffers[0] as Buffer
+    this.replyBuffer = this.outgoing.buffers[0] as Buffer
   }
 
   /** Reads the waiting datagrams without blocking, and returns their number. */
   receive(fd: number): number {
     const { headers, headersAddress } = this.incoming
     // The previous `recvmmsg` overwrote these lengths in the slots that it filled, so restore the buffer sizes.
-    for (let at = 0; at < this.received * header.words; at += header.words) {
-      headers[at + header.nameLength] = socketAddressBytes
-      headers[at + header.controlLength] = controlBytes
+    for (let at = 0; at < this.receivedCount * mmsghdrLayout.words; at += mmsghdrLayout.words) {
+      headers[at + mmsghdrLayout.nameLength] = socketAddressBytes
+      headers[at + mmsghdrLayout.controlLength] = controlBytes
     }
-    this.received = Math.max(0, this.libc.recvmmsg(fd, headersAddress, batchSlots, linux.MSG_DONTWAIT, null))
-    return this.received
+    this.receivedCount = Math.max(0, this.libc.recvmmsg(fd, headersAddress, batchSlots, linux.MSG_DONTWAIT, null))
+    return this.receivedCount
   }
 
   /** Makes the datagram in `slot` the current one, and returns its length. */
   select(slot: number): number {
-    this.selected = slot
-    this.message = this.incoming.buffers[slot] as Buffer
-    return this.incoming.headers[slot * header.words + header.length] as number
+    this.selectedSlot = slot
+    this.queryBuffer = this.incoming.buffers[slot] as Buffer
+    return this.incoming.headers[slot * mmsghdrLayout.words + mmsghdrLayout.length] as number
   }
 
   sender(): PeerAddress {
-    return decodeSocketAddress(this.incoming.pathBytes, 4 * this.selected * path.words)
+    return decodeSocketAddress(this.incoming.pathBytes, 4 * this.selectedSlot * pathLayout.words)
   }
 
   /**
@@ -85,38 +94,40 @@ export class DatagramBatch {
    */
   localAddress(): string | undefined {
     const { paths, pathBytes } = this.incoming
-    const at = this.selected * path.words
+    const at = this.selectedSlot * pathLayout.words
     if (this.controlLength() === 0) return undefined
     // The destination address is the third word of `in_pktinfo`, and the first field of `in6_pktinfo`.
     return isIpv4(paths, at)
-      ? decodeIpAddress(pathBytes, 4 * (at + path.data + 2), 4)
-      : decodeIpAddress(pathBytes, 4 * (at + path.data), 6)
+      ? decodeIpAddress(pathBytes, 4 * (at + pathLayout.data + 2), 4)
+      : decodeIpAddress(pathBytes, 4 * (at + pathLayout.data), 6)
   }
 
-  /** Copies the addresses of the selected datagram, so that `queue` can reply to it after the next `receive`. */
+  /** Copies the addresses of the selected datagram, so that `queueReply` can reply to it after the next `receive`. */
   returnPath(): ReturnPath {
-    const words = new Array<number>(path.words + 1)
-    for (let i = 0; i < path.words; i++) words[i] = this.incoming.paths[this.selected * path.words + i] as number
-    words[path.words] = this.controlLength()
+    const words = new Array<number>(pathLayout.words + 1)
+    for (let i = 0; i < pathLayout.words; i++)
+      words[i] = this.incoming.paths[this.selectedSlot * pathLayout.words + i] as number
+    words[pathLayout.words] = this.controlLength()
     return words
   }
 
   /**
-   * Queues the first `length` bytes of `out` as the reply to the selected datagram, or to the one that `savedPath` was
+   * Queues the first `length` bytes of `replyBuffer` as the reply to the selected datagram, or to the one that `savedPath` was
    * saved from.
    */
-  queue(length: number, savedPath?: ReturnPath): void {
+  queueReply(length: number, savedPath?: ReturnPath): void {
     const { headers, iovecs, paths, buffers } = this.outgoing
-    const slot = this.queued++
-    const to = slot * path.words
+    const slot = this.queuedCount++
+    const to = slot * pathLayout.words
     if (savedPath === undefined) {
-      const from = this.selected * path.words
-      for (let i = 0; i < path.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
-    } else for (let i = 0; i < path.words; i++) paths[to + i] = savedPath[i] as number
+      const from = this.selectedSlot * pathLayout.words
+      for (let i = 0; i < pathLayout.words; i++) paths[to + i] = this.incoming.paths[from + i] as number
+    } else for (let i = 0; i < pathLayout.words; i++) paths[to + i] = savedPath[i] as number
     clearInterfaceIndex(paths, to)
-    headers[slot * header.words + header.controlLength] = savedPath?.[path.words] ?? this.controlLength()
+    headers[slot * mmsghdrLayout.words + mmsghdrLayout.controlLength] =
+      savedPath?.[pathLayout.words] ?? this.controlLength()
     iovecs[slot * iovec.words + iovec.length] = length
-    this.out = buffers[this.queued % batchSlots] as Buffer
+    this.replyBuffer = buffers[this.queuedCount % batchSlots] as Buffer
   }
 
   /**
@@ -124,18 +135,19 @@ export class DatagramBatch {
    * network.
    */
   flush(fd: number): void {
-    const { queued, outgoing } = this
-    this.queued = 0
-    this.out = outgoing.buffers[0] as Buffer
-    for (let at = 0; at < queued; ) {
-      const headers = at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(4 * at * header.words)
+    const { queuedCount, outgoing } = this
+    this.queuedCount = 0
+    this.replyBuffer = outgoing.buffers[0] as Buffer
+    for (let at = 0; at < queuedCount; ) {
+      const headers =
+        at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(4 * at * mmsghdrLayout.words)
       // `sendmmsg` returns -1 if the first message fails. Skip that message and continue with the rest.
-      at += Math.max(1, this.libc.sendmmsg(fd, headers, queued - at, linux.MSG_DONTWAIT))
+      at += Math.max(1, this.libc.sendmmsg(fd, headers, queuedCount - at, linux.MSG_DONTWAIT))
     }
   }
 
   private controlLength(): number {
-    return this.incoming.headers[this.selected * header.words + header.controlLength] as number
+    return this.incoming.headers[this.selectedSlot * mmsghdrLayout.words + mmsghdrLayout.controlLength] as number
   }
 }
 
@@ -146,7 +158,7 @@ function isIpv4(paths: Int32Array, at: number): boolean {
 
 /** Lets routing choose the interface of a reply, unless its source is an IPv6 link-local address. */
 function clearInterfaceIndex(paths: Int32Array, at: number): void {
-  const packetInfo = at + path.data
+  const packetInfo = at + pathLayout.data
   // The index is the first word of `in_pktinfo`, and follows the four words of the address in `in6_pktinfo`.
   if (isIpv4(paths, at)) paths[packetInfo] = 0
   else if (!isLinkLocal(paths[packetInfo] as number)) paths[packetInfo + 4] = 0
@@ -169,24 +181,24 @@ interface Slots {
 }
 
 /** Allocates the memory of one direction, and sets the pointers between its structs. */
-function layOut({ addressOf }: Libc): Slots {
+function allocateSlots({ addressOf }: Libc): Slots {
   const allocate = (structWords: number) => new Int32Array(new ArrayBuffer(4 * structWords * batchSlots))
-  const headers = allocate(header.words)
+  const headers = allocate(mmsghdrLayout.words)
   const iovecs = allocate(iovec.words)
-  const paths = allocate(path.words)
+  const paths = allocate(pathLayout.words)
   const memory = new ArrayBuffer(batchSlots * slotBytes)
   const setPointer = (words: Int32Array, at: number, buffer: ArrayBuffer, offset: number): void =>
     new DataView(words.buffer).setBigUint64(4 * at, addressOf(buffer) + BigInt(offset), true)
   for (let slot = 0; slot < batchSlots; slot++) {
-    const at = slot * header.words
-    setPointer(headers, at + header.name, paths.buffer, 4 * slot * path.words)
-    setPointer(headers, at + header.control, paths.buffer, 4 * (slot * path.words + path.control))
-    setPointer(headers, at + header.iovec, iovecs.buffer, 4 * slot * iovec.words)
+    const at = slot * mmsghdrLayout.words
+    setPointer(headers, at + mmsghdrLayout.name, paths.buffer, 4 * slot * pathLayout.words)
+    setPointer(headers, at + mmsghdrLayout.control, paths.buffer, 4 * (slot * pathLayout.words + pathLayout.control))
+    setPointer(headers, at + mmsghdrLayout.iovec, iovecs.buffer, 4 * slot * iovec.words)
     setPointer(iovecs, slot * iovec.words, memory, slot * slotBytes)
-    headers[at + header.nameLength] = socketAddressBytes
-    headers[at + header.controlLength] = controlBytes
-    headers[at + header.iovecCount] = 1
-    iovecs[slot * iovec.words + iovec.length] = maxDatagram
+    headers[at + mmsghdrLayout.nameLength] = socketAddressBytes
+    headers[at + mmsghdrLayout.controlLength] = controlBytes
+    headers[at + mmsghdrLayout.iovecCount] = 1
+    iovecs[slot * iovec.words + iovec.length] = maxDatagramBytes
   }
   return {
     headers,
@@ -194,6 +206,6 @@ function layOut({ addressOf }: Libc): Slots {
     iovecs,
     paths,
     pathBytes: new Uint8Array(paths.buffer),
-    buffers: Array.from({ length: batchSlots }, (_, slot) => Buffer.from(memory, slot * slotBytes, maxDatagram)),
+    buffers: Array.from({ length: batchSlots }, (_, slot) => Buffer.from(memory, slot * slotBytes, maxDatagramBytes)),
   }
 }

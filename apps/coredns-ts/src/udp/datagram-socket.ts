@@ -19,11 +19,11 @@ const maxDatagramBytes = 65_507
 const maxQueuedBytes = 64 * 1024
 
 /** A scratch buffer that is reused for every query. `send` copies its bytes, because Node may send them later. */
-const response = Buffer.alloc(maxDatagramBytes)
+const responseBuffer = Buffer.alloc(maxDatagramBytes)
 
 /** Binds a socket and passes each datagram to `receiver`. Rejects if the bind fails. */
 export async function bindDatagramSocket(
-  { address, port, family, isWildcard }: DatagramOptions,
+  { address, port, family, isWildcardListener }: DatagramOptions,
   receiver: DatagramReceiver,
 ): Promise<DatagramSocket> {
   const socket = createSocket({
@@ -31,7 +31,7 @@ export async function bindDatagramSocket(
     ipv6Only: family === 6,
     // SO_REUSEPORT, or SO_REUSEADDR where Node lacks it, lets sockets on specific addresses share the port with the
     // wildcard socket.
-    ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcard }),
+    ...(hasReusePort ? { reusePort: true } : { reuseAddr: isWildcardListener }),
     recvBufferSize: socketBufferBytes,
     // The default lookup would call the resolver and wait a tick for every datagram sent.
     lookup: (host, _options, callback) => callback(null, host, family),
@@ -48,20 +48,20 @@ export async function bindDatagramSocket(
   socket.on('message', (message, remote) => {
     try {
       const addresses = { client: () => remote, localAddress }
-      // Try the fast path, which copies the cached bytes of an earlier reply into `response` and returns their length.
+      // Try the fast path, which copies the cached bytes of an earlier reply into `responseBuffer` and returns their length.
       // If it returns 0, `receiver.answer` runs the plugins instead. The argument `false` makes it read the clock for
       // the query's start time, instead of reusing the end time of the previous query in a batch.
-      const length = receiver.answerPreEncoded(message, message.length, response, false, addresses)
-      if (length > 0) send(response.subarray(0, length), remote)
-      else receiver.answer(message, addresses, { send: (reply) => send(reply, remote) })
+      const length = receiver.answerPreEncoded(message, message.length, responseBuffer, false, addresses)
+      if (length > 0) send(responseBuffer.subarray(0, length), remote)
+      else receiver.answer(message, addresses, { sendMessage: (reply) => send(reply, remote) })
     } catch (cause) {
       receiver.onError(cause)
     }
   })
   // Subscribe before `bind`: the synchronous lookup above makes it emit `listening` synchronously.
-  const isListening = once(socket, 'listening')
+  const listeningEvent = once(socket, 'listening')
   socket.bind({ port, address })
-  await isListening.catch((error: unknown) => {
+  await listeningEvent.catch((error: unknown) => {
     socket.close()
     throw error
   })

@@ -12,8 +12,8 @@ function listen(addresses, { knowsLocalAddress, taken }) {
       return { close: async () => open.delete(address) }
     },
   }
-  const handlers = new Map(addresses.map((address) => [address, {}]))
-  return { open, opened: listenUdp({ backend }, { address: addresses[0], port: 53, handlers }) }
+  const handlersByAddress = new Map(addresses.map((address) => [address, {}]))
+  return { open, opened: listenUdp({ backend }, { address: addresses[0], port: 53, handlersByAddress }) }
 }
 
 it.each([
@@ -59,6 +59,6 @@ it.each([true, false])('passes the IP family and isWildcard (%s) to the backend'
   const [address, asked] = [isWildcard ? '' : '::', []]
   const open = async (options) => asked.push(options) && { close() {} }
   const backend = { knowsLocalAddress: true, open }
-  await (await listenUdp({ backend }, { address, port: 53, handlers: new Map([[address, {}]]) })).close()
-  expect(asked).toContainEqual({ address: '::', port: 53, family: 6, isWildcard })
+  await (await listenUdp({ backend }, { address, port: 53, handlersByAddress: new Map([[address, {}]]) })).close()
+  expect(asked).toContainEqual({ address: '::', port: 53, family: 6, isWildcardListener: isWildcard })
 })

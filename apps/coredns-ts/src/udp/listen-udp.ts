@@ -9,7 +9,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import type { Arrival } from '@kubewire/dns-core'
 import { queryTransportOf } from '../metrics/count-requests.ts'
-import { answerBytes } from '../query/answer-bytes.ts'
+import { answerThroughPlugins } from '../query/answer-bytes.ts'
 import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
 import type { ListenEndpoint, OpenEndpoint } from '../query/endpoint.ts'
 import { machineAddresses } from '../sockets/machine-addresses.ts'
@@ -40,24 +40,24 @@ export async function listenUdp(
   let endpoint = initialEndpoint
   const { port } = initialEndpoint
   // An empty address is the wildcard, which is served by several sockets on one port.
-  const isWildcard = initialEndpoint.address === ''
+  const isWildcardListener = initialEndpoint.address === ''
   const sockets = new Map<string, DatagramSocket>()
   const hasIpv6 = machineAddresses().some((address) => address.includes(':'))
   const wildcards = hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0']
   const wildcardSeenByPlugins = hasIpv6 ? '::' : '0.0.0.0'
 
-  const needsSocketPerAddress = isWildcard && !backend.knowsLocalAddress
+  const needsSocketPerAddress = isWildcardListener && !backend.knowsLocalAddress
   // The addresses that must be bound. A failure to bind any other address is ignored.
   const requiredAddresses = (): string[] => {
-    if (isWildcard && backend.knowsLocalAddress) return wildcards
-    // `handlers` is keyed by the `bind` addresses that this endpoint serves, with an empty string for the wildcard.
-    return [...endpoint.handlers.keys()].flatMap((address) => (address === '' ? wildcards : address))
+    if (isWildcardListener && backend.knowsLocalAddress) return wildcards
+    // `handlersByAddress` is keyed by the `bind` addresses that this endpoint serves, with an empty string for the wildcard.
+    return [...endpoint.handlersByAddress.keys()].flatMap((address) => (address === '' ? wildcards : address))
   }
   const open = async (address: string): Promise<void> => {
     if (sockets.has(address)) return
     const family = address.includes(':') ? 6 : 4
-    const receiver = receiverOf(() => endpoint, family, wildcardSeenByPlugins)
-    sockets.set(address, await backend.open({ address, port, family, isWildcard }, receiver))
+    const receiver = createDatagramReceiver(() => endpoint, family, wildcardSeenByPlugins)
+    sockets.set(address, await backend.open({ address, port, family, isWildcardListener }, receiver))
   }
   const closeExcept = async (kept: readonly string[]): Promise<void> => {
     for (const [address, socket] of sockets) {
@@ -67,20 +67,20 @@ export async function listenUdp(
     }
   }
   // Opens and closes sockets to match the machine's addresses. `::` is always tried, in case IPv6 is added later.
-  const matchMachineAddresses = async (): Promise<void> => {
+  const reconcileSockets = async (): Promise<void> => {
     try {
-      const wanted = [...requiredAddresses(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
+      const wantedAddresses = [...requiredAddresses(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
       // If an address cannot be bound yet, the wildcard socket serves it, and the next scan tries again.
-      for (const address of wanted) await open(address).catch(() => {})
-      await closeExcept(wanted)
+      for (const address of wantedAddresses) await open(address).catch(() => {})
+      await closeExcept(wantedAddresses)
     } catch (cause) {
-      // `boundary` logs unexpected exceptions. All handlers share it, so the default one, at '', will do.
-      endpoint.handlerAt('').queryHandler.boundary.report('listing network addresses', cause)
+      // `errorBoundary` logs unexpected exceptions. All handlers share it, so the default one, at '', will do.
+      endpoint.handlerAt('').queryHandler.errorBoundary.report('listing network addresses', cause)
     }
   }
   // Without SO_REUSEPORT, the per-address sockets need SO_REUSEADDR to share the port with the wildcard socket.
   const usesReuseAddr = needsSocketPerAddress && !hasReusePort
-  if (usesReuseAddr && checksPortIsUnused) await checkFree(port)
+  if (usesReuseAddr && checksPortIsUnused) await checkUdpPortUnused(port)
   try {
     for (const address of requiredAddresses()) await open(address)
   } catch (error) {
@@ -88,8 +88,8 @@ export async function listenUdp(
     throw error
   }
   let stopScanning: (() => Promise<void>) | undefined
-  if (needsSocketPerAddress) stopScanning = await scanRepeatedly(matchMachineAddresses)
-  else if (isWildcard) {
+  if (needsSocketPerAddress) stopScanning = await scanRepeatedly(reconcileSockets)
+  else if (isWildcardListener) {
     // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. A failure is ignored, since
     // the kernel may have no IPv6.
     await open('::').catch(() => {})
@@ -133,7 +133,7 @@ async function scanRepeatedly(scan: () => Promise<void>): Promise<() => Promise<
  * @param wildcardSeenByPlugins - the server address for a listener without `bind`: `::` if the machine has an IPv6
  * address, and otherwise `0.0.0.0`
  */
-function receiverOf(
+function createDatagramReceiver(
   currentEndpoint: () => ListenEndpoint,
   family: 4 | 6,
   wildcardSeenByPlugins: string,
@@ -143,10 +143,10 @@ function receiverOf(
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
    */
   const bindAddressOf = (addresses: DatagramAddresses): string => {
-    const { address, handlers } = currentEndpoint()
-    if (handlers.size === 1) return address
+    const { address, handlersByAddress } = currentEndpoint()
+    if (handlersByAddress.size === 1) return address
     const local = addresses.localAddress()
-    return [...handlers.keys()].find((bindAddress) => withoutScope(bindAddress) === withoutScope(local)) ?? ''
+    return [...handlersByAddress.keys()].find((bindAddress) => withoutScope(bindAddress) === withoutScope(local)) ?? ''
   }
   const arrivalOf = (addresses: DatagramAddresses, bindAddress: string): Arrival => {
     const { address, port } = addresses.client()
@@ -155,20 +155,28 @@ function receiverOf(
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
-    // The fast path: writes the cached bytes of an earlier reply to `out`, and returns their length, or 0 if it has
-    // none. `reusesEndTime` makes the previous query's end time this query's start time, which saves a clock read.
-    answerPreEncoded(message, length, out, reusesEndTime, addresses) {
+    // The fast path: writes the cached bytes of an earlier reply to `replyBuffer`, and returns their length, or 0 if it has
+    // none. `reusesPreviousEndTime` makes the previous query's end time this query's start time, which saves a clock read.
+    answerPreEncoded(message, length, replyBuffer, reusesPreviousEndTime, addresses) {
       const bindAddress = bindAddressOf(addresses)
       const { queryHandler } = currentEndpoint().handlerAt(bindAddress)
-      const written = answerPreEncoded(queryHandler, message, length, queryTransport, out, reusesEndTime, addresses)
+      const written = answerPreEncoded(
+        queryHandler,
+        message,
+        length,
+        queryTransport,
+        replyBuffer,
+        reusesPreviousEndTime,
+        addresses,
+      )
       // The fast path skips the plugins, so it sets `logger` if the `log` plugin still has to log this query.
-      if (written > 0 && queryHandler.preEncoded.logger !== undefined)
+      if (written > 0 && queryHandler.preEncodedCache.logger !== undefined)
         logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bindAddress))
       return written
     },
     answer(message, addresses, target) {
       const bindAddress = bindAddressOf(addresses)
-      answerBytes(
+      answerThroughPlugins(
         currentEndpoint().handlerAt(bindAddress).queryHandler,
         message,
         arrivalOf(addresses, bindAddress),
@@ -176,7 +184,7 @@ function receiverOf(
       )
     },
     onError: (cause) =>
-      currentEndpoint().handlerAt('').queryHandler.boundary.report(`udp port ${currentEndpoint().port}`, cause),
+      currentEndpoint().handlerAt('').queryHandler.errorBoundary.report(`udp port ${currentEndpoint().port}`, cause),
   }
 }
 
@@ -184,7 +192,7 @@ function receiverOf(
  * Rejects if another program uses the port. A bind with SO_REUSEADDR would not detect that, so this binds once without
  * it.
  */
-async function checkFree(port: number): Promise<void> {
+async function checkUdpPortUnused(port: number): Promise<void> {
   const socket = createSocket({ type: 'udp4' })
   // `exclusive` makes a `node:cluster` worker bind the socket itself, instead of sharing one through the primary
   // process.

@@ -3,7 +3,7 @@
 
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
 import type { ReplyTarget } from '../query/answer-bytes.ts'
-import type { ListenStreams } from '../sockets/stream-socket.ts'
+import type { ListenTcp } from '../sockets/stream-socket.ts'
 
 /** Reads and writes datagrams: one at a time (`dgram`) or many at once (`batched`). */
 export interface UdpBackend {
@@ -15,9 +15,9 @@ export interface UdpBackend {
    * Opens a connected socket to an upstream. The kernel picks a random source port, drops datagrams from other senders
    * and reports ICMP errors.
    */
-  dial(to: PeerAddress, sourceAddress: string | undefined, events: UpstreamEvents): UpstreamSocket
+  dial(upstream: PeerAddress, sourceAddress: string | undefined, events: UpstreamEvents): UpstreamSocket
   /** Opens TCP listeners through libc too. Only `batched` has it. If it is absent, `node:net` is used. */
-  readonly listenStreams?: ListenStreams
+  readonly listenTcp?: ListenTcp
 }
 
 /** The address, port and IP family to listen on. */
@@ -27,7 +27,7 @@ export interface DatagramOptions extends PeerAddress {
    * Whether the Corefile asks to listen on all addresses. Such a listener may open several sockets on one port, so
    * `address` can still be a specific one.
    */
-  readonly isWildcard: boolean
+  readonly isWildcardListener: boolean
 }
 
 /** The source and destination of the current datagram. Only valid during the call that it is passed to. */
@@ -39,7 +39,7 @@ export interface DatagramAddresses {
 /** Handles the datagrams that a socket receives. */
 export interface DatagramReceiver {
   /**
-   * Answers from a cache of the bytes of earlier responses, without running plugins. Writes the response into `out` and
+   * Answers from a cache of the bytes of earlier responses, without running plugins. Writes the response into `replyBuffer` and
    * returns its length, or returns 0 if there is none, in which case the backend calls `answer`. The query is the first
    * `length` bytes of `message`. Neither buffer is retained.
    *
@@ -49,8 +49,8 @@ export interface DatagramReceiver {
   answerPreEncoded(
     message: Buffer,
     length: number,
-    out: Buffer,
-    reusesEndTime: boolean,
+    replyBuffer: Buffer,
+    reusesPreviousEndTime: boolean,
     addresses: DatagramAddresses,
   ): number
   /** Answers through the plugin chain. The reply is sent synchronously, later or never. `message` is not retained. */

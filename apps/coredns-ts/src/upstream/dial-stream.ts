@@ -9,7 +9,7 @@ import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
  * closes, even through `close()` or after another error, `onError` is called with `EOF`.
  */
 export function dialStream(
-  tls: UpstreamTlsCache,
+  tlsCache: UpstreamTlsCache,
   upstream: Upstream,
   options: ExchangeOptions,
   { onMessage, onError, onConnected }: UpstreamEvents,
@@ -17,7 +17,7 @@ export function dialStream(
   const socket =
     upstream.transport === 'tls'
       ? // The ALPN list is empty, as in CoreDNS. A proxy that terminates TLS may reject `dot`, the ID of DNS over TLS.
-        tls.connect(upstream, options, [])
+        tlsCache.connect(upstream, options, [])
       : connectTcp({ host: upstream.address, port: upstream.port, localAddress: options.sourceAddress })
   let local: ReturnType<UpstreamSocket['localAddress']>
   let partialMessage: Buffer | undefined

@@ -16,7 +16,7 @@ import {
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** Sends queries to HTTPS upstreams. `close` closes the connections once the queries in flight have finished. */
-export interface HttpsExchange {
+export interface HttpsUpstreamClient {
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /** Cancels the pending HTTP request for a query. */
   abandon(upstream: Upstream, query: Query): void
@@ -29,31 +29,31 @@ type SessionPromise = Promise<ClientHttp2Session | undefined>
 interface RequestInFlight {
   readonly upstream: Upstream
   readonly query: Query
-  readonly cancel: AbortController
+  readonly abortController: AbortController
 }
 
 const contentType = 'application/dns-message'
 const path = '/dns-query'
 
 /** Creates a client that connects on first use. `maxSockets` limits the HTTP/1.1 connections to each upstream. */
-export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): HttpsExchange {
+export function createHttpsUpstreamClient(maxSockets: number, tlsCache: UpstreamTlsCache): HttpsUpstreamClient {
   // An `Agent` is Node's pool of HTTP/1.1 connections. Each upstream gets its own, because a shared one would reuse
   // connections and TLS sessions between upstreams that have different CAs or client certificates.
   const agents = new Map<Upstream, Agent>()
-  const agentOf = (upstream: Upstream, options: ExchangeOptions): Agent => {
+  const getOrCreateAgent = (upstream: Upstream, options: ExchangeOptions): Agent => {
     const agent =
       agents.get(upstream) ??
-      new Agent({ ...tls.optionsOf(upstream, options), keepAlive: true, maxSockets, timeout: 5000 })
+      new Agent({ ...tlsCache.connectionOptionsOf(upstream, options), keepAlive: true, maxSockets, timeout: 5000 })
     agents.set(upstream, agent)
     return agent
   }
   const sessions = new Map<Upstream, SessionPromise>()
   // Removes only this session, and not a newer one that has replaced it.
-  const forget = (upstream: Upstream, session: SessionPromise): void => {
+  const forgetSession = (upstream: Upstream, session: SessionPromise): void => {
     if (sessions.get(upstream) === session) sessions.delete(upstream)
   }
   const connect = (upstream: Upstream, options: ExchangeOptions): SessionPromise => {
-    const session: SessionPromise = openSession(tls, upstream, options, () => forget(upstream, session))
+    const session: SessionPromise = openSession(tlsCache, upstream, options, () => forgetSession(upstream, session))
     sessions.set(upstream, session)
     return session
   }
@@ -69,11 +69,11 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
   return {
     abandon(upstream, query) {
       for (const candidate of requestsInFlight)
-        if (candidate.upstream === upstream && candidate.query === query) return candidate.cancel.abort()
+        if (candidate.upstream === upstream && candidate.query === query) return candidate.abortController.abort()
     },
     async exchange(upstream, query, options) {
-      const request = { upstream, query, cancel: new AbortController() }
-      const { signal } = request.cancel
+      const request = { upstream, query, abortController: new AbortController() }
+      const { signal } = request.abortController
       requestsInFlight.add(request)
       const sessionPromise = sessions.get(upstream) ?? connect(upstream, options)
       try {
@@ -83,15 +83,15 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
         const reply =
           session === undefined
-            ? await requestHttp1(agentOf(upstream, options), upstream, body, options, signal)
+            ? await requestHttp1(getOrCreateAgent(upstream, options), upstream, body, options, signal)
             : await requestHttp2(session, authorityOf(upstream), body, options, signal)
         const isDatagram = false
         // With `acceptsEncoded`, the reply's records may stay in wire format instead of being decoded.
         return readResponse(reply, isDatagram, options.acceptsEncoded)
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
-        if (cause instanceof TimeoutError) forget(upstream, sessionPromise)
-        return failure(cause)
+        if (cause instanceof TimeoutError) forgetSession(upstream, sessionPromise)
+        return toErrorResult(cause)
       } finally {
         requestsInFlight.delete(request)
         if (isClosed) destroyAgentsIfIdle()
@@ -112,13 +112,13 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
  * the session can no longer be used.
  */
 async function openSession(
-  tls: UpstreamTlsCache,
+  tlsCache: UpstreamTlsCache,
   upstream: Upstream,
   options: ExchangeOptions,
   forgetSession: () => void,
 ): SessionPromise {
   try {
-    const socket = await openTls(tls, upstream, options)
+    const socket = await openTls(tlsCache, upstream, options)
     if (socket.alpnProtocol !== 'h2') {
       socket.destroy()
       return undefined
@@ -137,9 +137,9 @@ async function openSession(
   }
 }
 
-function openTls(tls: UpstreamTlsCache, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
+function openTls(tlsCache: UpstreamTlsCache, upstream: Upstream, options: ExchangeOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
-    const socket = tls.connect(upstream, options, ['h2', 'http/1.1'])
+    const socket = tlsCache.connect(upstream, options, ['h2', 'http/1.1'])
     const limitMs = Math.max(options.timeoutMs, options.handshakeTimeoutMs ?? 0)
     const timer = setTimeout(() => socket.destroy(new TimeoutError()), limitMs)
     socket.once('secureConnect', () => {
@@ -235,7 +235,7 @@ class TimeoutError extends Error {
 }
 
 /** Converts an exception to a result. `wasCached: false` means that it is not attributed to a stale connection. */
-function failure(cause: unknown): ExchangeResult {
+function toErrorResult(cause: unknown): ExchangeResult {
   const error = cause instanceof Error ? cause.message : String(cause)
   return { kind: 'error', error, isTimeout: cause instanceof TimeoutError, wasCached: false }
 }

@@ -16,9 +16,9 @@ const maxPendingHosts = 256
 
 /** Returns the addresses of each hostname, IPv4 first. A name that does not resolve gets an empty list. */
 export async function resolveHosts(hosts: readonly HostToResolve[]): Promise<Map<string, readonly string[]>> {
-  const found = new Map<string, readonly string[]>()
-  for (const { host, resolvers } of hosts) found.set(host, await addressesOf(host, resolvers))
-  return found
+  const addressesByHost = new Map<string, readonly string[]>()
+  for (const { host, resolvers } of hosts) addressesByHost.set(host, await resolveAddresses(host, resolvers))
+  return addressesByHost
 }
 
 /**
@@ -32,15 +32,19 @@ export function createHostResolver(servers: readonly string[] = []): (host: stri
     if (!pending.has(host) && pending.size < maxPendingHosts)
       pending.set(
         host,
-        addressesOf(host, servers, pluginTimeoutMs).finally(() => pending.delete(host)),
+        resolveAddresses(host, servers, pluginTimeoutMs).finally(() => pending.delete(host)),
       )
     return pending.get(host) ?? []
   }
 }
 
-async function addressesOf(host: string, servers: readonly string[], timeout = corefileTimeoutMs): Promise<string[]> {
+async function resolveAddresses(
+  host: string,
+  servers: readonly string[],
+  timeout = corefileTimeoutMs,
+): Promise<string[]> {
   const resolver = new Resolver({ timeout, tries: 2 })
   if (servers.length > 0) resolver.setServers(servers)
-  const both = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
-  return both.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
+  const lookupResults = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])
+  return lookupResults.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
 }

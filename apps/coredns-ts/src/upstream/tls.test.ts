@@ -8,7 +8,7 @@ import { createServer } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { divideMemory, emptyReply, encodeReply, queryOf, rrType } from '@kubewire/dns-core'
-import { checkName } from '@kubewire/informer/internal'
+import { verifyHostname } from '@kubewire/informer/internal'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startDnsServer } from '../index.ts'
 import { createUpstreamClient } from './upstream.ts'
@@ -44,8 +44,8 @@ function schedule(delayMs, callback) {
 function createClient(env = {}) {
   const all = { SSL_CERT_FILE: 'none', SSL_CERT_DIR: 'none', NODE_EXTRA_CA_CERTS: 'none', ...env }
   for (const [name, path] of Object.entries(paths(all))) vi.stubEnv(name, path)
-  const boundary = { guard: (_where, call) => call }
-  const client = createUpstreamClient({ boundary, limits: divideMemory(), schedule })
+  const errorBoundary = { guard: (_where, call) => call }
+  const client = createUpstreamClient({ errorBoundary, memoryLimits: divideMemory(), schedule })
   onTestFinished(client.close)
   return client
 }
@@ -104,12 +104,12 @@ it.each([
   ...['wild.test', 'a.b.wild.test', 'ab.part.test', '.test', '127.0.0.2'].map((name) => ['leaf', name, false]),
   ['root', 'root.test', false],
 ])('the certificate %s is valid for %s: %s', (file, name, isValid) => {
-  expect(checkName(name, readFileSync(at(file))) === undefined).toBe(isValid)
+  expect(verifyHostname(name, readFileSync(at(file))) === undefined).toBe(isValid)
 })
 
 it('creates separate TLS contexts for directives with the same CA but different client certificates', () => {
   const tls = new UpstreamTlsCache()
-  const contextOf = (pair) => tls.contextOf(paths({ ca: 'ca', ...pair }))
+  const contextOf = (pair) => tls.loadContext(paths({ ca: 'ca', ...pair }))
   expect(new Set([{}, { cert: 'leaf', key: 'leaf.key' }, {}].map(contextOf)).size).toBe(2)
 })
 

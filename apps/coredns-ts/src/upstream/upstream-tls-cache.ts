@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
 import type { ExchangeOptions, Upstream } from '@kubewire/dns-core'
-import { certificatesIn, checkName, systemAuthorities } from '@kubewire/informer/internal'
+import { readSystemCaCertificates, splitPemCertificates, verifyHostname } from '@kubewire/informer/internal'
 import { fileErrorOf } from '../config/file-error.ts'
 
 type TlsFiles = NonNullable<ExchangeOptions['tls']>
@@ -18,7 +18,7 @@ export class UpstreamTlsCache {
    * Returns the context for the files of a `forward` plugin's `tls` option. Throws with CoreDNS's error message if a
    * file cannot be used.
    */
-  contextOf(files: TlsFiles = {}): SecureContext {
+  loadContext(files: TlsFiles = {}): SecureContext {
     const key = JSON.stringify([files.cert, files.key, files.ca])
     const context = this.contexts.get(key) ?? createContext(files)
     this.contexts.set(key, context)
@@ -29,13 +29,16 @@ export class UpstreamTlsCache {
    * Returns the connection options without a cached session, for callers that resume sessions themselves, such as an
    * HTTPS agent.
    */
-  optionsOf({ address, port, serverName }: Upstream, { tls, sourceAddress }: ExchangeOptions): ConnectionOptions {
+  connectionOptionsOf(
+    { address, port, serverName }: Upstream,
+    { tls, sourceAddress }: ExchangeOptions,
+  ): ConnectionOptions {
     return {
       host: address,
       port,
-      secureContext: this.contextOf(tls),
-      // Unlike Node's default check, `checkName` accepts neither the Common Name nor partial wildcards.
-      checkServerIdentity: (host, { raw }) => checkName(host, raw),
+      secureContext: this.loadContext(tls),
+      // Unlike Node's default check, `verifyHostname` accepts neither the Common Name nor partial wildcards.
+      checkServerIdentity: (host, { raw }) => verifyHostname(host, raw),
       ...(serverName === undefined ? {} : { servername: serverName }),
       ...(sourceAddress === undefined ? {} : { localAddress: sourceAddress }),
     }
@@ -45,7 +48,7 @@ export class UpstreamTlsCache {
   connect(upstream: Upstream, options: ExchangeOptions, protocols: string[]): TLSSocket {
     const session = this.sessions.get(upstream)
     const socket = connect({
-      ...this.optionsOf(upstream, options),
+      ...this.connectionOptionsOf(upstream, options),
       ...(protocols.length === 0 ? {} : { ALPNProtocols: protocols }),
       ...(session === undefined ? {} : { session }),
     })
@@ -63,7 +66,8 @@ export class UpstreamTlsCache {
 }
 
 function createContext({ cert, key, ca }: TlsFiles): SecureContext {
-  const roots = ca === undefined ? systemAuthorities() : certificatesIn(readPemFile(ca, `error reading ${ca}`))
+  const roots =
+    ca === undefined ? readSystemCaCertificates() : splitPemCertificates(readPemFile(ca, `error reading ${ca}`))
   if (ca !== undefined && roots.length === 0) throw new Error(`could not read root certs: no certificate in ${ca}`)
   const errorPrefix = 'could not load TLS cert'
   const pair =

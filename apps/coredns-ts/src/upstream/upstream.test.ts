@@ -12,10 +12,10 @@ import { createUpstreamClient } from './upstream.ts'
 const [address, port] = ['127.0.0.1', 24_500 + (process.pid % 500)]
 const sourceAddress = '127.0.0.5'
 
-function createClient({ backend, transport = 'dns', useTcp = false, limits }) {
+function createClient({ backend, transport = 'dns', useTcp = false, memoryLimits: limits }) {
   const client = createUpstreamClient({
-    boundary: { guard: (_, call) => call },
-    limits: { ...divideMemory(), ...limits },
+    errorBoundary: { guard: (_, call) => call },
+    memoryLimits: { ...divideMemory(), ...limits },
     schedule: (ms, callback) => clearTimeout.bind(undefined, setTimeout(callback, ms)),
     udpBackend: () => chooseUdpBackend(backend),
   })
@@ -69,7 +69,7 @@ describe.runIf(process.platform === 'linux')('an upstream', () => {
       const connect = vi.spyOn(Socket.prototype, 'connect')
       vi.stubEnv('SSL_CERT_FILE', '/none').stubEnv('SSL_CERT_DIR', '/none')
       onTestFinished(() => void vi.restoreAllMocks().unstubAllEnvs())
-      const { ask } = createClient({ transport, useTcp: true, limits: { upstreamConnections } })
+      const { ask } = createClient({ transport, useTcp: true, memoryLimits: { upstreamConnections } })
       const asked = Array.from({ length: 12 }, () => ask())
       expect(connect).toHaveBeenCalledTimes(dials)
       expect(connect.mock.lastCall.flat()[0].localAddress).toBe(sourceAddress)

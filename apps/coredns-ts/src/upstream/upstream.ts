@@ -16,7 +16,7 @@ import { joinHostPort } from '@kubewire/kube-model'
 import { monotonicMs } from '../process/clock.ts'
 import type { UdpBackend } from '../udp/udp-backend.ts'
 import { dialStream } from './dial-stream.ts'
-import { createHttpsExchange } from './exchange-https.ts'
+import { createHttpsUpstreamClient } from './exchange-https.ts'
 import { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /**
@@ -30,10 +30,10 @@ export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'aband
 }
 
 /** The process-wide services that all upstream clients share. */
-export interface UpstreamOptions extends Pick<Ports, 'schedule'> {
+export interface UpstreamServices extends Pick<Ports, 'schedule'> {
   /** Wraps socket callbacks, so that an exception in one is logged instead of ending the process. */
-  readonly boundary: ErrorBoundary
-  readonly limits: MemoryLimits
+  readonly errorBoundary: ErrorBoundary
+  readonly memoryLimits: MemoryLimits
   udpBackend(): UdpBackend
 }
 
@@ -50,22 +50,22 @@ const maxUdpSockets = 14_000
  * Creates a client with its own pools. Pools are keyed by `Upstream` object rather than by address, because each
  * `forward` directive has its own TLS settings.
  */
-export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
+export function createUpstreamClient(sharedServices: UpstreamServices, metrics?: MetricsPort): UpstreamClient {
   const pools = { udp: new Map<Upstream, ConnectionPool>(), tcp: new Map<Upstream, ConnectionPool>() }
   const tls = new UpstreamTlsCache()
-  const https = createHttpsExchange(sharedServices.limits.upstreamConnections, tls)
+  const httpsClient = createHttpsUpstreamClient(sharedServices.memoryLimits.upstreamConnections, tls)
   return {
     loadTls({ tls: files, to }) {
       try {
         // `to` lists the upstream addresses. A TLS or HTTPS upstream needs a TLS context even without the `tls` option.
-        // `contextOf` is called for its side effects: it reads and caches the certificates, or throws.
-        if (files !== undefined || to.some((text) => /^(?:tls|https):/.test(text))) tls.contextOf(files)
+        // `loadContext` is called for its side effects: it reads and caches the certificates, or throws.
+        if (files !== undefined || to.some((text) => /^(?:tls|https):/.test(text))) tls.loadContext(files)
       } catch (cause) {
         throw new Error(`plugin/forward: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
       }
     },
     exchange(upstream, query, options) {
-      if (upstream.transport === 'https') return https.exchange(upstream, query, options)
+      if (upstream.transport === 'https') return httpsClient.exchange(upstream, query, options)
       // The transport `dns` is plain DNS. DNS over TLS uses a `tcp` pool.
       const network = upstream.transport === 'dns' && !options.useTcp ? 'udp' : 'tcp'
       let pool = pools[network].get(upstream)
@@ -76,11 +76,11 @@ export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: 
       return pool.exchange(query, options.timeoutMs, options.acceptsEncoded)
     },
     abandonExchange(upstream, query) {
-      if (upstream.transport === 'https') https.abandon(upstream, query)
+      if (upstream.transport === 'https') httpsClient.abandon(upstream, query)
       else for (const byUpstream of [pools.udp, pools.tcp]) byUpstream.get(upstream)?.abandon(query)
     },
     close() {
-      https.close()
+      httpsClient.close()
       for (const pool of [...pools.udp.values(), ...pools.tcp.values()]) pool.close()
     },
   }
@@ -91,8 +91,8 @@ function createPool(
   upstream: Upstream,
   network: 'udp' | 'tcp',
   options: ExchangeOptions,
-  { boundary, limits, schedule, udpBackend }: UpstreamOptions,
-  tls: UpstreamTlsCache,
+  { errorBoundary, memoryLimits, schedule, udpBackend }: UpstreamServices,
+  tlsCache: UpstreamTlsCache,
   metrics: MetricsPort | undefined,
 ): ConnectionPool {
   const remote = joinHostPort(upstream.address, upstream.port)
@@ -104,7 +104,7 @@ function createPool(
       network,
       remote,
       schedule,
-      maxConnections: network === 'udp' ? maxUdpSockets : limits.upstreamConnections,
+      maxConnections: network === 'udp' ? maxUdpSockets : memoryLimits.upstreamConnections,
       ...(upstream.transport === 'tls' ? { maxHandshakes } : {}),
       nowMs: monotonicMs,
       randomId: () => randomInt(65_536),
@@ -115,12 +115,15 @@ function createPool(
         ),
       dial({ onMessage, onError, onConnected = () => {} }) {
         const events = {
-          onMessage: boundary.guard(errorContext, onMessage),
-          onError: boundary.guard(errorContext, onError),
+          onMessage: errorBoundary.guard(errorContext, onMessage),
+          onError: errorBoundary.guard(errorContext, onError),
         }
         return network === 'udp'
           ? udpBackend().dial(upstream, options.sourceAddress, events)
-          : dialStream(tls, upstream, options, { ...events, onConnected: boundary.guard(errorContext, onConnected) })
+          : dialStream(tlsCache, upstream, options, {
+              ...events,
+              onConnected: errorBoundary.guard(errorContext, onConnected),
+            })
       },
     },
     options,

@@ -19,7 +19,7 @@ async function start({ failsToStart, failsToReload } = {}) {
     const worker = Object.assign(new EventEmitter(), { isConnected: () => true, send })
     workers.push(worker)
     if (number === failsToStart) later('exit', 9)
-    else later('message', { kind: 'serving', startText: '' })
+    else later('message', { kind: 'serving', startupText: '' })
     return worker
   })
   return { group: await runWorkers(3, lost), log, workers, lost }
@@ -43,7 +43,7 @@ it.each([
 })
 
 it.each([
-  [{ kind: 'gather', fact: 'waiting' }, 'gathered 1,2,3'],
+  [{ kind: 'gather', reportKind: 'waiting' }, 'gathered 1,2,3'],
   [{ kind: 'changed' }, 'reload 3'],
 ])("relays a worker's %j to all workers", async (message, expected) => {
   const { log, workers } = await start()
@@ -64,7 +64,7 @@ it('omits an unresponsive worker from gathered results, and treats its silence a
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   workers[1].send = () => {}
-  workers[0].emit('message', { kind: 'gather', fact: 'waiting' })
+  workers[0].emit('message', { kind: 'gather', reportKind: 'waiting' })
   await vi.advanceTimersByTimeAsync(2000)
   expect(log.splice(0).at(-1)).toBe('gathered 1,3')
   await Promise.all([group.reload(), vi.advanceTimersByTimeAsync(61_000)])

@@ -6,12 +6,12 @@
 
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'
-import type { FromWorker, ToWorker, WorkerReportKind } from './worker-messages.ts'
+import type { MessageFromWorker, MessageToWorker, WorkerReportKind } from './worker-messages.ts'
 
 /** A handle on the running workers. */
-export interface Workers {
+export interface RunningWorkers {
   /** The startup lines, which list the served zones and the version. */
-  readonly startText: string
+  readonly startupText: string
   /** Reloads the workers one at a time, beginning with the first, and stops at the first failure. */
   reload(): Promise<void>
   /** Shuts all workers down, and resolves to the highest of their exit codes. */
@@ -35,26 +35,26 @@ export const workerNumberVariable = 'KUBEWIRE_WORKER'
  */
 export async function runWorkers(
   count: number,
-  onWorkerLost: (number: number, exitCode: number) => void,
-): Promise<Workers | number> {
+  onWorkerLost: (workerNumber: number, exitCode: number) => void,
+): Promise<RunningWorkers | number> {
   // Let the workers accept connections themselves. The round-robin policy would pass each connection through this
   // process.
   cluster.schedulingPolicy = cluster.SCHED_NONE
-  const group = new WorkerGroup(onWorkerLost)
+  const supervisor = new WorkerSupervisor(onWorkerLost)
   const otherNumbers = Array.from({ length: count }, (_, i) => i + 1).slice(1)
-  let startupExitCode = await group.start(1)
+  let startupExitCode = await supervisor.start(1)
   if (startupExitCode === undefined) {
-    const exitCodes = await Promise.all(otherNumbers.map((number) => group.start(number)))
+    const exitCodes = await Promise.all(otherNumbers.map((workerNumber) => supervisor.start(workerNumber)))
     startupExitCode = exitCodes.find((code) => code !== undefined)
   }
-  if (startupExitCode === undefined) return group
-  await group.shutDown()
+  if (startupExitCode === undefined) return supervisor
+  await supervisor.shutDown()
   return startupExitCode
 }
 
-class WorkerGroup implements Workers {
-  startText = ''
-  private readonly onWorkerLost: (number: number, exitCode: number) => void
+class WorkerSupervisor implements RunningWorkers {
+  startupText = ''
+  private readonly onWorkerLost: (workerNumber: number, exitCode: number) => void
   private readonly workers = new Map<number, Worker>()
   private readonly servingWorkers = new Set<Worker>()
   /** The callbacks of the requests that await a worker's reply, by request ID. */
@@ -63,21 +63,21 @@ class WorkerGroup implements Workers {
   private isShuttingDown = false
   private highestExitCode = 0
   /** The latest reload. The next one is chained to it, so that reloads never overlap. */
-  private reloading: Promise<void> = Promise.resolve()
+  private latestReload: Promise<void> = Promise.resolve()
 
-  constructor(onWorkerLost: (number: number, exitCode: number) => void) {
+  constructor(onWorkerLost: (workerNumber: number, exitCode: number) => void) {
     this.onWorkerLost = onWorkerLost
   }
 
   /** Forks a worker. Resolves to `undefined` once it is serving, or to its exit code if it exits first. */
-  async start(number: number): Promise<number | undefined> {
-    const worker = cluster.fork({ [workerNumberVariable]: String(number) })
-    this.workers.set(number, worker)
+  async start(workerNumber: number): Promise<number | undefined> {
+    const worker = cluster.fork({ [workerNumberVariable]: String(workerNumber) })
+    this.workers.set(workerNumber, worker)
     const started = new Promise<undefined>((resolve) => {
-      worker.on('message', (message: FromWorker) => {
+      worker.on('message', (message: MessageFromWorker) => {
         if (message.kind === 'serving') {
           this.servingWorkers.add(worker)
-          this.startText = message.startText
+          this.startupText = message.startText
           resolve(undefined)
         } else this.receive(worker, message)
       })
@@ -87,22 +87,22 @@ class WorkerGroup implements Workers {
     const startupExitCode = await Promise.race([started, exited])
     const hasStarted = startupExitCode === undefined
     void exited.then((code) => {
-      this.workers.delete(number)
+      this.workers.delete(workerNumber)
       this.highestExitCode = Math.max(this.highestExitCode, code)
       // A failed start is reported through the return value instead.
-      if (!this.isShuttingDown && hasStarted) this.onWorkerLost(number, code)
+      if (!this.isShuttingDown && hasStarted) this.onWorkerLost(workerNumber, code)
     })
     return startupExitCode
   }
 
   reload(): Promise<void> {
-    this.reloading = this.reloading.then(async () => {
+    this.latestReload = this.latestReload.then(async () => {
       for (const worker of this.workers.values()) {
         const isLoaded = await this.request(worker, (id) => ({ kind: 'reload', id }), reloadTimeoutMs)
         if (isLoaded !== true) return
       }
     })
-    return this.reloading
+    return this.latestReload
   }
 
   async shutDown(): Promise<number> {
@@ -116,7 +116,7 @@ class WorkerGroup implements Workers {
     return this.highestExitCode
   }
 
-  private receive(worker: Worker, message: Exclude<FromWorker, { kind: 'serving' }>): void {
+  private receive(worker: Worker, message: Exclude<MessageFromWorker, { kind: 'serving' }>): void {
     switch (message.kind) {
       // The worker's reply to a request: its metrics or readiness for `tell`, or whether it succeeded for `reload`.
       case 'told':
@@ -126,26 +126,28 @@ class WorkerGroup implements Workers {
       case 'changed':
         void this.reload()
         return
-      // The worker asks for the metrics or readiness of all workers. `fact` says which of the two.
+      // The worker asks for the metrics or readiness of all workers. `reportKind` says which of the two.
       case 'gather':
-        void this.gather(message.fact).then((values) => send(worker, { kind: 'gathered', id: message.id, values }))
+        void this.gatherReports(message.reportKind).then((values) =>
+          send(worker, { kind: 'gathered', id: message.id, values }),
+        )
     }
   }
 
   /** Requests each worker's metrics or readiness with a `tell` message, and returns the replies that arrive in time. */
-  private async gather(reportKind: WorkerReportKind): Promise<readonly unknown[]> {
+  private async gatherReports(reportKind: WorkerReportKind): Promise<readonly unknown[]> {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
     const targets = [...this.workers.values()].filter((worker) => worker === first || this.servingWorkers.has(worker))
-    const parts = targets.map((worker) =>
-      this.request(worker, (id) => ({ kind: 'tell', id, fact: reportKind }), reportTimeoutMs),
+    const reports = targets.map((worker) =>
+      this.request(worker, (id) => ({ kind: 'tell', id, reportKind }), reportTimeoutMs),
     )
-    return (await Promise.all(parts)).filter((value) => value !== undefined)
+    return (await Promise.all(reports)).filter((value) => value !== undefined)
   }
 
   /** Sends a request to a worker, and resolves to its reply, or to `undefined` if the worker exits or times out. */
-  private request(worker: Worker, buildMessage: (id: number) => ToWorker, timeoutMs: number): Promise<unknown> {
+  private request(worker: Worker, buildMessage: (id: number) => MessageToWorker, timeoutMs: number): Promise<unknown> {
     const id = this.nextId++
     return new Promise((resolve) => {
       const end = (value: unknown): void => {
@@ -163,6 +165,6 @@ class WorkerGroup implements Workers {
   }
 }
 
-function send(worker: Worker, message: ToWorker): void {
+function send(worker: Worker, message: MessageToWorker): void {
   if (worker.isConnected()) worker.send(message)
 }

@@ -17,20 +17,20 @@ export interface WorkerReports {
 export type WorkerReportKind = keyof WorkerReports
 
 /** A message from a worker to the primary process. */
-export type FromWorker =
+export type MessageFromWorker =
   /** The worker is listening. `startText` holds its startup lines. */
   | { readonly kind: 'serving'; readonly startText: string }
-  /** Requests the report named `fact` from all workers. The primary process replies with `gathered`. */
-  | { readonly kind: 'gather'; readonly id: number; readonly fact: WorkerReportKind }
+  /** Requests the report named `reportKind` from all workers. The primary process replies with `gathered`. */
+  | { readonly kind: 'gather'; readonly id: number; readonly reportKind: WorkerReportKind }
   /** The worker's reply to a `tell` or `reload` request. */
   | { readonly kind: 'told'; readonly id: number; readonly value: unknown }
   /** The Corefile has changed, so all workers should reload. */
   | { readonly kind: 'changed' }
 
 /** A message from the primary process to a worker. */
-export type ToWorker =
-  /** Requests this worker's report named `fact`. The worker replies with `told`. */
-  | { readonly kind: 'tell'; readonly id: number; readonly fact: WorkerReportKind }
+export type MessageToWorker =
+  /** Requests this worker's report named `reportKind`. The worker replies with `told`. */
+  | { readonly kind: 'tell'; readonly id: number; readonly reportKind: WorkerReportKind }
   /** The reply to `gather`. `values` holds the workers' reports. */
   | { readonly kind: 'gathered'; readonly id: number; readonly values: readonly unknown[] }
   /** Requests a reload. The worker replies with `told`, whose value is true if the reload succeeded. */

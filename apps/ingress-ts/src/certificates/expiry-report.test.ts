@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { CertificateDetails } from '../metrics/metrics.ts'
-import { createExpiryReport } from './expiry-report.ts'
+import { createExpiryWarner } from './expiry-report.ts'
 
 const dayMs = 24 * 60 * 60 * 1000
 
@@ -30,7 +30,7 @@ describe('the certificate expiry report', () => {
     ],
   ] as const)('%s', (_, endDays, untilDay, wanted) => {
     const lines: string[] = []
-    const report = createExpiryReport({ warn: (message) => lines.push(message) })
+    const report = createExpiryWarner({ warn: (message) => lines.push(message) })
     for (let day = 0; day <= untilDay; day++) report([certificate(endDays)], day * dayMs)
     expect(lines).toEqual(wanted)
   })

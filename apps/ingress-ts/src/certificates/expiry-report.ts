@@ -5,28 +5,28 @@
 import type { Log } from '@kubewire/daemon-kit'
 import type { CertificateDetails } from '../metrics/metrics.ts'
 
-const soonMs = 10 * 24 * 60 * 60 * 1000
+const expiryWarningMs = 10 * 24 * 60 * 60 * 1000
 
 /**
  * Logs the warnings that have not been logged yet. `isPartial` means that `certificates` lists only some of the served
  * certificates. A call without `isPartial` forgets the certificates that it does not list, so they are warned about
  * again if they return.
  */
-export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
+export type ExpiryWarner = (certificates: readonly CertificateDetails[], nowMs: number, isPartial?: boolean) => void
 
-export function createExpiryReport(log: Pick<Log, 'warn'>): ExpiryReport {
-  let logged = new Set<string>()
+export function createExpiryWarner(log: Pick<Log, 'warn'>): ExpiryWarner {
+  let loggedWarnings = new Set<string>()
   return (certificates, nowMs, isPartial) => {
     // The warnings to remember after this call. A partial list adds to the old ones; a complete list replaces them.
-    const remembered = isPartial ? logged : new Set<string>()
+    const warningsToRemember = isPartial ? loggedWarnings : new Set<string>()
     for (const { host, namespace, secretName, notAfterMs } of certificates) {
-      if (notAfterMs - nowMs >= soonMs) continue
+      if (notAfterMs - nowMs >= expiryWarningMs) continue
       const message = notAfterMs <= nowMs ? 'a certificate has expired' : 'a certificate expires within ten days'
       const secret = `${namespace}/${secretName}`
       const key = `${message} ${host} ${secret} ${notAfterMs}`
-      if (!logged.has(key)) log.warn(message, { host, secret, notAfter: new Date(notAfterMs).toISOString() })
-      remembered.add(key)
+      if (!loggedWarnings.has(key)) log.warn(message, { host, secret, notAfter: new Date(notAfterMs).toISOString() })
+      warningsToRemember.add(key)
     }
-    logged = remembered
+    loggedWarnings = warningsToRemember
   }
 }

@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import * as der from './der.ts'
 
 /** The contents of the certificate. Times are in milliseconds since the Unix epoch. */
-export interface CertificateRequest {
+export interface SelfSignedOptions {
   readonly subject: readonly { readonly name: 'commonName' | 'organizationName'; readonly value: string }[]
   /** The DNS name for the subjectAltName extension. */
   readonly host: string
@@ -30,7 +30,7 @@ const oids = {
 const oid = (name: keyof typeof oids): Buffer => der.objectIdentifier(oids[name])
 
 /** Generates an RSA key and a certificate signed with it, and returns both in PEM format. */
-export async function createSelfSigned(request: CertificateRequest): Promise<{ cert: string; key: string }> {
+export async function createSelfSigned(request: SelfSignedOptions): Promise<{ cert: string; key: string }> {
   const { publicKey, privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 })
   // Versions are numbered from zero, so 2 means X.509 v3.
   const version3 = der.explicit(0, der.integer(Buffer.of(2)))

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createSelfSigned } from './self-signed.ts'
-import { caBundleFor, checkPair } from './trust.ts'
+import { caBundleFor, checkKeyMatchesCertificate } from './trust.ts'
 
 const [notBeforeMs, notAfterMs] = [Date.UTC(2026, 0), Date.UTC(2027, 0)]
 const create = () =>
@@ -25,6 +25,6 @@ it.each([
 })
 
 it('checkPair throws if the key does not match the certificate', () => {
-  expect(() => checkPair(pair)).not.toThrow()
-  expect(() => checkPair({ ...pair, key: other.key })).toThrow('does not match')
+  expect(() => checkKeyMatchesCertificate(pair)).not.toThrow()
+  expect(() => checkKeyMatchesCertificate({ ...pair, key: other.key })).toThrow('does not match')
 })

@@ -27,7 +27,7 @@ export function caBundleFor(
 }
 
 /** Throws if the PEM key does not match the PEM certificate, as when a renewal has replaced only one of them so far. */
-export function checkPair({ cert, key }: { readonly cert: string; readonly key: string }): void {
+export function checkKeyMatchesCertificate({ cert, key }: { readonly cert: string; readonly key: string }): void {
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
     throw new Error('the key does not match the certificate')
 }

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { checkPair } from './trust.ts'
+import { checkKeyMatchesCertificate } from './trust.ts'
 import { runWebhookCertificate } from './webhook-certificate.ts'
 
 async function startApi() {
@@ -46,7 +46,7 @@ it('creates the Secret once, and sets caBundle on every webhook only if the cert
   const api = await startApi()
   expect([await run('--service hook'), api.patches]).toEqual([0, []])
   const { 'tls.crt': caBundle, 'tls.key': key } = api.secret.data
-  checkPair({ cert: atob(caBundle), key: atob(key) })
+  checkKeyMatchesCertificate({ cert: atob(caBundle), key: atob(key) })
   expect([await run('--service other --webhook w'), api.patches]).toEqual([1, []])
   expect(await run('--service hook --webhook w')).toBe(0)
   expect(api.patches).toEqual([{ webhooks: ['a', 'b'].map((name) => ({ name, clientConfig: { caBundle } })) }])

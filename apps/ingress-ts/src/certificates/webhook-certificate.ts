@@ -35,10 +35,10 @@ export async function runWebhookCertificate(argv: readonly string[]): Promise<nu
     const { namespace, secret, service, webhook } = parseArgs({ args: [...argv], options }).values
     if (!namespace || !secret || !service) throw new Error(usage)
     cluster = await connectCluster()
-    const certificate = await ensureSecret(cluster, namespace, secret, `${service}.${namespace}.svc`)
+    const caBundle = await ensureSecret(cluster, namespace, secret, `${service}.${namespace}.svc`)
     process.stdout.write(`Secret ${namespace}/${secret} has a certificate for Service ${service}\n`)
     if (webhook === undefined) return 0
-    await trustCertificate(cluster, webhook, certificate)
+    await patchCaBundle(cluster, webhook, caBundle)
     process.stdout.write(`ValidatingWebhookConfiguration ${webhook} trusts it\n`)
     return 0
   } catch (error) {
@@ -54,7 +54,7 @@ export async function runWebhookCertificate(argv: readonly string[]): Promise<nu
  * because running Pods serve its certificate.
  */
 async function ensureSecret(cluster: Cluster, namespace: string, name: string, host: string): Promise<string> {
-  const secrets = `/api/v1/namespaces/${namespace}/secrets`
+  const secretsPath = `/api/v1/namespaces/${namespace}/secrets`
   const { cert, key } = await createSelfSigned({
     subject: [{ name: 'commonName', value: 'ingress-ts admission webhook' }],
     host,
@@ -65,9 +65,9 @@ async function ensureSecret(cluster: Cluster, namespace: string, name: string, h
   const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) }
   const body = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'kubernetes.io/tls', data }
   // If the Secret already exists, the POST fails with a conflict, and the new certificate is discarded.
-  const stored = await cluster.request<Secret>({ method: 'POST', path: secrets, body }).catch((error: unknown) => {
+  const stored = await cluster.request<Secret>({ method: 'POST', path: secretsPath, body }).catch((error: unknown) => {
     if (!isConflict(error)) throw error
-    return cluster.request<Secret>({ method: 'GET', path: `${secrets}/${name}` })
+    return cluster.request<Secret>({ method: 'GET', path: `${secretsPath}/${name}` })
   })
   const caBundle = caBundleFor(stored.data, host, Date.now())
   if (caBundle === undefined)
@@ -76,7 +76,7 @@ async function ensureSecret(cluster: Cluster, namespace: string, name: string, h
 }
 
 /** Sets `caBundle` on every webhook of the named ValidatingWebhookConfiguration. */
-async function trustCertificate(cluster: Cluster, name: string, caBundle: string): Promise<void> {
+async function patchCaBundle(cluster: Cluster, name: string, caBundle: string): Promise<void> {
   const path = `/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/${name}`
   const { webhooks = [] } = await readWhenCreated(cluster, path)
   const body = { webhooks: webhooks.map((webhook) => ({ name: webhook.name, clientConfig: { caBundle } })) }

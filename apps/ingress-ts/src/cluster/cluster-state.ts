@@ -3,7 +3,7 @@
 // nothing, and starts fetching it. From then on, that Secret counts as "referenced".
 
 import { systemClock } from '@kubewire/daemon-kit'
-import { compressedList } from '@kubewire/daemon-kit/internal'
+import { pagedListOptions } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
   createInformerFactory,
@@ -48,10 +48,10 @@ export interface ClusterStateOptions {
   readonly watchesNamespaces: boolean
   readonly resyncPeriodMs: number
   /** The Gateway API objects, which are watched separately and merged into the snapshot and the changes. */
-  readonly gateways?: GatewayObjects | undefined
+  readonly gatewayObjects?: GatewayObjects | undefined
   readonly onError: (error: WatchError) => void
   /** Called when RBAC starts to allow listing IngressClasses, after forbidding it at startup. */
-  readonly onIngressClasses: () => void
+  readonly onIngressClassesAllowed: () => void
 }
 
 /**
@@ -59,44 +59,44 @@ export interface ClusterStateOptions {
  * Gateway API object that needs no new nginx configuration, such as a status update.
  */
 export interface StateChange extends PipelineChange {
-  readonly previous?: KubeObject
+  readonly previousIfSameConfig?: KubeObject
 }
 
 /** The cached state of the watched objects. */
 export interface ClusterState {
   readonly snapshot: () => ClusterSnapshot
   /** Returns the EndpointSlices of the Service with this `namespace/name`. */
-  slicesOf(service: ObjectKey): readonly EndpointSlice[]
+  endpointSlicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Emits each change of a watched object. For an EndpointSlice, the key is that of its Service. */
   readonly changes$: Observable<StateChange>
   /** False if listing IngressClasses was forbidden (403) at startup. They are then watched once RBAC allows it. */
   readonly hasIngressClasses: boolean
   /** Returns the resource version of each cache, by plural resource name. */
-  readonly seenVersions: () => { readonly [plural: string]: string }
+  readonly resourceVersions: () => { readonly [plural: string]: string }
   /**
    * Waits up to two seconds for the Secrets that were first looked up since the last call. Resolves to true if there
    * were any, in which case the caller should read the snapshot again.
    */
-  settle(): Promise<boolean>
+  waitForNewSecrets(): Promise<boolean>
   /** Returns the referenced Secrets that have not been read yet. */
-  unreadSecrets(): ReadonlySet<ObjectKey>
+  unfetchedSecrets(): ReadonlySet<ObjectKey>
   /** Drops the cached Secrets that were unreferenced at both this call and the previous one. */
-  sweep(isReferenced: (secret: ObjectKey) => boolean): void
+  dropUnreferencedSecrets(isReferenced: (secret: ObjectKey) => boolean): void
   synced(): Promise<void>
   close(): Promise<void>
 }
 
 /** Starts the informers. Wait for `synced` before using the snapshot. */
 export async function createClusterState(options: ClusterStateOptions): Promise<ClusterState> {
-  const { cluster, namespace, gateways } = options
-  // `compressedList` loads the initial objects with a paged list, which the API server can compress.
-  const factory = createInformerFactory(cluster, compressedList)
+  const { cluster, namespace, gatewayObjects } = options
+  // `pagedListOptions` loads the initial objects with a paged list, which the API server can compress.
+  const factory = createInformerFactory(cluster, pagedListOptions)
   factory.errors$.subscribe(options.onError)
   const scope = namespace === undefined ? {} : { namespace }
-  const period = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
-  // The keys are the plural resource names that `seenVersions` reports.
+  const resyncOptions = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
+  // The keys are the plural resource names that `resourceVersions` reports.
   const informers = {
-    ingresses: factory.informer(ingressesWithKind, { ...scope, ...period }),
+    ingresses: factory.informer(ingressesWithKind, { ...scope, ...resyncOptions }),
     services: factory.informer(Services, scope),
     endpointslices: factory.informer(EndpointSlices, scope),
     // `OWNER!=TILLER` skips the release data of Helm 2, as in ingress-nginx 1.15 store.go.
@@ -110,25 +110,25 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   factory.start()
   const hasIngressClasses = await mayListIngressClassesAtStartup(cluster)
   // The IngressClass informer may start later than the others, so its changes go through a Subject.
-  let classInformer: Informer<IngressClass> | undefined
-  const classChanges = new Subject<StateChange>()
-  const watchClasses = (): Informer<IngressClass> => {
-    classInformer = factory.informer(IngressClasses)
-    changesOf('ingressClasses', classInformer).subscribe(classChanges)
+  let ingressClassInformer: Informer<IngressClass> | undefined
+  const ingressClassChanges = new Subject<StateChange>()
+  const watchIngressClasses = (): Informer<IngressClass> => {
+    ingressClassInformer = factory.informer(IngressClasses)
+    changesOf('ingressClasses', ingressClassInformer).subscribe(ingressClassChanges)
     factory.start()
-    return classInformer
+    return ingressClassInformer
   }
   const closing = new AbortController()
-  if (hasIngressClasses) watchClasses()
+  if (hasIngressClasses) watchIngressClasses()
   else {
     // Start the watch once RBAC allows it. The promise rejects if the controller shuts down first, which is ignored.
-    void untilListable(cluster, closing.signal)
-      .then(() => watchClasses().synced())
-      .then(options.onIngressClasses, () => {})
+    void waitForIngressClassAccess(cluster, closing.signal)
+      .then(() => watchIngressClasses().synced())
+      .then(options.onIngressClassesAllowed, () => {})
   }
-  const slices = informers.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
+  const slices = informers.endpointslices.addIndexers({ service: (slice) => [serviceKeyOf(slice)] }).store
   return {
-    slicesOf: (service) => slices.byIndex('service', service),
+    endpointSlicesOf: (service) => slices.byIndex('service', service),
     snapshot: () => ({
       ...emptySnapshot,
       ingresses: informers.ingresses.store,
@@ -136,9 +136,9 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       endpointSlices: informers.endpointslices.store,
       secrets: secrets.collection,
       configMaps: informers.configmaps.store,
-      ingressClasses: classInformer?.store ?? emptySnapshot.ingressClasses,
+      ingressClasses: ingressClassInformer?.store ?? emptySnapshot.ingressClasses,
       namespaces: informers.namespaces?.store ?? emptySnapshot.namespaces,
-      ...gateways?.collections(),
+      ...gatewayObjects?.collections(),
     }),
     changes$: merge(
       informers.endpointslices.changes$.pipe(mergeMap(endpointChanges)),
@@ -147,27 +147,27 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       changesOf('services', informers.services),
       changesOf('configMaps', informers.configmaps),
       informers.namespaces === undefined ? EMPTY : changesOf('namespaces', informers.namespaces),
-      classChanges,
-      gateways?.changes$ ?? EMPTY,
+      ingressClassChanges,
+      gatewayObjects?.changes$ ?? EMPTY,
     ),
     hasIngressClasses,
-    seenVersions: () => ({
+    resourceVersions: () => ({
       ...Object.fromEntries(
         Object.entries(informers).map(([plural, { store }]) => [plural, store.resourceVersion ?? '']),
       ),
-      ...(classInformer && { ingressclasses: classInformer.store.resourceVersion ?? '' }),
-      secrets: secrets.seenVersion(),
-      ...gateways?.seenVersions(),
+      ...(ingressClassInformer && { ingressclasses: ingressClassInformer.store.resourceVersion ?? '' }),
+      secrets: secrets.resourceVersion(),
+      ...gatewayObjects?.resourceVersions(),
     }),
-    settle: secrets.settle,
-    sweep: secrets.sweep,
-    unreadSecrets: secrets.unread,
+    waitForNewSecrets: secrets.waitForNewSecrets,
+    dropUnreferencedSecrets: secrets.dropUnreferenced,
+    unfetchedSecrets: secrets.unreadKeys,
     synced: async () => {
-      await Promise.all([factory.synced(), secrets.synced(), gateways?.synced()])
+      await Promise.all([factory.synced(), secrets.synced(), gatewayObjects?.synced()])
     },
     close: async () => {
       closing.abort()
-      await Promise.all([factory.close(), secrets.close(), gateways?.close()])
+      await Promise.all([factory.close(), secrets.close(), gatewayObjects?.close()])
     },
   }
 }
@@ -185,19 +185,21 @@ function ingressChange(event: InformerEvent<Ingress>): StateChange {
   const uidAndLabelsOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
   const change: StateChange = { kind: 'ingresses', key: keyOf(object) }
   if (event.type !== 'updated') return change
-  const { previous } = event
-  const isSameConfig = isSameIngress(previous, object) && deepEqual(uidAndLabelsOf(previous), uidAndLabelsOf(object))
-  return isSameConfig ? { ...change, previous } : change
+  const { previous: previousIfSameConfig } = event
+  const isSameConfig =
+    isSameIngress(previousIfSameConfig, object) &&
+    deepEqual(uidAndLabelsOf(previousIfSameConfig), uidAndLabelsOf(object))
+  return isSameConfig ? { ...change, previousIfSameConfig } : change
 }
 
-function serviceOf({ metadata }: EndpointSlice): ObjectKey {
+function serviceKeyOf({ metadata }: EndpointSlice): ObjectKey {
   return objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? '')
 }
 
 // Returns a change for the slice's Service, or for both Services if the slice moved from one to another.
 function endpointChanges(event: InformerEvent<EndpointSlice>): readonly StateChange[] {
   const versions = [event.object, ...(event.type === 'updated' ? [event.previous] : [])]
-  return [...new Set(versions.map(serviceOf))].map((key) => ({ kind: 'endpointSlices', key }))
+  return [...new Set(versions.map(serviceKeyOf))].map((key) => ({ kind: 'endpointSlices', key }))
 }
 
 // Items of a list response lack `apiVersion` and `kind`, which an Event needs to refer to the Ingress.
@@ -216,7 +218,7 @@ async function mayListIngressClassesAtStartup(cluster: Cluster): Promise<boolean
 }
 
 /** Polls with exponential back-off until listing IngressClasses no longer gets 403 Forbidden. */
-async function untilListable(cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function waitForIngressClassAccess(cluster: Cluster, signal: AbortSignal): Promise<void> {
   let delayMs = 1000
   do {
     await systemClock.sleep(delayMs, signal)

@@ -25,7 +25,7 @@ import {
   gatewayGroup,
   gatewayKinds,
 } from '@kubewire/kube-model/gateway'
-import { isStreamKind } from '@kubewire/kube-model/internal/gateway'
+import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
@@ -33,7 +33,7 @@ import { firstValueFrom, type Observable, Subject } from 'rxjs'
  * Identifies a changed object by its collection (`kind`, such as `gateways`) and `key`. `previous` is the object before
  * the change. It is set only if the UID, generation and spec are unchanged, as in a status update.
  */
-type GatewayChange = PipelineChange & { readonly previous?: KubeObject }
+type GatewayChange = PipelineChange & { readonly previousIfSameConfig?: KubeObject }
 
 /** The watched Gateway API objects. */
 export interface GatewayObjects {
@@ -41,7 +41,7 @@ export interface GatewayObjects {
   /** Returns the caches of the published kinds, and of Namespaces, whose labels decide which routes may attach. */
   collections(): Partial<GatewaySnapshot>
   /** Returns the resource version of each published kind, by plural name, for the progress endpoint `/syncz`. */
-  seenVersions(): { readonly [plural: string]: string }
+  resourceVersions(): { readonly [plural: string]: string }
   /**
    * Resolves when startup need not wait any longer: the main kinds have synced and each stream kind has synced or
    * failed once, or the CRDs have turned out to be missing or forbidden.
@@ -68,7 +68,7 @@ const discoveryIntervalMs = 5000
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
   const mainFactory = createInformerFactory(cluster)
   const factories = [mainFactory]
-  const stores = new Map<GatewayKind, Store<GatewayRoute>>()
+  const publishedStores = new Map<GatewayKind, Store<GatewayRoute>>()
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
   let namespaces: Informer<Namespace> | undefined
@@ -87,16 +87,16 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   mainFactory.errors$.subscribe(onError)
   const publish = (informers: readonly KindInformer[]): void => {
     for (const { kind, informer } of informers) {
-      stores.set(kind, informer.store)
+      publishedStores.set(kind, informer.store)
       informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
     }
-    log.info('watching Gateway API', { kinds: [...stores.keys()].join() })
+    log.info('watching Gateway API', { kinds: [...publishedStores.keys()].join() })
     // The special change `kinds` tells the consumer of `changes$` that the set of watched kinds has changed.
     changes.next({ kind: 'kinds', key: '' })
   }
   const watchMainKinds = async (kinds: readonly KindAndVersion[]): Promise<void> => {
     if (kinds.length === 0) return
-    const informers = kinds.map((kindAndVersion) => informerOf(mainFactory, kindAndVersion, namespace))
+    const informers = kinds.map((kindAndVersion) => createKindInformer(mainFactory, kindAndVersion, namespace))
     const namespaceInformer = mainFactory.informer(Namespaces)
     // Wait for all kinds: a route must not be served before the BackendTLSPolicy of its backend is known.
     await mainFactory.start().synced()
@@ -112,44 +112,44 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     const factory = createInformerFactory(cluster)
     factories.push(factory)
     factory.errors$.subscribe(logError)
-    const informer = informerOf(factory, kindAndVersion, namespace)
+    const informer = createKindInformer(factory, kindAndVersion, namespace)
     const published = factory
       .start()
       .synced()
       .then(() => publish([informer]))
     return Promise.race([published, firstValueFrom(factory.errors$)]).catch(() => {})
   }
-  // The kinds whose informers have been created. Those that have also synced are in `stores`.
-  const requested = new Set<GatewayKind>()
+  // The kinds whose informers have been created. Those that have also synced are in `publishedStores`.
+  const kindsWithInformer = new Set<GatewayKind>()
   const watchNewKinds = async (): Promise<void> => {
-    const discovered = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
+    const discovered = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !kindsWithInformer.has(kind))
     if (discovered.length === 0 || closing.signal.aborted) return
-    for (const [kind] of discovered) requested.add(kind)
-    const streamWatches = discovered.filter(([kind]) => isStreamKind(kind)).map(watchStreamKind)
-    const mainKinds = discovered.filter(([kind]) => !isStreamKind(kind))
+    for (const [kind] of discovered) kindsWithInformer.add(kind)
+    const streamWatches = discovered.filter(([kind]) => isStreamRouteKind(kind)).map(watchStreamKind)
+    const mainKinds = discovered.filter(([kind]) => !isStreamRouteKind(kind))
     await Promise.all([watchMainKinds(mainKinds), ...streamWatches])
   }
   const discoverUntilComplete = async (): Promise<void> => {
-    while (!closing.signal.aborted && requested.size < Object.keys(gatewayKinds).length) {
+    while (!closing.signal.aborted && kindsWithInformer.size < Object.keys(gatewayKinds).length) {
       await watchNewKinds().then(markSynced, onError)
       await systemClock.sleep(discoveryIntervalMs, closing.signal)
     }
   }
   void discoverUntilComplete()
   void synced.then(() => {
-    if (stores.size === 0)
+    if (publishedStores.size === 0)
       log.info('the Gateway API CRDs are missing or not readable; serving only Ingresses until they are')
   })
   return {
     changes$: changes,
     // `gatewayKinds` maps a kind to the name of its collection, such as `Gateway` to `gateways`.
     collections: () => ({
-      ...Object.fromEntries([...stores].map(([kind, store]) => [gatewayKinds[kind], store])),
+      ...Object.fromEntries([...publishedStores].map(([kind, store]) => [gatewayKinds[kind], store])),
       ...(namespaces && { namespaces: namespaces.store }),
     }),
-    seenVersions: () =>
+    resourceVersions: () =>
       Object.fromEntries(
-        [...stores].map(([kind, store]) => [gatewayKinds[kind].toLowerCase(), store.resourceVersion ?? '']),
+        [...publishedStores].map(([kind, store]) => [gatewayKinds[kind].toLowerCase(), store.resourceVersion ?? '']),
       ),
     synced: () => synced,
     close: () => {
@@ -159,7 +159,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   }
 }
 
-function informerOf(
+function createKindInformer(
   factory: InformerFactory,
   [kind, version]: KindAndVersion,
   namespace: string | undefined,
@@ -174,8 +174,8 @@ function informerOf(
 
 function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): GatewayChange {
   const { object } = event
-  const previous = event.type === 'updated' ? event.previous : undefined
+  const previousIfSameConfig = event.type === 'updated' ? event.previous : undefined
   const specOf = ({ metadata, spec }: GatewayRoute): unknown => [metadata?.uid, metadata?.generation, spec]
-  const isSameSpec = previous !== undefined && deepEqual(specOf(previous), specOf(object))
-  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSameSpec && { previous }) }
+  const isSameSpec = previousIfSameConfig !== undefined && deepEqual(specOf(previousIfSameConfig), specOf(object))
+  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSameSpec && { previousIfSameConfig }) }
 }

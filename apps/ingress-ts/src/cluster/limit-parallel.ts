@@ -7,16 +7,16 @@ export type ParallelLimit = <T>(task: () => Promise<T>) => Promise<T>
 /** Creates a limit of `max` concurrent tasks. */
 export function limitParallel(max: number): ParallelLimit {
   const waiting: (() => void)[] = []
-  let running = 0
+  let runningCount = 0
   return async (task) => {
     // A finishing task passes its slot directly to the first waiting one, so a new task cannot jump the queue.
-    if (running >= max) await new Promise<void>((resolve) => waiting.push(resolve))
-    else running++
+    if (runningCount >= max) await new Promise<void>((resolve) => waiting.push(resolve))
+    else runningCount++
     try {
       return await task()
     } finally {
       const next = waiting.shift()
-      if (next === undefined) running--
+      if (next === undefined) runningCount--
       else next()
     }
   }
@@ -32,16 +32,16 @@ export type NamespaceLimit = <T>(namespace: string, task: () => Promise<T>) => P
 export function limitByNamespace(maxPerNamespace: number, max: number): NamespaceLimit {
   const overallLimit = limitParallel(max)
   // The limit of each namespace that has tasks, with the number of its waiting and running tasks.
-  const namespaceLimits = new Map<string, { readonly limit: ParallelLimit; tasks: number }>()
+  const namespaceLimits = new Map<string, { readonly limit: ParallelLimit; taskCount: number }>()
   return async (namespace, task) => {
-    const namespaceLimit = namespaceLimits.get(namespace) ?? { limit: limitParallel(maxPerNamespace), tasks: 0 }
+    const namespaceLimit = namespaceLimits.get(namespace) ?? { limit: limitParallel(maxPerNamespace), taskCount: 0 }
     namespaceLimits.set(namespace, namespaceLimit)
-    namespaceLimit.tasks++
+    namespaceLimit.taskCount++
     try {
       return await namespaceLimit.limit(() => overallLimit(task))
     } finally {
-      namespaceLimit.tasks--
-      if (namespaceLimit.tasks === 0) namespaceLimits.delete(namespace)
+      namespaceLimit.taskCount--
+      if (namespaceLimit.taskCount === 0) namespaceLimits.delete(namespace)
     }
   }
 }

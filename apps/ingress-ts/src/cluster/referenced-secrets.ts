@@ -10,8 +10,8 @@ import { Secrets } from '@kubewire/informer/resources'
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type Secret } from '@kubewire/kube-model'
 import { type Observable, Subject } from 'rxjs'
 import { limitByNamespace } from './limit-parallel.ts'
-import { type SecretMetadata, watchSecretMetadata } from './secret-metadata.ts'
-import { countsAsMissing, type FailedRead } from './unreadable-secret.ts'
+import { type SecretMetadataWatch, watchSecretMetadata } from './secret-metadata.ts'
+import { countsAsMissing, type FailedSecretRead } from './unreadable-secret.ts'
 
 export interface ReferencedSecretsOptions {
   readonly cluster: Cluster
@@ -34,35 +34,35 @@ export interface ReferencedSecrets {
    *
    * @returns true if there were any, in which case the caller should repeat its lookups
    */
-  settle(): Promise<boolean>
+  waitForNewSecrets(): Promise<boolean>
   /** Returns the referenced Secrets that have not been read yet, and so must not be treated as missing. */
-  unread(): ReadonlySet<ObjectKey>
+  unreadKeys(): ReadonlySet<ObjectKey>
   /** Drops the Secrets that were unreferenced at both this call and the previous one, and not looked up in between. */
-  sweep(isReferenced: (secret: ObjectKey) => boolean): void
+  dropUnreferenced(isReferenced: (secret: ObjectKey) => boolean): void
   /**
    * Returns the resource version of the metadata watch, for reporting progress. While a read is in flight, the cache
    * may be behind the watch, so the previously returned version is repeated.
    */
-  seenVersion(): string
+  resourceVersion(): string
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   synced(): Promise<void>
   close(): Promise<void>
 }
 
-interface Entry {
+interface SecretEntry {
   readonly namespace: string
   readonly name: string
   secret: Secret | undefined
   /** The sequence number of the latest read. The results of earlier reads are discarded. */
-  latestRead: number
+  latestReadNumber: number
   /** The number of sweeps since the Secret was last referenced. */
   unreferencedSweeps: number
   /** The watch of this one Secret, used only while the metadata watch is forbidden. */
   watch: Informer<Secret> | undefined
 }
 
-// `settle` waits no longer than this, so that a slow read does not hold back other changes.
-const settleLimitMs = 2000
+// `waitForNewSecrets` waits no longer than this, so that a slow read does not hold back other changes.
+const firstReadWaitMs = 2000
 const maxRetryMs = 30_000
 /** The limit on concurrent reads, so that thousands of them at startup do not overload the API server. */
 const maxParallel = 16
@@ -71,7 +71,7 @@ const maxParallel = 16
 export function createReferencedSecrets(options: ReferencedSecretsOptions): ReferencedSecrets {
   const reader = new SecretReader(options)
   return {
-    unread: () => reader.unread,
+    unreadKeys: () => reader.unreadKeys,
     collection: {
       get size() {
         return reader.entries.size
@@ -82,9 +82,9 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
       },
     },
     changes$: reader.changes.asObservable(),
-    settle: () => reader.settle(),
-    sweep: (isReferenced) => reader.sweep(isReferenced),
-    seenVersion: () => reader.seenVersion(),
+    waitForNewSecrets: () => reader.waitForNewSecrets(),
+    dropUnreferenced: (isReferenced) => reader.dropUnreferenced(isReferenced),
+    resourceVersion: () => reader.resourceVersion(),
     synced: () => reader.synced(),
     close: () => reader.close(),
   }
@@ -92,18 +92,18 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
 
 /** The implementation of `ReferencedSecrets`. */
 class SecretReader {
-  readonly entries = new Map<ObjectKey, Entry>()
+  readonly entries = new Map<ObjectKey, SecretEntry>()
   readonly changes = new Subject<ObjectKey>()
-  readonly unread = new Set<ObjectKey>()
+  readonly unreadKeys = new Set<ObjectKey>()
   readonly #options: ReferencedSecretsOptions
-  readonly #metadata: SecretMetadata
+  readonly #metadataWatch: SecretMetadataWatch
   readonly #timers = new Set<NodeJS.Timeout>()
   readonly #synced: Promise<void>
   // One namespace may use at most half of the concurrent reads, so that its backlog does not hold up other namespaces.
-  readonly #limit = limitByNamespace(maxParallel / 2, maxParallel)
+  readonly #runLimited = limitByNamespace(maxParallel / 2, maxParallel)
   /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
   readonly #listOnlyNamespaces = new Set<string>()
-  /** The first reads that no `settle` call has waited for yet. */
+  /** The first reads that no `waitForNewSecrets` call has waited for yet. */
   #firstReads: Promise<void>[] = []
   /** Resolves `#synced`. */
   #markSynced = (): void => {}
@@ -111,15 +111,15 @@ class SecretReader {
   #watchesByName = false
   #isClosed = false
   #readsInFlight = 0
-  /** The resource version that the metadata watch had when `seenVersion` was last called with no read in flight. */
-  #settledVersion = ''
+  /** The resource version that the metadata watch had when `resourceVersion` was last called with no read in flight. */
+  #lastIdleVersion = ''
 
   constructor(options: ReferencedSecretsOptions) {
     this.#options = options
-    this.#metadata = watchSecretMetadata({
+    this.#metadataWatch = watchSecretMetadata({
       ...options,
       onEvent: (object) => this.#onMetadataEvent(object),
-      onAccess: (isAllowed) => this.#setWatchesByName(!isAllowed),
+      onAccessDetermined: (isAllowed) => this.#setWatchesByName(!isAllowed),
     })
     this.#synced = new Promise<void>((resolve) => {
       this.#markSynced = resolve
@@ -135,32 +135,32 @@ class SecretReader {
     return entry.secret
   }
 
-  async settle(): Promise<boolean> {
+  async waitForNewSecrets(): Promise<boolean> {
     const firstReads = this.#firstReads
     this.#firstReads = []
     if (firstReads.length === 0) return false
     let timeoutTimer: NodeJS.Timeout | undefined
     const timeout = new Promise((resolve) => {
-      timeoutTimer = setTimeout(resolve, settleLimitMs)
+      timeoutTimer = setTimeout(resolve, firstReadWaitMs)
     })
     await Promise.race([Promise.all(firstReads), timeout])
     clearTimeout(timeoutTimer)
     return true
   }
 
-  sweep(isReferenced: (secret: ObjectKey) => boolean): void {
+  dropUnreferenced(isReferenced: (secret: ObjectKey) => boolean): void {
     for (const [key, entry] of this.entries) {
       entry.unreferencedSweeps = isReferenced(key) ? 0 : entry.unreferencedSweeps + 1
       if (entry.unreferencedSweeps < 2) continue
       this.entries.delete(key)
-      this.unread.delete(key)
+      this.unreadKeys.delete(key)
       void entry.watch?.close()
     }
   }
 
-  seenVersion(): string {
-    if (this.#readsInFlight === 0) this.#settledVersion = this.#metadata.informer.store.resourceVersion ?? ''
-    return this.#settledVersion
+  resourceVersion(): string {
+    if (this.#readsInFlight === 0) this.#lastIdleVersion = this.#metadataWatch.informer.store.resourceVersion ?? ''
+    return this.#lastIdleVersion
   }
 
   synced(): Promise<void> {
@@ -171,7 +171,7 @@ class SecretReader {
     this.#isClosed = true
     this.#markSynced()
     for (const timer of this.#timers) clearTimeout(timer)
-    await Promise.all([this.#metadata.close(), ...[...this.entries.values()].map(({ watch }) => watch?.close())])
+    await Promise.all([this.#metadataWatch.close(), ...[...this.entries.values()].map(({ watch }) => watch?.close())])
     this.changes.complete()
   }
 
@@ -184,7 +184,7 @@ class SecretReader {
     for (const entry of this.entries.values()) {
       void entry.watch?.close()
       entry.watch = undefined
-      if (watchesByName) this.#watch(entry)
+      if (watchesByName) this.#watchByName(entry)
       // Read again, because a deletion may have been missed while switching between the two kinds of watch.
       void this.#read(entry)
     }
@@ -194,17 +194,24 @@ class SecretReader {
   #onMetadataEvent({ metadata = {} }: KubeObject): void {
     const entry = this.entries.get(objectKey(metadata.namespace, metadata.name ?? ''))
     if (entry === undefined) return
-    const isDeleted = this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
+    const isDeleted = this.#metadataWatch.informer.store.get(entry.name, entry.namespace) === undefined
     const hasNewVersion = entry.secret?.metadata?.resourceVersion !== metadata.resourceVersion
     if (isDeleted || hasNewVersion) void this.#read(entry)
   }
 
   /** Creates the entry for a newly referenced Secret, and starts its first read. */
-  #addEntry(name: string, namespace: string): Entry {
-    const entry: Entry = { namespace, name, secret: undefined, latestRead: 0, unreferencedSweeps: 0, watch: undefined }
+  #addEntry(name: string, namespace: string): SecretEntry {
+    const entry: SecretEntry = {
+      namespace,
+      name,
+      secret: undefined,
+      latestReadNumber: 0,
+      unreferencedSweeps: 0,
+      watch: undefined,
+    }
     this.entries.set(objectKey(namespace, name), entry)
-    this.unread.add(objectKey(namespace, name))
-    if (this.#watchesByName) this.#watch(entry)
+    this.unreadKeys.add(objectKey(namespace, name))
+    if (this.#watchesByName) this.#watchByName(entry)
     this.#firstReads.push(this.#read(entry))
     return entry
   }
@@ -212,46 +219,50 @@ class SecretReader {
   /**
    * Stores a result, where `undefined` means that the Secret does not exist. Emits a change for a first or new result.
    */
-  #storeResult(entry: Entry, secret: Secret | undefined): void {
+  #storeResult(entry: SecretEntry, secret: Secret | undefined): void {
     const isNew = entry.secret?.metadata?.resourceVersion !== secret?.metadata?.resourceVersion
     entry.secret = secret
-    const isFirstRead = this.unread.delete(objectKey(entry.namespace, entry.name))
+    const isFirstRead = this.unreadKeys.delete(objectKey(entry.namespace, entry.name))
     if (isNew || isFirstRead) this.changes.next(objectKey(entry.namespace, entry.name))
   }
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
-  async #read(entry: Entry, earlierFailures = 0): Promise<void> {
-    const readNumber = ++entry.latestRead
+  async #read(entry: SecretEntry, earlierFailures = 0): Promise<void> {
+    const readNumber = ++entry.latestReadNumber
     this.#readsInFlight++
     try {
-      const secret = await this.#limit(entry.namespace, () => this.#fetch(entry))
-      if (readNumber === entry.latestRead) this.#storeResult(entry, secret)
+      const secret = await this.#runLimited(entry.namespace, () => this.#fetch(entry))
+      if (readNumber === entry.latestReadNumber) this.#storeResult(entry, secret)
     } catch (error) {
       const isNotFound = (error as WatchError).status?.code === 404
       if (!isNotFound) this.#handleFailure(entry, error as WatchError, earlierFailures)
-      else if (readNumber === entry.latestRead) this.#storeResult(entry, undefined)
+      else if (readNumber === entry.latestReadNumber) this.#storeResult(entry, undefined)
     } finally {
       this.#readsInFlight--
     }
   }
 
-  #handleFailure(entry: Entry, error: WatchError, earlierFailures: number): void {
+  #handleFailure(entry: SecretEntry, error: WatchError, earlierFailures: number): void {
     if (this.#isClosed) return
     this.#options.onError(error)
     // If this namespace is read by list, the 403 that caused that may have been temporary. Try GET again next time.
     this.#listOnlyNamespaces.delete(entry.namespace)
-    const failed = { status: error.status?.code, earlierFailures, listing: this.#listingOf(entry) }
-    const isUnread = this.unread.has(objectKey(entry.namespace, entry.name))
+    const failedRead = {
+      status: error.status?.code,
+      earlierFailures,
+      metadataWatchState: this.#metadataWatchStateOf(entry),
+    }
+    const isUnread = this.unreadKeys.has(objectKey(entry.namespace, entry.name))
     // Hosts wait for an unread Secret, so give up on one that the metadata watch does not list. If that watch is
     // forbidden, give up after repeated failures such as 403. The Secret then counts as missing until a retry succeeds.
-    if (isUnread && countsAsMissing(failed)) this.#storeResult(entry, undefined)
+    if (isUnread && countsAsMissing(failedRead)) this.#storeResult(entry, undefined)
     this.#retry(entry, earlierFailures)
   }
 
   /** Returns whether the metadata watch lists this Secret, or why it cannot say. */
-  #listingOf({ name, namespace }: Entry): FailedRead['listing'] {
+  #metadataWatchStateOf({ name, namespace }: SecretEntry): FailedSecretRead['metadataWatchState'] {
     if (this.#watchesByName) return 'forbidden'
-    const { hasSynced, store } = this.#metadata.informer
+    const { hasSynced, store } = this.#metadataWatch.informer
     if (!hasSynced) return 'pending'
     return store.get(name, namespace) ? 'present' : 'absent'
   }
@@ -260,7 +271,7 @@ class SecretReader {
    * Fetches a Secret with GET, or with a list if GET is forbidden. For a missing Secret, GET rejects with a 404 and the
    * list gives `undefined`.
    */
-  async #fetch({ namespace, name }: Entry): Promise<Secret | undefined> {
+  async #fetch({ namespace, name }: SecretEntry): Promise<Secret | undefined> {
     const { cluster } = this.#options
     if (!this.#listOnlyNamespaces.has(namespace)) {
       try {
@@ -278,7 +289,7 @@ class SecretReader {
     return list.items?.find((item) => item.metadata?.name === name)
   }
 
-  #retry(entry: Entry, earlierFailures: number): void {
+  #retry(entry: SecretEntry, earlierFailures: number): void {
     const delayMs = Math.min(1000 * 2 ** earlierFailures, maxRetryMs)
     const timer = setTimeout(() => {
       this.#timers.delete(timer)
@@ -288,7 +299,7 @@ class SecretReader {
     this.#timers.add(timer)
   }
 
-  #watch(entry: Entry): void {
+  #watchByName(entry: SecretEntry): void {
     const scope = { namespace: entry.namespace, fieldSelector: `metadata.name=${entry.name}` }
     const watch = createInformer(this.#options.cluster.source(Secrets, scope))
     entry.watch = watch

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { resolversOf } from './resolvers.ts'
+import { parseNameservers } from './resolvers.ts'
 
 describe('resolversOf', () => {
   it.each([
@@ -12,6 +12,6 @@ describe('resolversOf', () => {
     ['skips addresses with a zone, and comments', 'nameserver fe80::1%eth0\n# nameserver 192.0.2.3', []],
     ['returns nothing for an empty file', '', []],
   ] as const)('%s', (_, text, wanted) => {
-    expect(resolversOf(text)).toEqual(wanted)
+    expect(parseNameservers(text)).toEqual(wanted)
   })
 })

@@ -8,7 +8,7 @@ import { parseIp } from '@kubewire/kube-model'
  * Returns the distinct `nameserver` addresses, with IPv6 in brackets. Addresses with a zone (`fe80::1%eth0`) are
  * skipped, because nginx does not accept them.
  */
-export function resolversOf(resolvConf: string): readonly string[] {
+export function parseNameservers(resolvConf: string): readonly string[] {
   const addresses = resolvConf.split('\n').flatMap((line) => {
     const address = /^\s*nameserver\s+(\S+)/.exec(line)?.[1]
     const ip = address === undefined ? undefined : parseIp(address)

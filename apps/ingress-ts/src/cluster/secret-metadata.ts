@@ -15,11 +15,11 @@ export interface SecretMetadataOptions {
   /** Called with the metadata of a Secret that was added, updated or deleted. */
   readonly onEvent: (object: KubeObject) => void
   /** Called with true when the watch has synced, and with false when it is found to be forbidden. */
-  readonly onAccess: (isAllowed: boolean) => void
+  readonly onAccessDetermined: (isAllowed: boolean) => void
 }
 
 /** The running watch. `informer` is replaced each time a forbidden watch is retried. */
-export interface SecretMetadata {
+export interface SecretMetadataWatch {
   readonly informer: Informer<KubeObject>
   close(): Promise<void>
 }
@@ -36,8 +36,8 @@ export function watchSecretMetadata({
   namespace,
   onError,
   onEvent,
-  onAccess,
-}: SecretMetadataOptions): SecretMetadata {
+  onAccessDetermined,
+}: SecretMetadataOptions): SecretMetadataWatch {
   const scope = {
     ...(namespace === undefined ? {} : { namespace }),
     metadataOnly: true,
@@ -58,14 +58,14 @@ export function watchSecretMetadata({
       // An informer that has synced retries a few 403s by itself. One that has not is replaced after its first 403.
       if (newInformer.hasSynced && denials < maxDenials) return
       void newInformer.close()
-      onAccess(false)
+      onAccessDetermined(false)
       restartLater()
     })
     newInformer.events$.subscribe(({ object }) => onEvent(object))
     newInformer.start()
     // The promise rejects if the informer is closed first, which is ignored.
     newInformer.synced().then(
-      () => onAccess(true),
+      () => onAccessDetermined(true),
       () => {},
     )
     return newInformer

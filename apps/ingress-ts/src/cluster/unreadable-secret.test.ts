@@ -13,7 +13,7 @@ it.each([
   ['forbidden', undefined, 9, false],
 ])(
   'with listing %s and HTTP status %s after %d earlier failures, countsAsMissing returns %s',
-  (listing, status, earlierFailures, isMissing) => {
-    expect(countsAsMissing({ listing, status, earlierFailures })).toBe(isMissing)
+  (metadataWatchState, status, earlierFailures, isMissing) => {
+    expect(countsAsMissing({ metadataWatchState, status, earlierFailures })).toBe(isMissing)
   },
 )

@@ -5,7 +5,7 @@
 // of them exist.
 
 /** A failed attempt to read a Secret. */
-export interface FailedRead {
+export interface FailedSecretRead {
   /** The HTTP status, if the API server responded. */
   readonly status: number | undefined
   /** The number of failed reads of this Secret before this one. */
@@ -14,7 +14,7 @@ export interface FailedRead {
    * What the metadata watch says: this Secret is `present` or `absent`, the watch has not synced yet (`pending`), or
    * RBAC denies the watch (`forbidden`).
    */
-  readonly listing: 'present' | 'absent' | 'pending' | 'forbidden'
+  readonly metadataWatchState: 'present' | 'absent' | 'pending' | 'forbidden'
 }
 
 /**
@@ -23,7 +23,7 @@ export interface FailedRead {
  * If the metadata watch is forbidden, the Secret counts as missing from the third failed read on, provided that this
  * read got a 400, 403 or 422. A Secret that RBAC hides, or whose name is invalid, then cannot block startup.
  */
-export function countsAsMissing({ status = 0, earlierFailures, listing }: FailedRead): boolean {
-  if (listing !== 'forbidden') return listing === 'absent'
+export function countsAsMissing({ status = 0, earlierFailures, metadataWatchState }: FailedSecretRead): boolean {
+  if (metadataWatchState !== 'forbidden') return metadataWatchState === 'absent'
   return [400, 403, 422].includes(status) && earlierFailures >= 2
 }

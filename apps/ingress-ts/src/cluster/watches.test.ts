@@ -107,10 +107,10 @@ describe('the Secret cache', () => {
 
   it('treats a Secret as unread, not missing, during an outage, and keeps its last version during a later one', async () => {
     const { cluster, secrets, read, stored } = await start({ get: 500 })
-    expect([await read(200_000), [...secrets.unread()]]).toEqual([undefined, ['shop/tls']])
+    expect([await read(200_000), [...secrets.unreadKeys()]]).toEqual([undefined, ['shop/tls']])
     expect(cluster.request.mock.calls.length).toBeLessThan(15)
     cluster.denied.get = 0
-    expect([await read(30_000), secrets.unread().size]).toEqual(['first', 0])
+    expect([await read(30_000), secrets.unreadKeys().size]).toEqual(['first', 0])
     cluster.denied.get = 500
     stored.modify(secret('renewed'))
     expect(await read()).toBe('first')
@@ -121,7 +121,7 @@ describe('the Secret cache', () => {
   it('treats a Secret as missing after three attempts if RBAC forbids every way to read it', async () => {
     const { secrets, read } = await start({ get: 403, list: 403, metadata: 403, secrets: 403 })
     const changes = recorded(secrets.changes$)
-    expect([await read(), secrets.unread().size, await read(3000), secrets.unread().size]).toEqual([
+    expect([await read(), secrets.unreadKeys().size, await read(3000), secrets.unreadKeys().size]).toEqual([
       undefined,
       1,
       undefined,
@@ -165,15 +165,17 @@ describe('the Secret cache', () => {
       await after()
       expect(cluster.request).toHaveBeenCalledTimes(requests)
     }
-    const settled = secrets.settle()
+    const settled = secrets.waitForNewSecrets()
     expect([await isResolved(settled, 1999), await isResolved(settled, 1)]).toEqual([false, true])
-    expect([await settled, await secrets.settle()]).toEqual([true, false])
+    expect([await settled, await secrets.waitForNewSecrets()]).toEqual([true, false])
   })
 
   it('drops a Secret that is unreferenced in two consecutive sweeps', async () => {
     const { cluster, secrets, read } = await start({ metadata: 403 })
     await read()
-    const sizes = [false, true, false, false].map((isUsed) => secrets.sweep(() => isUsed) ?? secrets.collection.size)
+    const sizes = [false, true, false, false].map(
+      (isUsed) => secrets.dropUnreferenced(() => isUsed) ?? secrets.collection.size,
+    )
     await after()
     expect([sizes, cluster.openWatches()]).toEqual([[1, 1, 1, 0], 0])
   })
@@ -181,14 +183,20 @@ describe('the Secret cache', () => {
 
 describe('the cluster state', () => {
   async function start(denied) {
-    const [cluster, onIngressClasses, onError] = [createCluster(denied), vi.fn(), vi.fn()]
+    const [cluster, onIngressClassesAllowed, onError] = [createCluster(denied), vi.fn(), vi.fn()]
     cluster.kinds.push('Gateway', 'HTTPRoute', 'BackendTLSPolicy', 'TCPRoute')
-    const gateways = watchGatewayObjects(cluster, 'shop', { info() {}, warn() {} })
-    const starting = createClusterState({ cluster, gateways, namespace: 'shop', onError, onIngressClasses })
+    const gatewayObjects = watchGatewayObjects(cluster, 'shop', { info() {}, warn() {} })
+    const starting = createClusterState({
+      cluster,
+      gatewayObjects,
+      namespace: 'shop',
+      onError,
+      onIngressClassesAllowed,
+    })
     await after(1100)
     const state = await starting
     onTestFinished(state.close)
-    return { cluster, state, onIngressClasses }
+    return { cluster, state, onIngressClassesAllowed }
   }
 
   it.each(['ingresses', 'ingressclasses', 'metadata', 'discovery', 'backendtlspolicies'])(
@@ -214,7 +222,7 @@ describe('the cluster state', () => {
   })
 
   it('starts watching IngressClasses and CRDs that become readable after startup', async () => {
-    const { cluster, state, onIngressClasses } = await start({ ingressclasses: 403 })
+    const { cluster, state, onIngressClassesAllowed: onIngressClasses } = await start({ ingressclasses: 403 })
     const changes = recorded(state.changes$)
     expect([await isResolved(state.synced(), 5000), state.hasIngressClasses, onIngressClasses.mock.calls]).toEqual([
       true,
@@ -236,7 +244,7 @@ describe('the cluster state', () => {
     async (kind) => {
       const { cluster, state } = await start()
       state.snapshot().secrets.get('tls', 'shop')
-      await state.settle()
+      await state.waitForNewSecrets()
       const changes = recorded(state.changes$)
       cluster.of(kind.toLowerCase()).add({ metadata: { namespace: 'shop', name: 'tls' } })
       await after()
@@ -254,7 +262,11 @@ describe('the cluster state', () => {
       cluster.of(plural).modify({ ...object, ...change })
       await after()
     }
-    expect(changes.map(({ previous }) => previous?.kind)).toEqual([undefined, object.kind, undefined])
+    expect(changes.map(({ previousIfSameConfig }) => previousIfSameConfig?.kind)).toEqual([
+      undefined,
+      object.kind,
+      undefined,
+    ])
   })
 
   it('emits a change for both Services when an EndpointSlice moves between them', async () => {

@@ -13,10 +13,15 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { createSelfSigned } from '../certificates/self-signed.ts'
 import { createDaemonContext } from '../daemon-context.ts'
 import { restoreLinks } from '../nginx/restore-links.ts'
-import { createStaticPush } from '../nginx/static-push.ts'
+import { createNoOpControlClient } from '../nginx/static-push.ts'
 import { checkPorts } from '../startup/start-checks.ts'
 import { streamNginxOptions } from '../startup/start-streams.ts'
-import { configPaths, controllerOptions, requestMetricsOf, wantedTempDirectory } from './controller-options.ts'
+import {
+  buildControllerOptions,
+  chooseTempDirectory,
+  prepareConfigPaths,
+  registerRequestMetrics,
+} from './controller-options.ts'
 
 const flagsOf = (...argv) => parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
 const pair = await createSelfSigned({
@@ -66,7 +71,7 @@ it('verifies the API server with --certificate-authority, and authenticates with
 })
 
 it('controllerOptions includes the flags, the local addresses, the webhook port, the limits and a key matcher', () => {
-  const options = controllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
+  const options = buildControllerOptions(flagsOf('--validating-webhook=:8443', '--disable-catch-all'), false, 'west')
   expect(options).toMatchObject({
     host: { addresses: expect.arrayContaining(['127.0.0.1']), webhookPort: 8443, hasResolver: true },
     disableCatchAll: true,
@@ -87,7 +92,7 @@ it.each([
   onTestFinished(() => getuid.mockRestore())
   const paths = { controlSocket: 'socket', tempDir: 'temp', streamDir: 'stream', pidFile: 'pid' }
   const flags = flagsOf('--nginx-user=www', '--enable-metrics', '--monitor-max-batch-size=7')
-  expect(configPaths(flags, { ...paths, runDir: runDirectory() }, 'lua')).toMatchObject({
+  expect(prepareConfigPaths(flags, { ...paths, runDir: runDirectory() }, 'lua')).toMatchObject({
     ...paths,
     user,
     maxMetricsBatch: 7,
@@ -97,19 +102,21 @@ it.each([
 it('ignores --temp-directory when taking over an nginx whose cache is in the run directory', () => {
   const directory = runDirectory()
   const flags = flagsOf(`--run-directory=${directory}`, '--temp-directory=/bodies')
-  expect([wantedTempDirectory(flagsOf(), false), wantedTempDirectory(flags, true)]).toEqual([
+  expect([chooseTempDirectory(flagsOf(), false), chooseTempDirectory(flags, true)]).toEqual([
     defaultConfigPaths.tempDir,
     '/bodies',
   ])
   writeFileSync(join(directory, 'nginx.conf'), `proxy_cache_path ${directory}/temp/auth-cache;`)
-  expect([wantedTempDirectory(flags, false), wantedTempDirectory(flags, true)]).toEqual(['/bodies', undefined])
+  expect([chooseTempDirectory(flags, false), chooseTempDirectory(flags, true)]).toEqual(['/bodies', undefined])
 })
 
 it('creates no metric series for an unknown host or method', async () => {
   const metrics = createMetrics()
-  const requests = requestMetricsOf(flagsOf('--enable-metrics'), metrics, {})
+  const requests = registerRequestMetrics(flagsOf('--enable-metrics'), metrics, {})
   requests.setKnownHosts(new Set(['tea.test']))
-  requests.take(['tea.test', 'invented.test'].map((host) => [host, 'shop', 'a', 'tea', '', '/', 'INVENTED', '200', 1]))
+  requests.consumeBatch(
+    ['tea.test', 'invented.test'].map((host) => [host, 'shop', 'a', 'tea', '', '/', 'INVENTED', '200', 1]),
+  )
   expect(await metrics.text()).toContain('invalid_method')
   expect(await metrics.text()).not.toMatch(/invented/i)
 })
@@ -136,7 +143,7 @@ it.each([
   [7, undefined],
   [undefined, 'nginx is not running'],
 ])('without Lua, with master PID %s, the controller is the owner and the health error is %s', async (pid, reason) => {
-  const push = createStaticPush(() => pid)
+  const push = createNoOpControlClient(() => pid)
   expect([await push.isOwner(), await push.whyNotServing()]).toEqual([true, reason])
 })
 

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { cpus, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import type { Metrics } from '@kubewire/daemon-kit'
-import { readText } from '@kubewire/daemon-kit/internal'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { parseIp } from '@kubewire/kube-model'
 import {
   type ConfigPaths,
@@ -20,11 +20,11 @@ import {
   maxmindEditions,
   toControllerOptions,
 } from '@kubewire/nginx-gen'
-import { resolversOf } from '../cluster/resolvers.ts'
+import { parseNameservers } from '../cluster/resolvers.ts'
 import type { ControllerLabels } from '../metrics/metrics.ts'
 import { createRequestMetrics, type RequestMetrics } from '../metrics/request-metrics.ts'
-import { allowedCpus, grantedCpus } from '../nginx/granted-cpus.ts'
-import { installedModules } from '../nginx/installed-modules.ts'
+import { cpusFromAffinityMask, cpusFromCgroupQuota } from '../nginx/granted-cpus.ts'
+import { detectInstalledModules } from '../nginx/installed-modules.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { linkStandardOutput } from '../nginx/standard-output.ts'
 
@@ -35,7 +35,7 @@ import { linkStandardOutput } from '../nginx/standard-output.ts'
  * @param zone - the topology zone of the controller's node
  * @param sessionsDirectory - the directory in which nginx workers record their long-running requests and connections
  */
-export function controllerOptions(
+export function buildControllerOptions(
   flags: IngressFlags,
   hasIngressClasses: boolean,
   zone: string | undefined,
@@ -52,7 +52,10 @@ export function controllerOptions(
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
     // The cgroup's CPU quota, rounded up and capped at the CPUs that this process may run on; `undefined` without a
     // quota. `os.availableParallelism()` is avoided, because from Node 22 on it rounds the quota down.
-    cpus: grantedCpus(readCpuQuota(), allowedCpus(readText('/proc/self/status')) ?? cpus().length),
+    cpus: cpusFromCgroupQuota(
+      readCpuQuota(),
+      cpusFromAffinityMask(readTextOrEmpty('/proc/self/status')) ?? cpus().length,
+    ),
     host: {
       // The addresses and the webhook port are used to keep Ingresses from sending requests to the controller itself.
       addresses: Object.values(networkInterfaces()).flatMap((list = []) =>
@@ -63,33 +66,35 @@ export function controllerOptions(
       hasResolver: true,
       sessionsDirectory,
     },
-    openFiles: openFilesOf(readText('/proc/self/limits')),
-    modules: installedModules(flags['nginx-modules-directory'], maxmindEditions(flags)),
+    openFiles: parseOpenFilesLimit(readTextOrEmpty('/proc/self/limits')),
+    modules: detectInstalledModules(flags['nginx-modules-directory'], maxmindEditions(flags)),
     // Use the longest listen backlog that the kernel allows, but no less than nginx's default of 511.
-    backlog: Math.max(Number(readText('/proc/sys/net/core/somaxconn')), 511),
+    backlog: Math.max(Number(readTextOrEmpty('/proc/sys/net/core/somaxconn')), 511),
     ipv6: existsSync('/proc/net/if_inet6'),
   }
 }
 
 /** Returns the hard limit on open files from the text of `/proc/PID/limits`. */
-function openFilesOf(limits: string): number | undefined {
+function parseOpenFilesLimit(limits: string): number | undefined {
   const [, hard] = /^Max open files +\d+ +(\d+)/m.exec(limits) ?? []
   return hard === undefined ? undefined : Number(hard)
 }
 
 /** Returns the cgroup's CPU quota and period in the format of cgroup v2's `cpu.max`, also under cgroup v1. */
 function readCpuQuota(): string {
-  const [quota, period] = ['quota', 'period'].map((name) => readText(`/sys/fs/cgroup/cpu/cpu.cfs_${name}_us`).trim())
-  return readText('/sys/fs/cgroup/cpu.max') || `${quota} ${period}`
+  const [quota, period] = ['quota', 'period'].map((name) =>
+    readTextOrEmpty(`/sys/fs/cgroup/cpu/cpu.cfs_${name}_us`).trim(),
+  )
+  return readTextOrEmpty('/sys/fs/cgroup/cpu.max') || `${quota} ${period}`
 }
 
 /**
  * Returns the paths and other host-specific values that appear in nginx.conf. Also creates the symlink `logs/stdout` in
  * the run directory, through which nginx can log to the controller's standard output.
  */
-export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: string): Partial<ConfigPaths> {
+export function prepareConfigPaths(flags: IngressFlags, files: NginxFiles, luaDir: string): Partial<ConfigPaths> {
   const stdout = linkStandardOutput(files.runDir)
-  const hasLogVolume = readText('/proc/self/mountinfo').includes(' /var/log/nginx ')
+  const hasLogVolume = readTextOrEmpty('/proc/self/mountinfo').includes(' /var/log/nginx ')
   return {
     luaDir,
     modulesDir: flags['nginx-modules-directory'],
@@ -102,7 +107,7 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
     // there hides the links, so nginx writes real files that a sidecar can read. To match that, keep the default log
     // paths if such a volume is mounted, and log to stdout and stderr otherwise.
     ...(hasLogVolume ? {} : { accessLog: stdout, errorLog: 'stderr' }),
-    resolvers: resolversOf(readText('/etc/resolv.conf')),
+    resolvers: parseNameservers(readTextOrEmpty('/etc/resolv.conf')),
     // nginx can switch to another user only if it is started as root.
     user: process.getuid?.() === 0 ? flags['nginx-user'] : undefined,
     maxMetricsBatch: flags['enable-metrics'] ? flags['monitor-max-batch-size'] : 0,
@@ -110,7 +115,7 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
 }
 
 /** Registers the request metrics as the flags specify. Returns `undefined` without `--enable-metrics`. */
-export function requestMetricsOf(
+export function registerRequestMetrics(
   flags: IngressFlags,
   metrics: Metrics,
   labels: ControllerLabels,
@@ -120,8 +125,8 @@ export function requestMetricsOf(
     labels,
     perHost: flags['metrics-per-host'],
     perUndefinedHost: flags['metrics-per-undefined-host'],
-    statusClasses: flags['report-status-classes'],
-    excluded: flags['exclude-socket-metrics'],
+    reportsStatusClasses: flags['report-status-classes'],
+    excludedMetrics: flags['exclude-socket-metrics'],
     timeBuckets: flags['time-buckets'].map(Number),
     lengthBuckets: flags['length-buckets'].map(Number),
     sizeBuckets: flags['size-buckets'].map(Number),
@@ -132,10 +137,11 @@ export function requestMetricsOf(
  * Returns the preferred directory for buffered bodies and cached authentication responses, or `undefined` to use
  * `temp/` in `--run-directory`. `isTakeover` is true if a previous controller process left its nginx running.
  */
-export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
+export function chooseTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
   const runDir = flags['run-directory']
   // If the running nginx has its cache in the run directory, stay there: nginx rejects a reload that moves a cache.
-  const hasCacheInRunDir = (): boolean => readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))
+  const hasCacheInRunDir = (): boolean =>
+    readTextOrEmpty(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))
   if (isTakeover && hasCacheInRunDir()) return undefined
   if (flags['temp-directory']) return flags['temp-directory']
   // Use /tmp/nginx only with the default run directory. A custom run directory contains its own temporary files.

@@ -22,7 +22,7 @@ export async function loadExtension(file: string, version: number): Promise<Name
  * Watches a file that the caller has already loaded as version 0, and calls `onChange` with the reloaded extension
  * after a change. If the file is missing or fails to load, that is logged and `onChange` is not called.
  */
-export function followExtension(
+export function watchExtension(
   file: string,
   onChange: (extension: NamedExtension) => void,
   log: Pick<Log, 'error'>,

@@ -2,7 +2,7 @@
 // which shows how far nginx has caught up with the cluster.
 
 import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
-import type { DataPush } from '../nginx/data-push.ts'
+import type { NginxControlClient } from '../nginx/data-push.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 import type { StreamSync } from '../sync/stream-sync.ts'
 
@@ -16,7 +16,7 @@ export interface HealthParts {
   /** The nginx that serves HTTP and HTTPS. */
   readonly nginx: NginxProcess
   /** The client of that nginx's control socket, over which the controller sends it the backends. */
-  readonly push: DataPush
+  readonly controlClient: NginxControlClient
   /** Manages a second nginx, which runs only if TCP or UDP ports need it. */
   readonly streams: Pick<StreamSync, 'whyNotServing'>
   readonly isShuttingDown: () => boolean
@@ -24,7 +24,7 @@ export interface HealthParts {
    * Returns the body of `/syncz`: the resource versions that nginx has applied, and the numbers of syncs (rounds of
    * applying cluster changes to nginx) and reloads.
    */
-  readonly progress: () => unknown
+  readonly syncProgress: () => unknown
   readonly log: Log
 }
 
@@ -46,7 +46,7 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
         parts.beforeScrape()
         return { contentType: metrics.contentType, body: await metrics.text() }
       },
-      '/syncz': () => ({ contentType: 'application/json', body: JSON.stringify(parts.progress()) }),
+      '/syncz': () => ({ contentType: 'application/json', body: JSON.stringify(parts.syncProgress()) }),
       '/build': () => ({ contentType: 'application/json', body: JSON.stringify({ name: 'ingress-ts' }) }),
     },
   })
@@ -56,13 +56,13 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 //
 // COMPAT: healthy means that the controller is not shutting down, nginx is running, and nginx has received the backends
 // at least once (ingress-nginx 1.15 checker.go). In addition, nginx must have a free connection, or it would answer
-// every request with 500. `push.whyNotServing` checks the backends and the free connection. If the TCP/UDP nginx is
+// every request with 500. `controlClient.whyNotServing` checks the backends and the free connection. If the TCP/UDP nginx is
 // needed, it must be serving too.
 export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'
   try {
-    return (await parts.push.whyNotServing()) ?? (await parts.streams.whyNotServing())
+    return (await parts.controlClient.whyNotServing()) ?? (await parts.streams.whyNotServing())
   } catch {
     return 'nginx does not answer'
   }

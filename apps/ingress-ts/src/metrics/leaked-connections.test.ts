@@ -14,15 +14,15 @@ const gauges = (writing, waiting) => ({ active: writing + waiting, reading: 0, w
 
 it('subtracts the leaked connections after a crash, until a new master starts', () => {
   const leak = create('  listen 80;\n  listen 127.0.0.1:8181 udp;')
-  expect(leak.apply(gauges(6, 5), 1)).toEqual(gauges(6, 5))
-  leak.measureAgain()
-  expect(leak.apply(gauges(6, 5), 1)).toEqual(gauges(2, 1))
-  expect(leak.apply(gauges(16, 5), 1)).toEqual(gauges(12, 1))
-  expect(leak.apply(gauges(6, 5), 2)).toEqual(gauges(6, 5))
+  expect(leak.subtractLeaked(gauges(6, 5), 1)).toEqual(gauges(6, 5))
+  leak.scheduleMeasurement()
+  expect(leak.subtractLeaked(gauges(6, 5), 1)).toEqual(gauges(2, 1))
+  expect(leak.subtractLeaked(gauges(16, 5), 1)).toEqual(gauges(12, 1))
+  expect(leak.subtractLeaked(gauges(6, 5), 2)).toEqual(gauges(6, 5))
 })
 
 it('subtracts nothing if the gauges match the TCP connections plus the UDP sessions', () => {
   const leak = create('  listen 80;\n  listen 53 udp reuseport;')
-  leak.measureAgain()
-  expect(leak.apply(gauges(4, 0), 1)).toEqual(gauges(4, 0))
+  leak.scheduleMeasurement()
+  expect(leak.subtractLeaked(gauges(4, 0), 1)).toEqual(gauges(4, 0))
 })

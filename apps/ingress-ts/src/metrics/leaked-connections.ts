@@ -2,38 +2,41 @@
 // subtracts the connections of a crashed worker; these are the "leaked" connections. After a crash, the gauges are
 // compared with the kernel's socket tables, and the difference is subtracted from then on.
 
-import { readText } from '@kubewire/daemon-kit/internal'
-import { listensOf } from '../nginx/busy-ports.ts'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
+import { parseListenDirectives } from '../nginx/busy-ports.ts'
 
 /** The connection gauges of nginx's `stub_status` page. */
-export type Gauges = Readonly<Record<'active' | 'reading' | 'writing' | 'waiting', number>>
+export type ConnectionGauges = Readonly<Record<'active' | 'reading' | 'writing' | 'waiting', number>>
 
 /** The correction for one nginx instance. */
 export interface LeakCorrection {
-  /** Makes the next `apply` measure the leak. Call it after a worker has crashed. */
-  measureAgain(): void
+  /** Makes the next `subtractLeaked` measure the leak. Call it after a worker has crashed. */
+  scheduleMeasurement(): void
   /** Returns the gauges that this master process has just reported, minus the leaked connections. */
-  apply(gauges: Gauges, masterPid: number | undefined): Gauges
+  subtractLeaked(gauges: ConnectionGauges, masterPid: number | undefined): ConnectionGauges
 }
 
-const noLeak: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
+const noLeak: ConnectionGauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
 
 /** Creates the correction for the nginx that runs `configFile`, whose `listen` directives identify its sockets. */
-export function createLeakCorrection(configFile: string, read: (path: string) => string = readText): LeakCorrection {
+export function createLeakCorrection(
+  configFile: string,
+  read: (path: string) => string = readTextOrEmpty,
+): LeakCorrection {
   let leaked = noLeak
   let previousMasterPid: number | undefined
   let isMeasurementDue = false
   return {
-    measureAgain: () => {
+    scheduleMeasurement: () => {
       isMeasurementDue = true
     },
-    apply: (gauges, masterPid) => {
+    subtractLeaked: (gauges, masterPid) => {
       // A new master process has fresh shared memory, so nothing has leaked.
       if (masterPid !== previousMasterPid) leaked = noLeak
-      if (isMeasurementDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
+      if (isMeasurementDue) leaked = estimateLeakPerGauge(gauges, countConnections(read(configFile), read))
       isMeasurementDue = false
       previousMasterPid = masterPid
-      const corrected = (name: keyof Gauges): number => Math.max(gauges[name] - leaked[name], 0)
+      const corrected = (name: keyof ConnectionGauges): number => Math.max(gauges[name] - leaked[name], 0)
       return {
         active: corrected('active'),
         reading: corrected('reading'),
@@ -49,7 +52,7 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
  * connection is reading, writing or waiting, so the leak is split in proportion to those gauges. The request that
  * fetched `stub_status` is itself one active, writing connection, so 1 is subtracted from those two gauges.
  */
-function leakedShare(gauges: Gauges, kernelConnections: number): Gauges {
+function estimateLeakPerGauge(gauges: ConnectionGauges, kernelConnections: number): ConnectionGauges {
   const clientConnections = gauges.active - 1
   const leakedConnections = clientConnections - kernelConnections
   if (leakedConnections <= 0) return noLeak
@@ -81,18 +84,18 @@ function parseSocket(line: string): KernelSocket {
 
 /** Counts the client connections and UDP sessions of the nginx with this configuration. Source: proc_net(5). */
 function countConnections(config: string, read: (path: string) => string): number {
-  const listens = listensOf(config)
+  const listens = parseListenDirectives(config)
   const socketsOf = (protocol: string): readonly KernelSocket[] =>
     `${read(`/proc/net/${protocol}`)}${read(`/proc/net/${protocol}6`)}`.split('\n').map(parseSocket)
-  // The `port` of a `listen` directive includes its protocol, as in `TCP 80`.
-  const ports = new Set(listens.map(({ port }) => port))
+  // The `protocolAndPort` of a `listen` directive includes its protocol, as in `TCP 80`.
+  const ports = new Set(listens.map(({ protocolAndPort }) => protocolAndPort))
   const accepted = socketsOf('tcp')
     .filter(({ localPort }) => ports.has(`TCP ${localPort}`))
     // A connection has inode 0 before it is accepted and after it is closed.
     .filter(({ state, inode }) => state !== listening && inode !== '0')
   // UDP clients share nginx's listening socket, but each session has its own connected socket to a backend, so those
   // are counted. A UDP listener on 127.0.0.1 is ignored: it is nginx's internal DNS server, not a proxied port.
-  const hasUdp = listens.some(({ port, host }) => port.startsWith('UDP') && host !== '127.0.0.1')
+  const hasUdp = listens.some(({ protocolAndPort, host }) => protocolAndPort.startsWith('UDP') && host !== '127.0.0.1')
   const sessions = hasUdp ? socketsOf('udp').filter(({ state }) => state === established) : []
   return accepted.length + sessions.length
 }

@@ -10,7 +10,7 @@ describe('the orphan_ingress gauge', () => {
     const metrics = createMetrics()
     const own = createControllerMetrics(metrics, labels, '1', 'nginx')
     let asked = 0
-    own.orphans(() => {
+    own.setOrphanIngresses(() => {
       asked++
       return [{ ...front, isOrphan: true }]
     })
@@ -24,9 +24,9 @@ describe('the orphan_ingress gauge', () => {
   it('drops the series of a deleted Ingress', async () => {
     const metrics = createMetrics()
     const own = createControllerMetrics(metrics, labels, '1', 'nginx')
-    own.orphans(() => [{ ...front, isOrphan: true }])
+    own.setOrphanIngresses(() => [{ ...front, isOrphan: true }])
     await metrics.text()
-    own.orphans(() => [])
+    own.setOrphanIngresses(() => [])
     expect(await metrics.text()).not.toContain('ingress="front"')
   })
 })

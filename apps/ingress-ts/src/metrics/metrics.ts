@@ -10,7 +10,7 @@ type Gauge = ReturnType<Metrics['gauge']>
 type Counter = ReturnType<Metrics['counter']>
 
 /** The two nginx instances: the one for HTTP, and the one for TCP and UDP. */
-type Nginx = 'http' | 'streams'
+type NginxInstanceKind = 'http' | 'streams'
 
 /** The labels that identify this controller. */
 export interface ControllerLabels {
@@ -22,47 +22,47 @@ export interface ControllerLabels {
 /** The functions that update the controller's metrics. `isAccepted` says whether nginx accepted the change. */
 export interface ControllerMetrics {
   /** Records a reload and whether it succeeded. `nginx` defaults to the HTTP instance. */
-  reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: Nginx): void
+  recordReload(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: NginxInstanceKind): void
   /** Records how many workers of earlier configurations still run, and how many have just been stopped. */
-  oldWorkers(running: number, stopped: number): void
+  recordOldWorkers(running: number, stopped: number): void
   /** Records that the desired configuration is active, whether or not that took a reload. */
-  accepted(nginx?: Nginx): void
+  recordConfigAccepted(nginx?: NginxInstanceKind): void
   /** Sets the hash of the running configuration. */
-  configHash(hash: number): void
+  setConfigHash(hash: number): void
   /** Records the result of sending nginx one kind of data that changes without a reload, such as `backends`. */
-  pushed(kind: string, isAccepted: boolean): void
+  recordPush(kind: string, isAccepted: boolean): void
   /** Sets the ConfigMap keys whose values are not applied. */
-  rejectedSettings(keys: readonly string[]): void
+  setRejectedSettings(keys: readonly string[]): void
   /** Records one check of an Ingress by the admission webhook. */
-  admission(outcome: 'success' | 'error', namespace: string, ingress: string, cost: AdmissionCost): void
+  recordAdmission(outcome: 'success' | 'error', namespace: string, ingress: string, cost: AdmissionCost): void
   /**
    * Removes the webhook's counters for Ingresses that are not served and were last checked five minutes ago or more.
    */
-  forgetChecks(isServed: (key: ObjectKey) => boolean): void
+  pruneAdmissionCounters(isServed: (key: ObjectKey) => boolean): void
   /** Records whether this replica holds the Lease with this name. */
   isLeader(name: string, isLeader: boolean): void
   /**
    * Sets `orphan_ingress`. `list` is called at the next scrape, because with thousands of Ingresses it costs more than
    * applying a change.
    */
-  orphans(list: () => readonly Orphan[]): void
+  setOrphanIngresses(list: () => readonly OrphanIngressSeries[]): void
   /** Replaces the expiry times and details of the served certificates. */
-  certificates(list: readonly CertificateDetails[]): void
+  setCertificates(list: readonly CertificateDetails[]): void
   /** Sets the Ingresses that are quarantined, that is, excluded because `nginx -t` fails with them. */
-  quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
+  setQuarantinedIngresses(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
 }
 
 /** The cost of one admission request. */
 export interface AdmissionCost {
   /** The number of Ingresses that the new one was checked against. */
-  readonly ingresses: number
+  readonly ingressCount: number
   readonly checkSeconds: number
   readonly totalSeconds: number
   readonly configBytes: number
 }
 
 /** One series of `orphan_ingress`: whether a path of the Ingress lacks its Service, or lacks endpoints. */
-export interface Orphan {
+export interface OrphanIngressSeries {
   readonly namespace: string
   readonly ingress: string
   readonly type: 'no-service' | 'no-endpoint'
@@ -85,7 +85,7 @@ export interface CertificateDetails {
 
 const prefix = 'nginx_ingress_controller_'
 /** How long the webhook's counters are kept for an Ingress that is not served, so that a scrape sees its rejection. */
-const keepChecksMs = 300_000
+const keepAdmissionCountersMs = 300_000
 const commonLabelNames = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
 /** Registers the metrics. `className` is the value of the `class` label on the certificate metrics. */
@@ -95,9 +95,9 @@ export function createControllerMetrics(
   version: string,
   className: string,
 ): ControllerMetrics {
-  const series = registerSeries(metrics)
-  const { hash, build, lastReloadSuccessful, lastReloadTime, reloads, reloadErrors, reloadReasons } = series
-  const { checks, cost, leader, setOrphans, setQuarantined, setExpiryTimes, setCertificateInfo } = series
+  const registeredMetrics = registerControllerMetrics(metrics)
+  const { hash, build, lastReloadSuccessful, lastReloadTime, reloads, reloadErrors, reloadReasons } = registeredMetrics
+  const { checks, cost, leader, setOrphans, setQuarantined, setExpiryTimes, setCertificateInfo } = registeredMetrics
   build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
   // Adding 0 makes the counters appear before the first reload.
   reloads.inc({ ...labels }, 0)
@@ -107,7 +107,7 @@ export function createControllerMetrics(
     help: 'Whether nginx rejected the last update of this kind of data (backends, routes, servers).',
     labelNames: [...commonLabelNames, 'kind'],
   })
-  const setRejectedSettings = lazyGauge(
+  const setRejectedSettings = registerLazyGauge(
     metrics,
     'rejected_setting',
     'ConfigMap keys whose value is invalid or rejected by nginx.',
@@ -116,60 +116,60 @@ export function createControllerMetrics(
   // `config_last_reload_successful` is 1 only if both nginx instances are up to date, so that one's success cannot hide
   // the other's failure.
   const isCurrent = { http: true, streams: true }
-  const setCurrent = (nginx: Nginx, isAccepted: boolean): void => {
+  const setCurrent = (nginx: NginxInstanceKind, isAccepted: boolean): void => {
     isCurrent[nginx] = isAccepted
     lastReloadSuccessful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
   }
   // When the webhook last checked each Ingress.
   const lastCheckMs = new Map<ObjectKey, number>()
   return {
-    forgetChecks: (isServed) => {
+    pruneAdmissionCounters: (isServed) => {
       for (const [key, atMs] of lastCheckMs) {
-        if (isServed(key) || systemClock.nowMs() - atMs < keepChecksMs) continue
+        if (isServed(key) || systemClock.nowMs() - atMs < keepAdmissionCountersMs) continue
         const [namespace = '', ingress = ''] = key.split('/')
         for (const counter of Object.values(checks)) counter.remove({ ...labels, namespace, ingress })
         lastCheckMs.delete(key)
       }
     },
-    pushed: (kind, isAccepted) => pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
-    rejectedSettings: (keys) =>
+    recordPush: (kind, isAccepted) => pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
+    setRejectedSettings: (keys) =>
       setRejectedSettings(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
-    reloaded: (isAccepted, causes, nginx = 'http') => {
+    recordReload: (isAccepted, causes, nginx = 'http') => {
       setCurrent(nginx, isAccepted)
       if (!isAccepted) return reloadErrors.inc({ ...labels })
       for (const reason of new Set(causes)) reloadReasons.inc({ ...labels, reason })
       lastReloadTime.set({ ...labels }, Math.floor(Date.now() / 1000))
       reloads.inc({ ...labels })
     },
-    oldWorkers: (running, stopped) => {
-      series.oldWorkers.set({ ...labels }, running)
-      series.stoppedWorkers.inc({ ...labels }, stopped)
+    recordOldWorkers: (running, stopped) => {
+      registeredMetrics.oldWorkers.set({ ...labels }, running)
+      registeredMetrics.stoppedWorkers.inc({ ...labels }, stopped)
     },
-    accepted: (nginx = 'http') => setCurrent(nginx, true),
-    configHash: (value) => hash.set({ ...labels }, value),
-    admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
+    recordConfigAccepted: (nginx = 'http') => setCurrent(nginx, true),
+    setConfigHash: (value) => hash.set({ ...labels }, value),
+    recordAdmission: (outcome, namespace, ingress, { ingressCount, checkSeconds, totalSeconds, configBytes }) => {
       lastCheckMs.set(objectKey(namespace, ingress), systemClock.nowMs())
       checks[outcome].inc({ ...labels, namespace, ingress })
       // ingress-nginx has separate metrics for rendering nginx.conf and for testing it. This webhook makes one check,
       // and never runs `nginx -t` (CVE-2025-1974), so both sets of metrics get the same values.
-      cost.testedIngresses.set({ ...labels }, ingresses)
-      cost.renderedIngresses.set({ ...labels }, ingresses)
+      cost.testedIngresses.set({ ...labels }, ingressCount)
+      cost.renderedIngresses.set({ ...labels }, ingressCount)
       cost.testedSeconds.set({ ...labels }, checkSeconds)
       cost.renderedSeconds.set({ ...labels }, checkSeconds)
       cost.totalSeconds.set({ ...labels }, totalSeconds)
       for (const gauge of cost.configSizes) gauge.set({ ...labels }, configBytes)
     },
     isLeader: (name, isLeader) => leader.set({ ...labels, name }, isLeader ? 1 : 0),
-    orphans: (list) =>
+    setOrphanIngresses: (list) =>
       setOrphans(() =>
         list().map(({ isOrphan, ...objectLabels }) => ({
           labels: { ...labels, ...objectLabels },
           value: isOrphan ? 1 : 0,
         })),
       ),
-    quarantined: (list) =>
+    setQuarantinedIngresses: (list) =>
       setQuarantined(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
-    certificates: (list) => {
+    setCertificates: (list) => {
       setExpiryTimes(() =>
         list.map((details) => ({
           labels: certificateLabels(details, className),
@@ -201,7 +201,7 @@ type Labels = { readonly [name: string]: string }
 /** Replaces all series of a gauge. `list` is not called until the next scrape. */
 type LazyGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
 
-function lazyGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): LazyGauge {
+function registerLazyGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): LazyGauge {
   let pendingList: Parameters<LazyGauge>[0] | undefined
   metrics.gauge({
     name: prefix + name,
@@ -220,7 +220,7 @@ function lazyGauge(metrics: Metrics, name: string, help: string, labelNames: rea
 }
 
 /** Registers most of the metrics. `createControllerMetrics` adds `data_push_failing` and `rejected_setting`. */
-function registerSeries(metrics: Metrics) {
+function registerControllerMetrics(metrics: Metrics) {
   const gauge = (name: string, help: string, extraLabelNames: readonly string[] = []): Gauge =>
     metrics.gauge({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })
   const counter = (name: string, help: string, extraLabelNames: readonly string[] = []): Counter =>
@@ -242,7 +242,7 @@ function registerSeries(metrics: Metrics) {
   const reloads = counter('success', 'Cumulative number of Ingress controller reload operations')
   const reloadErrors = counter('errors', 'Cumulative number of Ingress controller errors during reload operations')
   const reloadReasons = counter('reload_reasons', 'Reloads by cause.', ['reason'])
-  const checks = {
+  const admissionCounters = {
     success: counter('check_success', 'Cumulative number of Ingress controller syntax check operations', [
       'namespace',
       'ingress',
@@ -252,38 +252,37 @@ function registerSeries(metrics: Metrics) {
       'ingress',
     ]),
   }
-  const cost = registerAdmissionCost(metrics, gauge)
+  const admissionCostGauges = registerAdmissionCost(metrics, gauge)
   const leader = gauge(
     'leader_election_status',
     'Gauge reporting status of the leader election, 0 indicates follower, 1 indicates leader.',
     ['name'],
   )
-  const setOrphans = lazyGauge(
+  const setOrphans = registerLazyGauge(
     metrics,
     'orphan_ingress',
     'Gauge reporting status of ingress orphanity, 1 indicates orphaned ingress.',
     [...commonLabelNames, 'namespace', 'ingress', 'type'],
   )
-  const setQuarantined = lazyGauge(
+  const setQuarantined = registerLazyGauge(
     metrics,
     'quarantined_ingress',
     'Ingresses that are quarantined because nginx rejects their configuration.',
     [...commonLabelNames, 'namespace', 'ingress'],
   )
   const certificateLabelNames = ['class', 'host', 'namespace', 'secret_name', 'identifier']
-  const setExpiryTimes = lazyGauge(
+  const setExpiryTimes = registerLazyGauge(
     metrics,
     'ssl_expire_time_seconds',
     'Number of seconds since 1970 to the SSL Certificate expire.',
     certificateLabelNames,
   )
-  const setCertificateInfo = lazyGauge(metrics, 'ssl_certificate_info', 'Hold all labels associated to a certificate', [
-    ...certificateLabelNames,
-    'issuer_common_name',
-    'issuer_organization',
-    'serial_number',
-    'public_key_algorithm',
-  ])
+  const setCertificateInfo = registerLazyGauge(
+    metrics,
+    'ssl_certificate_info',
+    'Hold all labels associated to a certificate',
+    [...certificateLabelNames, 'issuer_common_name', 'issuer_organization', 'serial_number', 'public_key_algorithm'],
+  )
   return {
     hash,
     build,
@@ -292,8 +291,8 @@ function registerSeries(metrics: Metrics) {
     reloads,
     reloadErrors,
     reloadReasons,
-    checks,
-    cost,
+    checks: admissionCounters,
+    cost: admissionCostGauges,
     leader,
     setOrphans,
     setQuarantined,

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { createStatusSum, readStatus } from './nginx-metrics.ts'
+import { createStubStatusAggregator, parseStubStatus } from './nginx-metrics.ts'
 
 it('readStatus parses the stub_status page, and returns undefined for other text', () => {
   const page = `Active connections: 3 \nserver accepts handled requests\n 10 9 25 \nReading: 0 Writing: 1 Waiting: 2 \n`
-  expect(readStatus(page)).toEqual({
+  expect(parseStubStatus(page)).toEqual({
     active: 3,
     accepted: 10,
     handled: 9,
@@ -12,11 +12,11 @@ it('readStatus parses the stub_status page, and returns undefined for other text
     writing: 1,
     waiting: 2,
   })
-  expect(readStatus('something else')).toBeUndefined()
+  expect(parseStubStatus('something else')).toBeUndefined()
 })
 
 it('sums both nginx instances, and no counter decreases when one exits or restarts', () => {
-  const sum = createStatusSum()
+  const sum = createStubStatusAggregator()
   const status = (count) => ({
     active: 1,
     reading: 0,

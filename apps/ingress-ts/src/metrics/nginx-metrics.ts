@@ -4,17 +4,17 @@
 
 import { readdirSync } from 'node:fs'
 import type { Metrics } from '@kubewire/daemon-kit'
-import { readText } from '@kubewire/daemon-kit/internal'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import type { LeakCorrection } from './leaked-connections.ts'
 import type { ControllerLabels } from './metrics.ts'
 
 /** The sources of the metrics of one nginx instance. */
-export interface NginxSources {
+export interface NginxMetricSource {
   /** Returns the text of the status page. If nginx is not running, it rejects or returns an empty string. */
-  readonly status: () => Promise<string>
+  readonly fetchStubStatus: () => Promise<string>
   readonly masterPid: () => number | undefined
   /** nginx keeps counting the connections of a crashed worker as open. This subtracts them from the gauges. */
-  readonly leak?: LeakCorrection
+  readonly leakCorrection?: LeakCorrection
 }
 
 type Gauge = ReturnType<Metrics['gauge']>
@@ -26,11 +26,11 @@ const prefix = 'nginx_ingress_controller_nginx_process_'
 export function registerNginxMetrics(
   metrics: Metrics,
   labels: ControllerLabels,
-  sources: readonly NginxSources[],
+  sources: readonly NginxMetricSource[],
   beforeReading: () => void = () => {},
 ): void {
   const labelNames = Object.keys(labels)
-  const sumStatuses = createStatusSum()
+  const sumStatuses = createStubStatusAggregator()
   const collect = singleFlight(async () => {
     beforeReading()
     const status = sumStatuses(await Promise.all(sources.map(fetchStatus)))
@@ -66,15 +66,23 @@ export function registerNginxMetrics(
   registerProcessMetrics(metrics, labels, sources)
 }
 
-async function fetchStatus({ status, masterPid, leak }: NginxSources): Promise<Status | undefined> {
-  const parsed = await status().then(readStatus, () => undefined)
-  return parsed && { ...parsed, ...leak?.apply(parsed, masterPid()) }
+async function fetchStatus({
+  fetchStubStatus,
+  masterPid,
+  leakCorrection,
+}: NginxMetricSource): Promise<StubStatus | undefined> {
+  const parsed = await fetchStubStatus().then(parseStubStatus, () => undefined)
+  return parsed && { ...parsed, ...leakCorrection?.subtractLeaked(parsed, masterPid()) }
 }
 
-function registerProcessMetrics(metrics: Metrics, labels: ControllerLabels, sources: readonly NginxSources[]): void {
+function registerProcessMetrics(
+  metrics: Metrics,
+  labels: ControllerLabels,
+  sources: readonly NginxMetricSource[],
+): void {
   const labelNames = Object.keys(labels)
   const collect = singleFlight(async () => {
-    const usage = processUsage(sources.flatMap((item) => item.masterPid() ?? []))
+    const usage = readProcessUsage(sources.flatMap((item) => item.masterPid() ?? []))
     count.set({ ...labels }, usage.count)
     resident.set({ ...labels }, usage.residentBytes)
     virtual.set({ ...labels }, usage.virtualBytes)
@@ -119,10 +127,12 @@ function singleFlight(read: () => Promise<void>): () => Promise<void> {
  * summed counters never decrease, even if an instance exits or restarts. An instance that did not respond is passed as
  * `undefined`. If none responded, the result is `undefined` too.
  */
-export function createStatusSum(): (statuses: readonly (Status | undefined)[]) => Status | undefined {
+export function createStubStatusAggregator(): (
+  statuses: readonly (StubStatus | undefined)[],
+) => StubStatus | undefined {
   const totals = { accepted: 0, handled: 0, requests: 0 }
   // The latest status of each instance. Only the increase since then is added to the totals.
-  const last: (Status | undefined)[] = []
+  const last: (StubStatus | undefined)[] = []
   return (statuses) => {
     if (statuses.every((status) => status === undefined)) return undefined
     const gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
@@ -141,7 +151,7 @@ export function createStatusSum(): (statuses: readonly (Status | undefined)[]) =
 }
 
 /** Parses nginx's `stub_status` page. Returns `undefined` for any other text. */
-export function readStatus(text: string): Status | undefined {
+export function parseStubStatus(text: string): StubStatus | undefined {
   const numbers =
     /Active connections: (\d+)[\s\S]*?requests\s+(\d+) (\d+) (\d+)\s+Reading: (\d+) Writing: (\d+) Waiting: (\d+)/.exec(
       text,
@@ -153,7 +163,7 @@ export function readStatus(text: string): Status | undefined {
   return { active, accepted, handled, requests, reading, writing, waiting }
 }
 
-type Status = Readonly<
+type StubStatus = Readonly<
   Record<'active' | 'accepted' | 'handled' | 'requests' | 'reading' | 'writing' | 'waiting', number>
 >
 
@@ -173,10 +183,10 @@ const ticksPerSecond = 100
 const pageBytes = 4096
 
 // Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).
-function processUsage(masters: readonly number[]): ProcessUsage {
-  const stats = masters.length === 0 ? [] : processTreeStats(masters)
+function readProcessUsage(masters: readonly number[]): ProcessUsage {
+  const stats = masters.length === 0 ? [] : readProcessTreeStats(masters)
   const sum = (read: (item: ProcessStat) => number): number => stats.reduce((total, item) => total + read(item), 0)
-  const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)
+  const bootSeconds = Number(/^btime (\d+)/m.exec(readTextOrEmpty('/proc/stat'))?.[1] ?? 0)
   return {
     count: stats.length,
     cpuSeconds: sum((item) => item.cpuTicks) / ticksPerSecond,
@@ -190,7 +200,7 @@ function processUsage(masters: readonly number[]): ProcessUsage {
 }
 
 interface ProcessStat {
-  readonly parent: number
+  readonly parentPid: number
   readonly cpuTicks: number
   readonly startTicks: number
   readonly virtualBytes: number
@@ -199,25 +209,25 @@ interface ProcessStat {
   readonly writeBytes: number
 }
 
-function processTreeStats(masters: readonly number[]): readonly ProcessStat[] {
+function readProcessTreeStats(masters: readonly number[]): readonly ProcessStat[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
   return pids.flatMap((pid) => {
-    const stat = statOf(pid)
+    const stat = readProcessStat(pid)
     if (stat === undefined) return []
-    return masters.includes(stat.parent) || masters.includes(Number(pid)) ? [stat] : []
+    return masters.includes(stat.parentPid) || masters.includes(Number(pid)) ? [stat] : []
   })
 }
 
-function statOf(pid: string): ProcessStat | undefined {
-  const text = readText(`/proc/${pid}/stat`)
+function readProcessStat(pid: string): ProcessStat | undefined {
+  const text = readTextOrEmpty(`/proc/${pid}/stat`)
   if (text === '') return undefined
   // The command name in parentheses may contain spaces, so split after it. `field` takes the field numbers of proc(5),
   // in which the first field after the name is number 3.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const field = (at: number): number => Number(fields[at - 3] ?? 0)
-  const io = readText(`/proc/${pid}/io`)
+  const io = readTextOrEmpty(`/proc/${pid}/io`)
   return {
-    parent: field(4),
+    parentPid: field(4),
     // User time plus system time.
     cpuTicks: field(14) + field(15),
     startTicks: field(22),

@@ -7,8 +7,8 @@ const defaults: RequestMetricsOptions = {
   labels,
   perHost: true,
   perUndefinedHost: false,
-  statusClasses: false,
-  excluded: [],
+  reportsStatusClasses: false,
+  excludedMetrics: [],
   timeBuckets: [0.1, 1],
   lengthBuckets: [10, 100],
   sizeBuckets: [10, 1000],
@@ -41,7 +41,7 @@ async function exposition(
   const metrics = createMetrics()
   const requests = createRequestMetrics(metrics, { ...defaults, ...options })
   requests.setKnownHosts(new Set(['tea.example.org', '*.wild.example.org']))
-  requests.take(rows)
+  requests.consumeBatch(rows)
   return metrics.text()
 }
 
@@ -116,13 +116,19 @@ describe('request metrics', () => {
     ],
     [
       'label status 404 as 4xx with statusClasses',
-      { statusClasses: true },
+      { reportsStatusClasses: true },
       row('tea.example.org', '404'),
       /status="4xx"/,
       true,
     ],
     ['have no host label if perHost is off', { perHost: false }, row('tea.example.org', '200'), /host="/, false],
-    ['omit an excluded metric', { excluded: ['response_size'] }, row('tea.example.org', '200'), /response_size/, false],
+    [
+      'omit an excluded metric',
+      { excludedMetrics: ['response_size'] },
+      row('tea.example.org', '200'),
+      /response_size/,
+      false,
+    ],
     [
       'export durations as histograms in seconds',
       {},
@@ -139,8 +145,8 @@ describe('request metrics', () => {
     const metrics = createMetrics()
     const requests = createRequestMetrics(metrics, defaults)
     requests.setKnownHosts(new Set(['tea.example.org']))
-    requests.take([row('tea.example.org', '200')])
-    requests.sweep(() => false)
+    requests.consumeBatch([row('tea.example.org', '200')])
+    requests.removeObsoleteSeries(() => false)
     expect(await metrics.text()).not.toContain('ingress="tea"')
   })
 })

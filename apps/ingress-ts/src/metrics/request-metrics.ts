@@ -5,7 +5,7 @@
 import type { Metrics } from '@kubewire/daemon-kit'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
-import { createSeriesTable, type MetricColumn, type SeriesLabels } from './series-table.ts'
+import { createSeriesTable, type RequestMetricDefinition, type SeriesLabels } from './series-table.ts'
 
 /** The settings of the request metrics, which come from the controller's flags. */
 export interface RequestMetricsOptions {
@@ -15,9 +15,9 @@ export interface RequestMetricsOptions {
   /** Whether to count requests for hosts that no Ingress or route defines. */
   readonly perUndefinedHost: boolean
   /** Whether the `status` label is a class such as `2xx` instead of a code. */
-  readonly statusClasses: boolean
+  readonly reportsStatusClasses: boolean
   /** The names of the metrics to omit, with or without the prefix `nginx_ingress_controller_`. */
-  readonly excluded: readonly string[]
+  readonly excludedMetrics: readonly string[]
   readonly timeBuckets: readonly number[]
   readonly lengthBuckets: readonly number[]
   readonly sizeBuckets: readonly number[]
@@ -28,7 +28,7 @@ export interface RequestMetrics {
    * Counts one batch from lua/kubewire/metrics.lua. A row is a flat array for requests that have the same labels. It
    * starts with the eight labels (see `labelsOf`), followed by seven values for each request (see `valueIndex`).
    */
-  take(batch: readonly (readonly (string | number)[])[]): void
+  consumeBatch(batch: readonly (readonly (string | number)[])[]): void
   /**
    * Sets the hosts that Ingresses and Gateway API routes define, including wildcards. With `perHost`, a request that
    * matches none of them is counted only if `perUndefinedHost` is set.
@@ -38,7 +38,7 @@ export interface RequestMetrics {
    * Removes obsolete series. `isServed` reports whether the Ingress, path and backend of a series still exist. Unless
    * `perUndefinedHost` is set, the series of hosts that are no longer known are removed too.
    */
-  sweep(isServed: (labels: SeriesLabels) => boolean): void
+  removeObsoleteSeries(isServed: (labels: SeriesLabels) => boolean): void
 }
 
 type KnownHosts = Pick<ReadonlySet<string>, 'has'>
@@ -47,14 +47,14 @@ type KnownHosts = Pick<ReadonlySet<string>, 'has'>
  * The allowed values of the `method` label. nginx accepts any method, so clients could otherwise create unlimited
  * series.
  */
-const methods: ReadonlySet<string> = new Set(
+const allowedMethodLabels: ReadonlySet<string> = new Set(
   'GET HEAD POST PUT PATCH DELETE CONNECT OPTIONS TRACE COPY LOCK MKCOL MOVE PROPFIND PROPPATCH REPORT SEARCH UNLOCK'.split(
     ' ',
   ),
 )
 
 const labelCount = 8
-const valueCount = 7
+const valuesPerRequest = 7
 /** The position of each of a request's values. Position 5 is unused; workers of an older release send a value there. */
 const valueIndex = {
   requestLength: 0,
@@ -71,13 +71,18 @@ const prefix = 'nginx_ingress_controller_'
 export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOptions): RequestMetrics {
   const names = ['status', 'method', 'path', 'namespace', 'ingress', 'service', 'canary']
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
-  const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
+  const excluded = new Set(options.excludedMetrics.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
   // The table's "row" is the values of one request, and not a row of a batch.
-  const histogram = (name: string, value: ValueName, buckets: readonly number[], help: string): MetricColumn => ({
+  const histogram = (
+    name: string,
+    value: ValueName,
+    buckets: readonly number[],
+    help: string,
+  ): RequestMetricDefinition => ({
     name,
     help,
-    histogram: { buckets, indexInRow: valueIndex[value] },
+    histogram: { buckets, measurementIndex: valueIndex[value] },
   })
   // The table stores the series of all metrics together. Each metric is one of its columns.
   const columns = [
@@ -119,15 +124,15 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
     .map((column) => ({ ...column, name: prefix + column.name }))
   const table = createSeriesTable(metrics, labelNames, columns)
   let hosts: KnownHosts = new Set()
-  const values = new Float64Array(valueCount)
+  const values = new Float64Array(valuesPerRequest)
   return {
-    take: (batch) => {
+    consumeBatch: (batch) => {
       for (const row of batch) {
         const labels = labelsOf(row, options, hosts)
         if (labels === undefined) continue
         const observe = table.observerOf(labels)
-        for (let requestStart = labelCount; requestStart < row.length; requestStart += valueCount) {
-          for (let at = 0; at < valueCount; at++) values[at] = numberOf(row[requestStart + at])
+        for (let requestStart = labelCount; requestStart < row.length; requestStart += valuesPerRequest) {
+          for (let at = 0; at < valuesPerRequest; at++) values[at] = parseLastNumber(row[requestStart + at])
           observe(values)
         }
       }
@@ -135,8 +140,8 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
     setKnownHosts: (known) => {
       hosts = known
     },
-    sweep: (isServed) =>
-      table.keep((labels) => {
+    removeObsoleteSeries: (isServed) =>
+      table.retainSeries((labels) => {
         const { ingress, host } = labels
         const isHostKept = host === undefined || options.perUndefinedHost || hosts.has(host)
         // Requests that matched no Ingress have an empty `ingress` label, and their series are kept.
@@ -149,7 +154,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
  * Parses an nginx variable such as `$upstream_response_time`, which has a number or a dash for each attempt. Returns
  * the last number, or -1 if there is none. The histograms ignore negative values.
  */
-function numberOf(value: string | number = '-'): number {
+function parseLastNumber(value: string | number = '-'): number {
   if (typeof value === 'number') return value
   if (value === '-' || value === '') return -1
   const number = Number(value)
@@ -170,8 +175,8 @@ function labelsOf(
   if (hostLabel === undefined) return undefined
   return {
     ...options.labels,
-    status: options.statusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
-    method: methods.has(method ?? '') ? (method ?? '') : 'invalid_method',
+    status: options.reportsStatusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
+    method: allowedMethodLabels.has(method ?? '') ? (method ?? '') : 'invalid_method',
     // COMPAT: a request that matched no Ingress has an empty `path` label, although the built-in `/` location served
     // it. Source: `getIngressInformation` in the template code of ingress-nginx.
     path: ingress === '' ? '' : (path ?? ''),

@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises'
 import { afterEach, expect, it, vi } from 'vitest'
-import { createLookUp } from './look-up.ts'
+import { createHostLookup } from './look-up.ts'
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -10,15 +10,19 @@ it.each([
   [
     'continues with the next search domain after a SERVFAIL',
     'sso.svc.example',
-    { addresses: ['192.0.2.7'], hasFailed: false },
+    { addresses: ['192.0.2.7'], hasNameServerFailed: false },
   ],
-  ['sets hasFailed if a name server failed and no name has an address', 'other', { addresses: [], hasFailed: true }],
+  [
+    'sets hasFailed if a name server failed and no name has an address',
+    'other',
+    { addresses: [], hasNameServerFailed: true },
+  ],
 ])('a lookup %s', async (_, known, answer) => {
   vi.spyOn(Resolver.prototype, 'resolve4').mockImplementation(async (name) => {
     if (name.replace(/\.$/, '') === known) return [{ address: '192.0.2.7', ttl: 5 }]
     throw Object.assign(new Error(name), { code: name.includes('broken') ? 'ESERVFAIL' : 'ENOTFOUND' })
   })
-  expect(await createLookUp(search)('sso', false)).toMatchObject(answer)
+  expect(await createHostLookup(search)('sso', false)).toMatchObject(answer)
 })
 
 it.each([
@@ -28,5 +32,5 @@ it.each([
   vi.spyOn(Resolver.prototype, 'resolve4').mockImplementation(async (name) => [
     { address: name.includes('example') ? '10.96.0.7' : '192.0.2.1', ttl: 5 },
   ])
-  expect((await createLookUp(search)('sso.test', isAbsoluteFirst)).addresses).toEqual([address])
+  expect((await createHostLookup(search)('sso.test', isAbsoluteFirst)).addresses).toEqual([address])
 })

@@ -1,11 +1,11 @@
 // A caching DNS resolver for the host names of ExternalName Services, mirrors, auth URLs and TCP/UDP targets. It has
-// two modes: names passed to `follow` are refreshed in the background, and names that nginx asks the controller for are
-// looked up on demand (`query`). A cache entry has at most one lookup in flight, lasts for its TTL (limited to between
+// two modes: names passed to `keepResolved` are refreshed in the background, and names that nginx asks the controller for are
+// looked up on demand (`resolveOnDemand`). A cache entry has at most one lookup in flight, lasts for its TTL (limited to between
 // 1 s and 5 min), and keeps its last addresses while the name servers fail.
 
 import { type Clock, systemClock } from '@kubewire/daemon-kit'
 import type { DestinationQuery } from '@kubewire/nginx-gen/internal'
-import type { LookUp } from './look-up.ts'
+import type { HostLookup } from './look-up.ts'
 
 /** The addresses of a name, and their remaining TTL. */
 export interface ResolvedName {
@@ -15,27 +15,27 @@ export interface ResolvedName {
 
 /** Keeps the names of ExternalName Services resolved, and looks up other names on demand. */
 export interface NameResolver {
-  /** Returns the last known addresses of a name passed to `follow`, without starting a lookup. */
-  resolve(name: string): readonly string[]
+  /** Returns the last known addresses of a name passed to `keepResolved`, without starting a lookup. */
+  cachedAddresses(name: string): readonly string[]
   /**
    * Replaces the set of names to refresh whenever their TTL expires. Resolves when the newly added names have been
    * looked up, but after two seconds at the latest.
    */
-  follow(names: Iterable<string>): Promise<void>
+  keepResolved(names: Iterable<string>): Promise<void>
   /**
-   * Resolves a name that nginx has queried. The query has the `host`, its `use` (`endpoint`, `mirror` or `auth`), and
+   * Resolves a name that nginx has queried. The query has the `host`, its `purpose` (`endpoint`, `mirror` or `auth`), and
    * the `namespace` of the object that names it. Expired addresses are returned if a refresh is slow or cannot start.
    * Returns `undefined` if a lookup is needed, that namespace has too many in flight, and no addresses are cached.
    */
-  query(query: DestinationQuery): Promise<ResolvedName | undefined>
+  resolveOnDemand(resolveOnDemand: DestinationQuery): Promise<ResolvedName | undefined>
   close(): void
 }
 
-interface Entry {
+interface DnsCacheEntry {
   addresses: readonly string[]
   expiresMs: number
   /** The lookup in flight, if any. */
-  lookup: Promise<void> | undefined
+  pendingLookup: Promise<void> | undefined
 }
 
 /**
@@ -43,42 +43,42 @@ interface Entry {
  * client's `Host` header.
  */
 interface NamespaceCache {
-  readonly entries: Map<string, Entry>
-  inFlight: number
+  readonly entries: Map<string, DnsCacheEntry>
+  lookupsInFlight: number
 }
 
 const maxNamesPerNamespace = 1000
 const maxLookupsPerNamespace = 100
 const maxTtlSeconds = 300
-/** How long `follow` waits for the first lookups of new names. */
-const followWaitMs = 2000
+/** How long `keepResolved` waits for the first lookups of new names. */
+const firstLookupWaitMs = 2000
 /** How long a query waits for a refresh before it is answered with the expired addresses. */
 const refreshWaitMs = 500
 /** How long an on-demand name stays in the cache after it has expired. */
 const keepExpiredMs = 600_000
 
-/** Creates a resolver. `onChange` is called when the addresses of a name passed to `follow` change. */
+/** Creates a resolver. `onChange` is called when the addresses of a name passed to `keepResolved` change. */
 export function createNameResolver(
-  lookUp: LookUp,
+  lookUp: HostLookup,
   onChange: (name: string) => void,
   clock: Clock = systemClock,
 ): NameResolver {
-  // The names passed to `follow`.
-  const followed = new Map<string, Entry & { readonly stopRefreshing: AbortController }>()
-  const caches = new Map<string, NamespaceCache>()
+  // The names passed to `keepResolved`.
+  const backgroundEntries = new Map<string, DnsCacheEntry & { readonly stopRefreshing: AbortController }>()
+  const onDemandCaches = new Map<string, NamespaceCache>()
   const closing = new AbortController()
   // Starts a lookup for the entry, or joins the one in flight. With `isAbsoluteFirst`, the name is tried as it is
   // before the search list of resolv.conf is applied.
-  const refresh = (entry: Entry, host: string, { isAbsoluteFirst = false } = {}): Promise<void> => {
-    entry.lookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasFailed }) => {
+  const refresh = (entry: DnsCacheEntry, host: string, { isAbsoluteFirst = false } = {}): Promise<void> => {
+    entry.pendingLookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasNameServerFailed }) => {
       // Keep the last known addresses if the name servers failed.
-      if (!hasFailed || entry.addresses.length === 0) entry.addresses = addresses
+      if (!hasNameServerFailed || entry.addresses.length === 0) entry.addresses = addresses
       entry.expiresMs = clock.nowMs() + 1000 * Math.min(Math.max(ttlSeconds, 1), maxTtlSeconds)
-      entry.lookup = undefined
+      entry.pendingLookup = undefined
     })
-    return entry.lookup
+    return entry.pendingLookup
   }
-  const keepFresh = async (name: string, entry: Entry, signal: AbortSignal): Promise<void> => {
+  const refreshUntilAborted = async (name: string, entry: DnsCacheEntry, signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       const before = entry.addresses.join()
       await refresh(entry, name)
@@ -91,56 +91,56 @@ export function createNameResolver(
     await Promise.race([work, clock.sleep(limitMs, done.signal)])
     done.abort()
   }
-  const forgetUnused = async (): Promise<void> => {
+  const evictExpiredPeriodically = async (): Promise<void> => {
     while (!closing.signal.aborted) {
       await clock.sleep(60_000, closing.signal)
-      for (const [namespace, { entries }] of caches) {
-        for (const [key, { expiresMs, lookup }] of entries)
-          if (lookup === undefined && expiresMs + keepExpiredMs < clock.nowMs()) entries.delete(key)
-        if (entries.size === 0) caches.delete(namespace)
+      for (const [namespace, { entries }] of onDemandCaches) {
+        for (const [key, { expiresMs, pendingLookup }] of entries)
+          if (pendingLookup === undefined && expiresMs + keepExpiredMs < clock.nowMs()) entries.delete(key)
+        if (entries.size === 0) onDemandCaches.delete(namespace)
       }
     }
   }
-  void forgetUnused()
+  void evictExpiredPeriodically()
   return {
-    resolve: (name) => followed.get(name)?.addresses ?? [],
-    follow: async (names) => {
+    cachedAddresses: (name) => backgroundEntries.get(name)?.addresses ?? [],
+    keepResolved: async (names) => {
       const wanted = new Set(names)
-      for (const [name, { stopRefreshing }] of followed) {
+      for (const [name, { stopRefreshing }] of backgroundEntries) {
         if (wanted.has(name)) continue
         stopRefreshing.abort()
-        followed.delete(name)
+        backgroundEntries.delete(name)
       }
-      const newNames = [...wanted].filter((name) => !followed.has(name))
+      const newNames = [...wanted].filter((name) => !backgroundEntries.has(name))
       const lookups = newNames.map((name) => {
         const entry = { ...newEntry(), stopRefreshing: new AbortController() }
-        followed.set(name, entry)
-        // `keepFresh` starts the first lookup synchronously, so `entry.lookup` is set afterwards.
-        void keepFresh(name, entry, entry.stopRefreshing.signal)
-        return entry.lookup
+        backgroundEntries.set(name, entry)
+        // `refreshUntilAborted` starts the first lookup synchronously, so `entry.pendingLookup` is set afterwards.
+        void refreshUntilAborted(name, entry, entry.stopRefreshing.signal)
+        return entry.pendingLookup
       })
-      if (lookups.length > 0) await waitFor(Promise.all(lookups), followWaitMs)
+      if (lookups.length > 0) await waitFor(Promise.all(lookups), firstLookupWaitMs)
     },
-    query: async ({ host, use, namespace }) => {
-      const cache = caches.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
-      caches.set(namespace, cache)
+    resolveOnDemand: async ({ host, purpose, namespace }) => {
+      const cache = onDemandCaches.get(namespace) ?? { entries: new Map<string, DnsCacheEntry>(), lookupsInFlight: 0 }
+      onDemandCaches.set(namespace, cache)
       // If the search list came first, the auth host `example.com` would be tried as `example.com.svc.cluster.local`,
       // so a Service `example` in a namespace `com` could impersonate it.
-      const isAbsoluteFirst = use === 'auth'
+      const isAbsoluteFirst = purpose === 'auth'
       // The two search orders can give different addresses, so they are cached separately.
       const entry = getOrCreateEntry(cache.entries, `${isAbsoluteFirst} ${host}`)
       if (entry.expiresMs <= clock.nowMs()) {
-        if (entry.lookup === undefined && cache.inFlight < maxLookupsPerNamespace) {
-          cache.inFlight++
-          void refresh(entry, host, { isAbsoluteFirst }).then(() => cache.inFlight--)
+        if (entry.pendingLookup === undefined && cache.lookupsInFlight < maxLookupsPerNamespace) {
+          cache.lookupsInFlight++
+          void refresh(entry, host, { isAbsoluteFirst }).then(() => cache.lookupsInFlight--)
         }
-        const { lookup } = entry
+        const { pendingLookup } = entry
         const hasAddresses = entry.addresses.length > 0
-        if (lookup === undefined) {
+        if (pendingLookup === undefined) {
           // The namespace is at its limit, so only the expired addresses are available.
           if (!hasAddresses) return undefined
-        } else if (hasAddresses) await waitFor(lookup, refreshWaitMs)
-        else await lookup
+        } else if (hasAddresses) await waitFor(pendingLookup, refreshWaitMs)
+        else await pendingLookup
       }
       return {
         addresses: entry.addresses,
@@ -149,20 +149,20 @@ export function createNameResolver(
     },
     close: () => {
       closing.abort()
-      for (const { stopRefreshing } of followed.values()) stopRefreshing.abort()
+      for (const { stopRefreshing } of backgroundEntries.values()) stopRefreshing.abort()
     },
   }
 }
 
-function newEntry(): Entry {
-  return { addresses: [], expiresMs: 0, lookup: undefined }
+function newEntry(): DnsCacheEntry {
+  return { addresses: [], expiresMs: 0, pendingLookup: undefined }
 }
 
 /**
  * Returns the entry for `key`, creating it if needed, and marks it most recently used by moving it to the end of the
  * map. Evicts the least recently used entry if the cache is over its limit.
  */
-function getOrCreateEntry(entries: Map<string, Entry>, key: string): Entry {
+function getOrCreateEntry(entries: Map<string, DnsCacheEntry>, key: string): DnsCacheEntry {
   const entry = entries.get(key) ?? newEntry()
   entries.delete(key)
   entries.set(key, entry)

@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { serveNames } from './serve-names.ts'
+import { serveDestinationDns } from './serve-names.ts'
 
 const destination = (host, port = 80) => `${host}_.${port}.auth.shop.destination.invalid`
 
@@ -15,8 +15,12 @@ it.each([
 ])(
   'listens on loopback and answers a query for %s, which resolves to %j, with %s',
   async (name, addresses, expected) => {
-    const query = async () => addresses && { addresses, ttlSeconds: 5 }
-    const socket = await serveNames({ query }, { statusPort: 0, allowedLocalPorts: ['4180'] }, console)
+    const resolveOnDemand = async () => addresses && { addresses, ttlSeconds: 5 }
+    const socket = await serveDestinationDns(
+      { resolveOnDemand },
+      { statusPort: 0, allowedLocalPorts: ['4180'] },
+      console,
+    )
     onTestFinished(() => void socket.close())
     const { address, port } = socket.address()
     const resolver = new Resolver()
@@ -27,9 +31,9 @@ it.each([
 
 it('shares its port with a second controller, and survives a malformed query and a socket error', async () => {
   const log = { debug: vi.fn(), warn: vi.fn() }
-  const first = await serveNames({}, { statusPort: 0 }, log)
+  const first = await serveDestinationDns({}, { statusPort: 0 }, log)
   onTestFinished(() => void first.close())
-  const second = await serveNames({}, { statusPort: first.address().port }, log)
+  const second = await serveDestinationDns({}, { statusPort: first.address().port }, log)
   onTestFinished(() => void second.close())
   second.emit('message', Buffer.of(0), {})
   second.emit('error', new Error('ENOBUFS'))

@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { isIP } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
 import type { ControllerOptions } from '@kubewire/nginx-gen'
-import { parseDestinationName, whyForbidden } from '@kubewire/nginx-gen/internal'
+import { parseDestinationName, whyDestinationForbidden } from '@kubewire/nginx-gen/internal'
 import { type Answer, decode, encode, type Question } from 'dns-packet'
 import type { NameResolver } from './name-resolver.ts'
 
@@ -22,18 +22,18 @@ const rcodes = { noError: 0, serverFailure: 2, nameError: 3, refused: 5 } as con
  */
 const maxAddresses = 12
 
-type Resolver = Pick<NameResolver, 'query'>
+type Resolver = Pick<NameResolver, 'resolveOnDemand'>
 
 /**
  * Listens on the UDP port that has the same number as `--status-port`. The address is reusable, so that a new
  * controller can bind it while the one that it replaces still runs.
  */
-export async function serveNames(resolver: Resolver, options: ControllerOptions, log: Log): Promise<Socket> {
+export async function serveDestinationDns(resolver: Resolver, options: ControllerOptions, log: Log): Promise<Socket> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 1024 * 1024 })
   const reply = async (message: Buffer): Promise<Buffer | undefined> => {
     const { id, type, questions = [] } = decode(message)
     if (type !== 'query' || questions[0] === undefined) return undefined
-    const result = await answer(questions[0], resolver, options)
+    const result = await answerQuestion(questions[0], resolver, options)
     // A number is an error response code, which occupies the low bits of the header flags.
     if (typeof result === 'number') return encode({ id, type: 'response', flags: result, questions, answers: [] })
     return encode({ id, type: 'response', flags: rcodes.noError, questions, answers: result })
@@ -52,7 +52,7 @@ export async function serveNames(resolver: Resolver, options: ControllerOptions,
  * Returns the answer records, or an error response code. A forbidden destination gets REFUSED, which nginx logs as
  * "Operation refused".
  */
-async function answer(
+async function answerQuestion(
   { name, type }: Question,
   resolver: Resolver,
   options: ControllerOptions,
@@ -60,15 +60,17 @@ async function answer(
   if (type !== 'A' && type !== 'AAAA') return rcodes.refused
   const query = parseDestinationName(name)
   if (query === undefined) return rcodes.refused
-  const result = isIP(query.host) ? { addresses: [query.host], ttlSeconds: 60 } : await resolver.query(query)
+  const result = isIP(query.host) ? { addresses: [query.host], ttlSeconds: 60 } : await resolver.resolveOnDemand(query)
   if (result === undefined) return rcodes.serverFailure
   if (result.addresses.length === 0) return rcodes.nameError
-  const allowed = result.addresses.filter((address) => whyForbidden({ ...query, address }, options) === undefined)
-  return allowed.length === 0 ? rcodes.refused : recordsOf(name, type, allowed, result.ttlSeconds)
+  const allowed = result.addresses.filter(
+    (address) => whyDestinationForbidden({ ...query, address }, options) === undefined,
+  )
+  return allowed.length === 0 ? rcodes.refused : buildAddressRecords(name, type, allowed, result.ttlSeconds)
 }
 
 /** Returns up to `maxAddresses` records, for those addresses whose IP family matches the query type. */
-function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {
+function buildAddressRecords(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {
   // If not all addresses fit, start at a random one, so that every address gets traffic.
   const start = allowed.length > maxAddresses ? Math.floor(Math.random() * allowed.length) : 0
   return [...allowed.slice(start), ...allowed.slice(0, start)]

@@ -10,12 +10,12 @@ import { text as readBody } from 'node:stream/consumers'
 import { systemClock } from '@kubewire/daemon-kit'
 import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
 
-const socketOf = (runDir: string): string => join(runDir, 'control/id.sock')
+const idSocketPath = (runDir: string): string => join(runDir, 'control/id.sock')
 /**
  * Matches the `server` block that `withConfigId` inserts, and captures its ID. The two `.*` lines are `listen` and
  * `access_log`.
  */
-const idServer = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
+const idServerPattern = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
 
 /** Inserts a `server` block with a new ID into the text of nginx.conf. */
 export function withConfigId(text: string, runDir: string): { readonly text: string; readonly id: string } {
@@ -25,7 +25,7 @@ export function withConfigId(text: string, runDir: string): { readonly text: str
     [],
     [
       // Prints `listen unix:PATH;`. The first argument of `list` is the separator of the parts.
-      directive('listen', list('', 'unix:', literal(socketOf(runDir)))),
+      directive('listen', list('', 'unix:', literal(idSocketPath(runDir)))),
       directive('access_log', 'off'),
       directive('return', 200, `configuration-${id}`),
     ],
@@ -35,12 +35,12 @@ export function withConfigId(text: string, runDir: string): { readonly text: str
 
 /** Reverses `withConfigId`: returns the original text and the ID. Files written by earlier releases have no ID. */
 export function withoutConfigId(file: string): { readonly text: string; readonly id: string | undefined } {
-  return { text: file.replace(idServer, ''), id: idServer.exec(file)?.[1] }
+  return { text: file.replace(idServerPattern, ''), id: idServerPattern.exec(file)?.[1] }
 }
 
 /** Requests the ID from a worker. Returns `undefined` if none responds. */
-export async function runningConfigId(runDir: string): Promise<string | undefined> {
-  return /^configuration-([0-9a-f]+)$/.exec(await getFromSocket(socketOf(runDir)))?.[1]
+export async function fetchRunningConfigId(runDir: string): Promise<string | undefined> {
+  return /^configuration-([0-9a-f]+)$/.exec(await getFromSocket(idSocketPath(runDir)))?.[1]
 }
 
 /** The poll interval is short, because nginx loads a small configuration in about 20 ms. */
@@ -62,7 +62,7 @@ export async function waitForConfig(
   limitMs: number,
 ): Promise<void> {
   const startMs = systemClock.nowMs()
-  while ((await runningConfigId(runDir)) !== id) {
+  while ((await fetchRunningConfigId(runDir)) !== id) {
     if (nginx.pid === undefined) throw new Error('nginx exited before it loaded the new configuration')
     const elapsedMs = systemClock.nowMs() - startMs
     if (elapsedMs > signalDelayMs && nginx.hasReloadFailed?.())

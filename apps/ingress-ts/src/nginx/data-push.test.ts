@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createDataPush, PushError } from './data-push.ts'
+import { createControlClient, PushError } from './data-push.ts'
 
 describe('the control socket client', () => {
   let dir: string
@@ -33,7 +33,7 @@ describe('the control socket client', () => {
     rmSync(dir, { recursive: true, force: true })
   })
 
-  const push = () => createDataPush({ path: join(dir, 'control.sock'), token: 'secret' })
+  const push = () => createControlClient({ path: join(dir, 'control.sock'), token: 'secret' })
   const empty = { backends: {}, servers: {}, certificates: {}, routes: {} }
 
   it('adds backends before the routes, and removes them after the routes', async () => {
@@ -67,8 +67,8 @@ describe('the control socket client', () => {
   })
 
   it('returns the generation of nginx, or 0 if the socket does not exist', async () => {
-    expect(await push().generation()).toBe(7)
-    expect(await createDataPush(join(dir, 'no.sock')).generation()).toBe(0)
+    expect(await push().fetchConfigGeneration()).toBe(7)
+    expect(await createControlClient(join(dir, 'no.sock')).fetchConfigGeneration()).toBe(0)
   })
 
   it('rejects with PushError if nginx responds 507', async () => {
@@ -79,7 +79,7 @@ describe('the control socket client', () => {
   it('reports a rejected push to the listener, and continues with the next one', async () => {
     status = 507
     const failed = []
-    const client = createDataPush({ path: join(dir, 'control.sock'), token: 'secret' }, (kind, error) =>
+    const client = createControlClient({ path: join(dir, 'control.sock'), token: 'secret' }, (kind, error) =>
       failed.push([kind, error?.status]),
     )
     await client.pushChange({ ...empty, certificates: { id: 'pem' }, backends: { a: '{}' } })
@@ -90,12 +90,13 @@ describe('the control socket client', () => {
   })
 
   it('rejects if the socket does not exist', async () => {
-    await expect(createDataPush(join(dir, 'no.sock')).status()).rejects.toThrow('does not answer')
+    await expect(createControlClient(join(dir, 'no.sock')).fetchStubStatus()).rejects.toThrow('does not answer')
   })
 
   it('calls the listener after a successful full push, but not after an incremental push, a 409 or a failed connection', async () => {
     const accepted = []
-    const clientOf = (name) => createDataPush({ path: join(dir, name), token: 'secret' }, (kind) => accepted.push(kind))
+    const clientOf = (name) =>
+      createControlClient({ path: join(dir, name), token: 'secret' }, (kind) => accepted.push(kind))
     await clientOf('control.sock').pushChange({ ...empty, backends: { a: '{}' } })
     await clientOf('control.sock').pushAll(empty)
     status = 409
@@ -105,7 +106,7 @@ describe('the control socket client', () => {
   })
 
   it('sends a drain time of 1500 ms as 1.5 seconds', async () => {
-    await push().drain(1500)
+    await push().drainKeepAlive(1500)
     expect(seen).toEqual([['/drain', { seconds: 1.5 }]])
   })
 })

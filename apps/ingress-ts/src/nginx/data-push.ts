@@ -26,7 +26,7 @@ export const takenOverStatus = 409
  * The client of the control socket. Calls reject with `PushError` if nginx does not respond. They also do so on an
  * error status, except for `whyNotServing` and for pushes whose failure goes to a `PushListener`.
  */
-export interface DataPush {
+export interface NginxControlClient {
   /** Makes this controller the owner of nginx. From then on, nginx rejects pushes from earlier controllers. */
   takeOver(): Promise<void>
   /** Reports whether this controller is still the owner. Before `takeOver`, the result is always true. */
@@ -36,15 +36,15 @@ export interface DataPush {
   /** Updates only the entries that `change` lists. A `null` value deletes its entry. */
   pushChange(change: DataChange): Promise<void>
   /** Has nginx compile these regular expressions, and returns the error for each one that fails. */
-  refusedPatterns(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
+  findInvalidRegexes(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
   /** Makes nginx send `Connection: close` to HTTP/1 clients for the given time. */
-  drain(milliseconds: number): Promise<void>
+  drainKeepAlive(milliseconds: number): Promise<void>
   /** Returns a counter that increases with every start and reload, or 0 before nginx listens. */
-  generation(): Promise<number>
+  fetchConfigGeneration(): Promise<number>
   /** Returns the reason why nginx cannot serve requests, or `undefined` if it can. */
   whyNotServing(): Promise<string | undefined>
   /** Returns the text of nginx's `stub_status` page. */
-  status(): Promise<string>
+  fetchStubStatus(): Promise<string>
 }
 
 /** The path of the control socket, and the bearer token that it requires. */
@@ -63,7 +63,7 @@ export type PushListener = (kind: string, error: PushError | undefined) => void
  * Creates the client. With `onResult`, a push that nginx rejects is reported to that callback and does not stop the
  * following pushes. A rejection with `takenOverStatus` still throws.
  */
-export function createDataPush(socket: ControlSocket, onResult?: PushListener): DataPush {
+export function createControlClient(socket: ControlSocket, onResult?: PushListener): NginxControlClient {
   // The number that nginx assigned to this controller in `takeOver`. It is sent with every push.
   let ownerId: number | undefined
   const post = async (path: string, body: object): Promise<string> => {
@@ -115,23 +115,23 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       await pushData('routes', { hosts: routes })
       if (!isEmpty(deleted)) await pushData('backends', { backends: deleted })
     },
-    refusedPatterns: async (patterns) => {
+    findInvalidRegexes: async (patterns) => {
       const result = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))
       if (result.status !== 200) throw new PushError(`nginx answered ${result.status} to /patterns`, result.status)
       return new Map(Object.entries(JSON.parse(result.body) as { readonly [pattern: string]: string }))
     },
-    drain: async (milliseconds) => {
+    drainKeepAlive: async (milliseconds) => {
       await post('/drain', { seconds: milliseconds / 1000 })
     },
     // Checking for the file is cheaper than a failed connection, and a starting nginx is polled every few milliseconds.
-    generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
+    fetchConfigGeneration: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
     whyNotServing: async () => {
       const { status } = await sendRequest(socket, 'GET', '/is-dynamic-lb-initialized', '')
       // nginx answers 503 before the first full push of backends, and 507 if the worker is out of connections.
       if (status === 507) return 'an nginx worker has no free connection (max-worker-connections)'
       return status === 200 ? undefined : 'dynamic load balancer not started'
     },
-    status: () => get('/nginx_status'),
+    fetchStubStatus: () => get('/nginx_status'),
   }
 }
 
@@ -151,7 +151,7 @@ function sendRequest(
   return new Promise((resolve, reject) => {
     const fail = (cause: unknown): void =>
       reject(new PushError(`the control socket does not answer ${path}`, undefined, cause))
-    const sent = request(
+    const clientRequest = request(
       {
         socketPath,
         method,
@@ -166,9 +166,11 @@ function sendRequest(
         response.on('end', () => resolve({ status: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }))
       },
     )
-    sent.setTimeout(responseTimeoutMs, () => sent.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)))
-    sent.on('error', fail)
-    sent.end(body)
+    clientRequest.setTimeout(responseTimeoutMs, () =>
+      clientRequest.destroy(new Error(`no answer within ${responseTimeoutMs} ms`)),
+    )
+    clientRequest.on('error', fail)
+    clientRequest.end(body)
   })
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { allowedCpus, grantedCpus } from './granted-cpus.ts'
+import { cpusFromAffinityMask, cpusFromCgroupQuota } from './granted-cpus.ts'
 
 describe('grantedCpus', () => {
   it.each([
@@ -10,10 +10,10 @@ describe('grantedCpus', () => {
     ['returns undefined for cgroup v1 without a quota', '-1 100000', undefined],
     ['returns undefined without a cgroup', '', undefined],
   ] as const)('%s', (_, text, cpus) => {
-    expect(grantedCpus(text, 8)).toBe(cpus)
+    expect(cpusFromCgroupQuota(text, 8)).toBe(cpus)
   })
 })
 
 it('allowedCpus counts 5 CPUs in the list 0-3,7', () => {
-  expect(allowedCpus('Cpus_allowed:\t8f\nCpus_allowed_list:\t0-3,7\n')).toBe(5)
+  expect(cpusFromAffinityMask('Cpus_allowed:\t8f\nCpus_allowed_list:\t0-3,7\n')).toBe(5)
 })

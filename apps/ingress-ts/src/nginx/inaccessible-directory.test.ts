@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type DirectoryMode, inaccessibleDirectory } from './inaccessible-directory.ts'
+import { type DirectoryMode, findInaccessibleDirectory } from './inaccessible-directory.ts'
 
 const root = { uid: 0, gid: 0 }
 const folders: { readonly [path: string]: DirectoryMode } = {
@@ -18,6 +18,6 @@ describe('the search for an inaccessible directory', () => {
     ['finds a 0750 directory of another group', '/run/ours', { uid: 34, gid: 34 }, '/run/ours'],
     ['finds an inaccessible parent directory', '/tmp/x/run', { uid: 33, gid: 33 }, '/tmp/x'],
   ] as const)('%s', (_, path, user, closed) => {
-    expect(inaccessibleDirectory(path, user, (one) => folders[one] as DirectoryMode)).toBe(closed)
+    expect(findInaccessibleDirectory(path, user, (one) => folders[one] as DirectoryMode)).toBe(closed)
   })
 })

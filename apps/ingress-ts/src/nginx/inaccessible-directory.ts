@@ -16,13 +16,13 @@ export interface DirectoryMode {
  * Returns the first directory from the root down to `path` on which `user` lacks execute permission, or `undefined` if
  * there is none.
  */
-export function inaccessibleDirectory(
+export function findInaccessibleDirectory(
   path: string,
   user: Pick<DirectoryMode, 'uid' | 'gid'>,
   stat: (path: string) => DirectoryMode,
 ): string | undefined {
   const parent = dirname(path)
-  const above = parent === path ? undefined : inaccessibleDirectory(parent, user, stat)
+  const above = parent === path ? undefined : findInaccessibleDirectory(parent, user, stat)
   if (above !== undefined) return above
   return mayEnter(user, stat(path)) ? undefined : path
 }

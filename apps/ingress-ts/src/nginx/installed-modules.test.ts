@@ -1,14 +1,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { coreRulesVersionOf, installedModules } from './installed-modules.ts'
+import { detectInstalledModules, readCoreRulesVersion } from './installed-modules.ts'
 
 const none = { brotli: false, modsecurity: undefined, geoip2: undefined }
 const city = '/etc/ingress-controller/geoip/GeoLite2-City.mmdb'
 const asn = '/etc/ingress-controller/geoip/GeoLite2-ASN.mmdb'
 
 describe('installedModules', () => {
-  const rows: readonly (readonly [string, readonly string[], ReturnType<typeof installedModules>])[] = [
+  const rows: readonly (readonly [string, readonly string[], ReturnType<typeof detectInstalledModules>])[] = [
     ['finds nothing if no module file exists', [], { brotli: false, modsecurity: undefined, geoip2: undefined }],
     [
       'finds Brotli if its module exists',
@@ -47,18 +47,18 @@ describe('installedModules', () => {
     ['ignores GeoIP2 databases without the module', [city, asn], none],
   ]
   it.each(rows)('%s', (_, files, modules) => {
-    expect(installedModules('/m', ['GeoLite2-City', 'GeoLite2-ASN'], (path) => files.includes(path))).toMatchObject(
-      modules,
-    )
+    expect(
+      detectInstalledModules('/m', ['GeoLite2-City', 'GeoLite2-ASN'], (path) => files.includes(path)),
+    ).toMatchObject(modules)
   })
 })
 
 it('reads the version of the core rule set from its signature, not from the example in a comment', () => {
   const directory = mkdtempSync(`${tmpdir()}/core-rules-`)
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  expect(coreRulesVersionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({})
+  expect(readCoreRulesVersion(`${directory}/nginx-modsecurity.conf`)).toEqual({})
   mkdirSync(`${directory}/rules`)
   const text = '# - Producer: OWASP_CRS/3.1.0.\nSecComponentSignature "OWASP_CRS/4.22.0"\n'
   writeFileSync(`${directory}/rules/REQUEST-901-INITIALIZATION.conf`, text)
-  expect(coreRulesVersionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({ coreRulesVersion: '4.22.0' })
+  expect(readCoreRulesVersion(`${directory}/nginx-modsecurity.conf`)).toEqual({ coreRulesVersion: '4.22.0' })
 })

@@ -21,7 +21,7 @@ export const geoip2Directory = '/etc/ingress-controller/geoip'
  * GeoLite2DBExists)
  * @param exists - reports whether an absolute path exists
  */
-export function installedModules(
+export function detectInstalledModules(
   modulesDir: string,
   editions: readonly string[],
   exists: (path: string) => boolean = existsSync,
@@ -34,7 +34,7 @@ export function installedModules(
   return {
     brotli: has('brotli_filter'),
     modsecurity:
-      rules === undefined ? undefined : { rules, coreRules, ...(coreRules && coreRulesVersionOf(coreRules)) },
+      rules === undefined ? undefined : { rules, coreRules, ...(coreRules && readCoreRulesVersion(coreRules)) },
     geoip2: has('geoip2') && hasDatabases ? databases : undefined,
   }
 }
@@ -43,7 +43,7 @@ export function installedModules(
  * Reads the version of the OWASP Core Rule Set from the `rules/` directory next to the file `coreRules`. Returns `{}`
  * if the version is not found.
  */
-export function coreRulesVersionOf(coreRules: string): { readonly coreRulesVersion?: string } {
+export function readCoreRulesVersion(coreRules: string): { readonly coreRulesVersion?: string } {
   const file = join(dirname(coreRules), 'rules/REQUEST-901-INITIALIZATION.conf')
   const text = existsSync(file) ? readFileSync(file, 'utf8') : ''
   const coreRulesVersion = /^SecComponentSignature "OWASP_CRS\/([^"]+)"/m.exec(text)?.[1]

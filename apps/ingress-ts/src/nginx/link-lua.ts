@@ -10,7 +10,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { luaFiles } from '@kubewire/nginx-gen'
 
-const linkName = /^lua-[0-9a-f]{12}$/
+const luaLinkPattern = /^lua-[0-9a-f]{12}$/
 
 /**
  * Creates or replaces the link. By default it also removes the links of other versions: a running nginx has already
@@ -21,19 +21,21 @@ const linkName = /^lua-[0-9a-f]{12}$/
  * running
  * @returns the path of the link
  */
-export function linkLua(runDir: string, directory: string, keepsOthers = false): string {
+export function linkLua(runDir: string, directory: string, keepsOtherVersions = false): string {
   const hash = createHash('sha256')
   for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(directory, name)))
   const link = join(resolve(runDir), `lua-${hash.digest('hex').slice(0, 12)}`)
   // An existing link of the same name is removed in either case, because `symlinkSync` does not overwrite.
-  const linksToRemove = keepsOthers ? [basename(link)] : readdirSync(runDir).filter((name) => linkName.test(name))
+  const linksToRemove = keepsOtherVersions
+    ? [basename(link)]
+    : readdirSync(runDir).filter((name) => luaLinkPattern.test(name))
   for (const name of linksToRemove) rmSync(join(runDir, name), { force: true })
   symlinkSync(resolve(directory), link)
   return link
 }
 
 /** Returns the directory of the Lua files: `lua/` in or above the built program's directory, or in the source tree. */
-export function luaDirectory(): string {
+export function findLuaDirectory(): string {
   const here = dirname(fileURLToPath(import.meta.url))
   const candidates = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]
   const found = candidates.find((candidate) => existsSync(join(candidate, luaFiles[0] ?? '')))

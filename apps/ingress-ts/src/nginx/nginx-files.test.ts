@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { StartError } from '../start-error.ts'
 import { createNginxFiles } from './nginx-files.ts'
-import { userIds } from './user-ids.ts'
+import { lookUpUserIds } from './user-ids.ts'
 
 it('names --run-directory in the error if it cannot be created, and creates control/ with mode 0700', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'kubewire-files-'))
@@ -41,7 +41,7 @@ it('restricts the modes of the configuration, passwords and token, also in exist
   }
   const statOf = (name) => statSync(join(dir, name))
   expect(Object.fromEntries(Object.keys(modes).map((name) => [name, statOf(name).mode & 0o777]))).toEqual(modes)
-  const worker = userInfo().uid === 0 ? await userIds('nobody') : userInfo()
+  const worker = userInfo().uid === 0 ? await lookUpUserIds('nobody') : userInfo()
   expect(statOf('temp').uid).toBe(worker.uid)
   for (const name of ['files', 'files/passwd', 'stream'])
     expect(statOf(name)).toMatchObject({ uid: userInfo().uid, gid: worker.gid })
@@ -52,7 +52,7 @@ it('a second controller reuses the token, removes leftover reload files, and rep
   const first = await createNginxFiles(dir, 'nobody')
   for (const file of [first.controlSocket, join(first.streamDir, 'a.sock')]) writeFileSync(file, '')
   first.removeSockets()
-  for (const file of [first.seedFile, first.routesFile]) writeFileSync(file, 'old')
+  for (const file of [first.sharedDictSeedFile, first.routesFile]) writeFileSync(file, 'old')
   expect((await createNginxFiles(dir, 'nobody')).controlToken).toBe(first.controlToken)
   expect([readdirSync(join(dir, 'control')), readdirSync(first.streamDir)]).toEqual([['token'], []])
   for (const damaged of ['', 'a', `${first.controlToken}!`, `!${first.controlToken}`]) {

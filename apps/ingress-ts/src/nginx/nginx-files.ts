@@ -30,8 +30,8 @@ import { join, resolve } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
 import { StartError } from '../start-error.ts'
-import { inaccessibleDirectory } from './inaccessible-directory.ts'
-import { userIds } from './user-ids.ts'
+import { findInaccessibleDirectory } from './inaccessible-directory.ts'
+import { lookUpUserIds } from './user-ids.ts'
 
 /** The paths in the run directory, and the operations on its files. */
 export interface NginxFiles {
@@ -54,7 +54,7 @@ export interface NginxFiles {
   /** The directory for the files of both nginx instances' workers about their sessions (open requests and streams). */
   readonly sessionsDir: string
   /** The backends and certificates with which nginx fills a `lua_shared_dict` that a reload creates or resizes. */
-  readonly seedFile: string
+  readonly sharedDictSeedFile: string
   /** The routing table for the configuration that nginx is about to load (lua/kubewire/route_tables.lua). */
   readonly routesFile: string
   /**
@@ -84,9 +84,13 @@ export interface NginxFiles {
  * @param wantedTemp - a directory to use instead of `temp/`, if it is writable and owned by root or this user; the
  * default, `'temp'`, selects `temp/` in the run directory
  */
-export async function createNginxFiles(runDir: string, workerUser: string, wantedTemp = 'temp'): Promise<NginxFiles> {
+export async function createNginxFiles(
+  runDir: string,
+  workerUser: string,
+  preferredTempDir = 'temp',
+): Promise<NginxFiles> {
   // Only root can give files to the workers' user. Otherwise the workers run as this process's user.
-  const worker = process.getuid?.() === 0 ? await userIds(workerUser) : undefined
+  const workerIds = process.getuid?.() === 0 ? await lookUpUserIds(workerUser) : undefined
   const makeDirectory = (
     name: string,
     mode: number,
@@ -102,42 +106,42 @@ export async function createNginxFiles(runDir: string, workerUser: string, wante
   // Workers must traverse the run directory to reach `files/`, `temp/` and the metrics socket. Its mode is set only if
   // this user owns it. A mounted Pod volume may have another owner, but is already accessible.
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
-  const control = makeDirectory('control', 0o700)
-  const rootAndWorkerGroup = worker && { uid: 0, gid: worker.gid }
+  const controlDir = makeDirectory('control', 0o700)
+  const rootAndWorkerGroup = workerIds && { uid: 0, gid: workerIds.gid }
   const filesDir = makeDirectory('files', 0o750, rootAndWorkerGroup)
-  const usesRunDirTemp = wantedTemp === 'temp' || !isWritableDirectory(wantedTemp)
-  const tempDir = usesRunDirTemp ? makeDirectory('temp', 0o700, worker) : resolve(wantedTemp)
+  const usesRunDirTemp = preferredTempDir === 'temp' || !ensureSafeTempDirectory(preferredTempDir)
+  const tempDir = usesRunDirTemp ? makeDirectory('temp', 0o700, workerIds) : resolve(preferredTempDir)
   const streamDir = makeDirectory('stream', 0o750, rootAndWorkerGroup)
-  const seedFile = join(control, 'seed.json')
-  const routesFile = join(control, 'routes')
-  for (const file of [seedFile, routesFile]) rmSync(file, { force: true })
+  const sharedDictSeedFile = join(controlDir, 'seed.json')
+  const routesFile = join(controlDir, 'routes')
+  for (const file of [sharedDictSeedFile, routesFile]) rmSync(file, { force: true })
   makeDirectory('logs', 0o755)
   // COMPAT: nginx's default document root contains an index file, so a `location = /` without a handler, as a snippet
   // annotation may define, redirects internally to /index.html. An empty file preserves that behavior.
   writeFileSync(join(makeDirectory('html', 0o755), 'index.html'), '', { mode: 0o644 })
-  const controlSocket = join(control, 'control.sock')
+  const controlSocket = join(controlDir, 'control.sock')
   const configFile = join(runDir, 'nginx.conf')
   const candidateFile = join(runDir, 'nginx.conf.candidate')
   return {
     runDir,
     tempDir,
     streamDir,
-    sessionsDir: makeDirectory('sessions', 0o700, worker),
-    seedFile,
+    sessionsDir: makeDirectory('sessions', 0o700, workerIds),
+    sharedDictSeedFile,
     routesFile,
     configFile,
     candidateFile,
     controlSocket,
-    controlToken: await readOrCreateToken(join(control, 'token')),
+    controlToken: await readOrCreateToken(join(controlDir, 'token')),
     filesDir,
     pidFile: join(runDir, 'nginx.pid'),
-    inaccessibleDirectory: worker && inaccessibleDirectory(resolve(runDir), worker, statSync),
+    inaccessibleDirectory: workerIds && findInaccessibleDirectory(resolve(runDir), workerIds, statSync),
     writeFiles: async (files) => {
       for (const { name, content, isSecret, encoding = 'utf8' } of files) {
         const path = join(filesDir, name)
         if (existsSync(path)) continue
         await writeAtomic(path, Buffer.from(await content, encoding), { mode: isSecret ? 0o640 : 0o644 })
-        if (worker !== undefined) chownSync(path, 0, worker.gid)
+        if (workerIds !== undefined) chownSync(path, 0, workerIds.gid)
       }
     },
     removeFilesExcept: (names) => {
@@ -146,7 +150,7 @@ export async function createNginxFiles(runDir: string, workerUser: string, wante
     writeCandidate: async (text, file = candidateFile) => writeFileSync(file, text, { mode: 0o600 }),
     writeConfig: (text) => writeAtomic(configFile, text, { mode: 0o600 }),
     removeSockets: () => {
-      for (const dir of [control, streamDir])
+      for (const dir of [controlDir, streamDir])
         for (const name of readdirSync(dir)) if (name !== 'token') rmSync(join(dir, name), { force: true })
     },
   }
@@ -181,7 +185,7 @@ function makeRunDirectory(runDir: string): void {
 // Creates the directory if needed, and reports whether it is writable and owned by root or this user. The owner matters
 // because in a shared /tmp another user may have created it first. nginx itself creates the subdirectories, which other
 // users cannot read.
-function isWritableDirectory(path: string): boolean {
+function ensureSafeTempDirectory(path: string): boolean {
   try {
     mkdirSync(path, { recursive: true, mode: 0o755 })
     accessSync(path, constants.W_OK | constants.X_OK)

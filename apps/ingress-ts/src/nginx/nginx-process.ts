@@ -6,7 +6,7 @@ import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CommandError, type Log, runCommand } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
-import { hasWorker, killGroup, waitForExit, watchReload, workersOf } from './running-nginx.ts'
+import { createReloadFailureCheck, hasWorker, killProcessGroup, listWorkers, waitForExit } from './running-nginx.ts'
 
 /** How to run nginx. */
 export interface NginxOptions {
@@ -31,7 +31,7 @@ export interface NginxProcess {
    * Runs `nginx -t` on a file. Returns the error, or `undefined` if the test passes. Rejects if the test cannot start,
    * times out or is killed.
    */
-  test(file: string): Promise<NginxTestError | undefined>
+  testConfig(file: string): Promise<NginxTestError | undefined>
   /**
    * Starts the master with this configuration file. Resolves when the process is spawned, which is before it serves.
    */
@@ -45,7 +45,7 @@ export interface NginxProcess {
   /** Shuts nginx down gracefully, and kills its process group if the master still runs after `limitMs`. */
   quit(limitMs: number): Promise<void>
   /** Detaches from nginx, which keeps running when the controller exits. */
-  leave(): void
+  detach(): void
 }
 
 /** A running master process. */
@@ -54,7 +54,7 @@ interface Master {
   /** Stops the master from keeping Node's event loop alive. */
   readonly unref: () => void
   /** Resolves when the master exits, with its signal or exit status as text for the log. */
-  readonly ended: Promise<string>
+  readonly exitStatus: Promise<string>
 }
 
 const workerCheckMs = 2000
@@ -69,48 +69,48 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
   let isExitExpected = false
   // Whether a worker has been seen or `reload` has been called. Until then, missing workers cause no reload: a master
   // that is still starting has no workers either, and SIGHUP would terminate it.
-  let hasServed = false
+  let hasHadWorkers = false
   // Reports whether the latest reload has failed. Each `reload` assigns a new function.
   let hasReloadFailed = (): boolean => false
   // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
   const supervise = (supervised: Master): void => {
     master = supervised
     hasReloadFailed = () => false
-    hasServed = false
+    hasHadWorkers = false
     let checksWithoutWorker = 0
     const timer = setInterval(() => {
       // `undefined` means that /proc could not be read, which counts neither as serving nor as a missing worker.
       const isServing = hasWorker(supervised.pid)
-      hasServed ||= isServing === true
-      const expectsWorkers = hasServed && !isExitExpected
+      hasHadWorkers ||= isServing === true
+      const expectsWorkers = hasHadWorkers && !isExitExpected
       if (expectsWorkers && isServing === false) checksWithoutWorker++
       else checksWithoutWorker = 0
       if (checksWithoutWorker > 1) reloadToStartWorkers(supervised.pid, options.log)
     }, workerCheckMs).unref()
-    void supervised.ended.then((status) => {
+    void supervised.exitStatus.then((status) => {
       clearInterval(timer)
       if (master === supervised) master = undefined
       if (isExitExpected) return
       // Workers outlive a killed master, and would keep serving stale configuration.
-      killGroup(supervised.pid)
+      killProcessGroup(supervised.pid)
       options.onExit(status)
     })
   }
-  if (runningPid !== undefined) supervise({ pid: runningPid, unref: () => {}, ended: waitForExit(runningPid) })
+  if (runningPid !== undefined) supervise({ pid: runningPid, unref: () => {}, exitStatus: waitForExit(runningPid) })
   return {
     get pid() {
       return master?.pid
     },
-    test: (file) => testFile(options, file),
+    testConfig: (file) => testFile(options, file),
     start: async (file) => {
       isExitExpected = false
       supervise(await startMaster(options, file))
     },
-    hasOldWorkers: () => master !== undefined && workersOf(master.pid).some(({ isExiting }) => isExiting),
+    hasOldWorkers: () => master !== undefined && listWorkers(master.pid).some(({ isExiting }) => isExiting),
     reload: () => {
-      hasServed = true
+      hasHadWorkers = true
       if (master === undefined) return
-      hasReloadFailed = watchReload(master.pid)
+      hasReloadFailed = createReloadFailureCheck(master.pid)
       signalMaster(master.pid, 'SIGHUP')
     },
     hasReloadFailed: () => hasReloadFailed(),
@@ -119,11 +119,11 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
       isExitExpected = true
       if (quitting === undefined) return
       signalMaster(quitting.pid, 'SIGQUIT')
-      const timer = setTimeout(() => killGroup(quitting.pid), limitMs)
-      await quitting.ended
+      const timer = setTimeout(() => killProcessGroup(quitting.pid), limitMs)
+      await quitting.exitStatus
       clearTimeout(timer)
     },
-    leave: () => {
+    detach: () => {
       isExitExpected = true
       master?.unref()
     },
@@ -168,10 +168,10 @@ function startMaster(options: NginxOptions, file: string): Promise<Master> {
     )
     // If the process could not be spawned, `startProgram` passes the error to `reject`.
     if (child === undefined) return
-    const ended = new Promise<string>((onEnd) =>
+    const exitStatus = new Promise<string>((onEnd) =>
       child.once('exit', (code, signal) => onEnd(signal ?? `status ${code}`)),
     )
-    resolve({ pid: child.pid ?? 0, unref: () => child.unref(), ended })
+    resolve({ pid: child.pid ?? 0, unref: () => child.unref(), exitStatus })
   })
 }
 
@@ -209,7 +209,7 @@ function escapeRegExp(text: string): string {
  * Returns the version of an nginx binary, such as `1.26.3`. Returns `undefined` if the binary cannot run; starting
  * nginx reports that error later.
  */
-export async function nginxVersionOf(binary: string, log?: Log): Promise<string | undefined> {
+export async function detectNginxVersion(binary: string, log?: Log): Promise<string | undefined> {
   // The version is read only once and affects the configuration, so retry while the machine is short of resources.
   while (true) {
     try {

@@ -4,21 +4,21 @@
 
 import { totalmem } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
-import { readText } from '@kubewire/daemon-kit/internal'
-import { type MemoryUse, type OldWorker, oldWorkerBudget, workersToStop } from '@kubewire/nginx-gen/internal'
-import { workersOf } from './running-nginx.ts'
+import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
+import { type MemoryUse, type OldWorker, oldWorkerBudgetBytes, workersToStop } from '@kubewire/nginx-gen/internal'
+import { listWorkers } from './running-nginx.ts'
 
 interface Reporting {
   readonly log: Log
-  readonly controllerMetrics: { oldWorkers(running: number, stopped: number): void }
+  readonly controllerMetrics: { recordOldWorkers(running: number, stopped: number): void }
 }
 
-export interface OldWorkerCheck {
+export interface OldWorkerLimiter {
   /**
    * Stops the old workers that exceed a limit, and returns the remaining ones. `timeout` is `worker-shutdown-timeout`.
-   * `masters` are the PIDs of the nginx master processes. Call it after each reload and every few seconds.
+   * `masterPids` are the PIDs of the nginx master processes. Call it after each reload and every few seconds.
    */
-  check(masters: readonly number[], timeout: string): readonly OldWorker[]
+  enforceLimits(masterPids: readonly number[], timeout: string): readonly OldWorker[]
   /** Reports whether the worker has been selected to stop. Workers learn the answer when they poll the controller. */
   isStopping(pid: number): boolean
 }
@@ -26,8 +26,8 @@ export interface OldWorkerCheck {
 /** The PIDs of one nginx instance. The workers are in start order, as the kernel lists them. */
 interface NginxPids {
   readonly master: number
-  readonly old: readonly number[]
-  readonly current: readonly number[]
+  readonly oldWorkerPids: readonly number[]
+  readonly currentWorkerPids: readonly number[]
 }
 
 /**
@@ -41,58 +41,60 @@ const stopLimitMs = 4500
  * so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it is used only for the
  * other workers and for those that do not stop in time.
  */
-export function createOldWorkerCheck(
+export function createOldWorkerLimiter(
   { log, controllerMetrics }: Reporting,
   endsOwnSessions: (pid: number) => boolean,
-): OldWorkerCheck {
+): OldWorkerLimiter {
   // When each old worker was first seen shutting down, by PID.
   let replacedAtMs = new Map<number, number>()
   /** When each worker was ordered to stop, by PID. */
   const stopOrderedAtMs = new Map<number, number>()
   const followUpStopOrders = (nowMs: number): void => {
     for (const [pid, orderedMs] of stopOrderedAtMs) {
-      const hasExited = bytesOf(pid) === 0
+      const hasExited = readProcessMemoryBytes(pid) === 0
       if (hasExited) stopOrderedAtMs.delete(pid)
       else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }
   }
   // Omits the workers that have been ordered to stop.
-  const pidsOf = (master: number): NginxPids => {
-    const workers = workersOf(master).filter(({ pid }) => !stopOrderedAtMs.has(pid))
-    const old = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
-    const current = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
-    return { master, old, current }
+  const listNginxPids = (master: number): NginxPids => {
+    const workers = listWorkers(master).filter(({ pid }) => !stopOrderedAtMs.has(pid))
+    const oldWorkerPids = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
+    const currentWorkerPids = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
+    return { master, oldWorkerPids, currentWorkerPids }
   }
-  const measureOldWorkers = ({ old, current }: NginxPids, nowMs: number): OldWorker[] => {
-    // `isLatest` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. With
+  const measureOldWorkers = ({ oldWorkerPids, currentWorkerPids }: NginxPids, nowMs: number): OldWorker[] => {
+    // `isFromLatestReload` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. With
     // four current workers, these are assumed to be the last four old ones.
-    const firstLatest = old.length - current.length
-    return old.map((pid, at) => ({
+    const firstLatest = oldWorkerPids.length - currentWorkerPids.length
+    return oldWorkerPids.map((pid, at) => ({
       pid,
-      bytes: bytesOf(pid),
+      memoryBytes: readProcessMemoryBytes(pid),
       ageMs: nowMs - (replacedAtMs.get(pid) ?? nowMs),
-      isLatest: at >= firstLatest,
+      isFromLatestReload: at >= firstLatest,
     }))
   }
-  const check: OldWorkerCheck['check'] = (masters, timeout) => {
+  const check: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
     const nowMs = performance.now()
     followUpStopOrders(nowMs)
-    const nginxInstances = masters.map(pidsOf)
-    const oldPids = nginxInstances.flatMap(({ old }) => old)
+    const nginxInstances = masterPids.map(listNginxPids)
+    const oldPids = nginxInstances.flatMap(({ oldWorkerPids }) => oldWorkerPids)
     replacedAtMs = new Map(oldPids.map((pid) => [pid, replacedAtMs.get(pid) ?? nowMs]))
     const oldWorkers = nginxInstances.flatMap((pids) => measureOldWorkers(pids, nowMs))
     if (oldWorkers.length === 0) {
-      controllerMetrics.oldWorkers(0, 0)
+      controllerMetrics.recordOldWorkers(0, 0)
       return []
     }
-    const memory = memoryUse(nginxInstances.flatMap(({ master, current }) => [master, ...current]))
+    const memory = measureMemoryUse(
+      nginxInstances.flatMap(({ master, currentWorkerPids }) => [master, ...currentWorkerPids]),
+    )
     const stopped = workersToStop(oldWorkers, memory, timeout)
-    for (const { pid, bytes, ageMs } of stopped) {
+    for (const { pid, memoryBytes, ageMs } of stopped) {
       const logFields = {
         pid,
         seconds: Math.round(ageMs / 1000),
-        bytes,
-        budgetBytes: Math.round(oldWorkerBudget(memory)),
+        bytes: memoryBytes,
+        budgetBytes: Math.round(oldWorkerBudgetBytes(memory)),
         timeout,
       }
       log.warn(
@@ -102,29 +104,29 @@ export function createOldWorkerCheck(
       stopOrderedAtMs.set(pid, nowMs)
       if (!endsOwnSessions(pid)) terminate(pid)
     }
-    controllerMetrics.oldWorkers(oldWorkers.length - stopped.length, stopped.length)
+    controllerMetrics.recordOldWorkers(oldWorkers.length - stopped.length, stopped.length)
     return oldWorkers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
   }
-  const checkIfPossible: OldWorkerCheck['check'] = (masters, timeout) => {
+  const tryEnforceLimits: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
     try {
-      return check(masters, timeout)
+      return check(masterPids, timeout)
     } catch (error) {
       log.warn('failed to look at the nginx workers, retrying', { error: String(error) })
       return []
     }
   }
-  return { check: checkIfPossible, isStopping: (pid) => stopOrderedAtMs.has(pid) }
+  return { enforceLimits: tryEnforceLimits, isStopping: (pid) => stopOrderedAtMs.has(pid) }
 }
 
-function memoryUse(nginxPids: readonly number[]): MemoryUse {
+function measureMemoryUse(nginxPids: readonly number[]): MemoryUse {
   // The container's memory limit. Without one, Node returns undefined, 0 or a huge number, depending on its version.
   const limit = process.constrainedMemory()
   const machineBytes = totalmem()
   return {
     limitBytes: limit > 0 && limit < machineBytes ? limit : undefined,
     machineBytes,
-    controllerBytes: bytesOf(process.pid),
-    nginxBytes: nginxPids.reduce((sum, pid) => sum + bytesOf(pid), 0),
+    controllerBytes: readProcessMemoryBytes(process.pid),
+    nginxBytes: nginxPids.reduce((sum, pid) => sum + readProcessMemoryBytes(pid), 0),
   }
 }
 
@@ -133,9 +135,9 @@ function memoryUse(nginxPids: readonly number[]): MemoryUse {
  * size (PSS), which splits shared pages among their processes. Falls back to RSS if PSS is not readable, as for another
  * user's process.
  */
-function bytesOf(pid: number): number {
+function readProcessMemoryBytes(pid: number): number {
   const kibIn = (file: string, fields: RegExp): number =>
-    [...readText(`/proc/${pid}/${file}`).matchAll(fields)].reduce((sum, [, kib]) => sum + Number(kib), 0)
+    [...readTextOrEmpty(`/proc/${pid}/${file}`).matchAll(fields)].reduce((sum, [, kib]) => sum + Number(kib), 0)
   const pssKib = kibIn('smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm)
   return 1024 * (pssKib || kibIn('status', /^RssAnon:\s+(\d+)/gm))
 }

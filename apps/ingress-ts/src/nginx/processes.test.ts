@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withConfigId } from './config-id.ts'
-import { createNginxProcess, nginxVersionOf } from './nginx-process.ts'
-import { createOldWorkerCheck } from './old-workers.ts'
-import { findRunningNginx, killGroup, waitForExit, workersOf } from './running-nginx.ts'
+import { createNginxProcess, detectNginxVersion } from './nginx-process.ts'
+import { createOldWorkerLimiter } from './old-workers.ts'
+import { findRunningNginx, killProcessGroup, listWorkers, waitForExit } from './running-nginx.ts'
 
 // The code under test reads /proc.
 const it = test.runIf(process.platform === 'linux')
@@ -32,16 +32,16 @@ async function start(...titles) {
   )
   await made.nginx.start(made.file)
   const { pid } = made.nginx
-  onTestFinished(() => killGroup(pid))
+  onTestFinished(() => killProcessGroup(pid))
   await vi.waitUntil(
-    () => workersOf(pid).length === titles.length && readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('nginx'),
+    () => listWorkers(pid).length === titles.length && readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('nginx'),
     { timeout: 60_000, interval: 5 },
   )
-  return { ...made, pid, workers: workersOf(pid).map((one) => one.pid) }
+  return { ...made, pid, workers: listWorkers(pid).map((one) => one.pid) }
 }
 
 it('a failed nginx -t returns the message and line, and a killed one throws', async () => {
-  const test = (script, { nginx, file } = create(script)) => nginx.test(file)
+  const test = (script, { nginx, file } = create(script)) => nginx.testConfig(file)
   expect(await test('[ "$1" = -t ]')).toBeUndefined()
   expect(await test('echo "nginx: [emerg] 12#12: unknown directive in $6:42" >&2; exit 1')).toEqual({
     message: 'unknown directive in nginx.conf:42',
@@ -75,7 +75,7 @@ it.each([
   const { runDir, file, pid } = await start(...titles)
   writeFileSync(file, withConfigId('http {\n}\n', runDir).text)
   // No worker confirms the configuration ID, so the file may never have been loaded.
-  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting, config: undefined })
+  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting, configText: undefined })
 })
 
 it('findRunningNginx ignores a PID file that is invalid or names another process', async () => {
@@ -88,19 +88,22 @@ it('findRunningNginx ignores a PID file that is invalid or names another process
 
 it('keeps old workers until they exceed the memory budget, then stops one with a log line and a metric', async () => {
   const { pid, workers } = await start(old, old, current)
-  const [warn, oldWorkers] = [vi.fn(), vi.fn()]
-  const { check } = createOldWorkerCheck({ log: { warn }, controllerMetrics: { oldWorkers } }, () => false)
+  const [warn, recordOldWorkers] = [vi.fn(), vi.fn()]
+  const { enforceLimits } = createOldWorkerLimiter(
+    { log: { warn }, controllerMetrics: { recordOldWorkers } },
+    () => false,
+  )
   const limit = vi.spyOn(process, 'constrainedMemory')
   onTestFinished(() => limit.mockRestore())
   for (const bytes of [0, 2 ** 64, 2 ** 20]) {
     limit.mockReturnValue(bytes)
-    check([pid], '0')
+    enforceLimits([pid], '0')
   }
   await waitForExit(workers[0])
-  check([], '0')
-  expect(workersOf(pid).map((one) => one.pid)).toEqual(workers.slice(1))
+  enforceLimits([], '0')
+  expect(listWorkers(pid).map((one) => one.pid)).toEqual(workers.slice(1))
   expect(warn.mock.calls).toMatchObject([[expect.any(String), { pid: workers[0], budgetBytes: 0 }]])
-  expect(oldWorkers.mock.calls).toEqual([
+  expect(recordOldWorkers.mock.calls).toEqual([
     [2, 0],
     [2, 0],
     [1, 1],
@@ -110,17 +113,17 @@ it('keeps old workers until they exceed the memory budget, then stops one with a
 
 it('orders an old worker that polls the controller to stop, and sends SIGTERM only if it is still running after 5 s', async () => {
   const { pid, workers } = await start(old, old, current)
-  const reporting = { log: { warn: vi.fn() }, controllerMetrics: { oldWorkers: vi.fn() } }
-  const { check, isStopping } = createOldWorkerCheck(reporting, () => true)
+  const reporting = { log: { warn: vi.fn() }, controllerMetrics: { recordOldWorkers: vi.fn() } }
+  const { enforceLimits, isStopping } = createOldWorkerLimiter(reporting, () => true)
   const spies = [vi.spyOn(process, 'constrainedMemory'), vi.spyOn(performance, 'now'), vi.spyOn(process, 'kill')]
   onTestFinished(() => void spies.map((spy) => spy.mockRestore()))
   const [limit, now, kill] = spies
   limit.mockReturnValue(2 ** 20)
   now.mockReturnValue(0)
-  expect(check([pid], '0').map((one) => one.pid)).toEqual([workers[1]])
+  expect(enforceLimits([pid], '0').map((one) => one.pid)).toEqual([workers[1]])
   expect([workers.map(isStopping), kill.mock.calls]).toEqual([[true, false, false], []])
   now.mockReturnValue(5000)
-  check([pid], '0')
+  enforceLimits([pid], '0')
   expect(kill.mock.calls).toEqual([[workers[0], 'SIGTERM']])
 })
 
@@ -136,7 +139,7 @@ it('reloads with SIGHUP, quits with SIGQUIT, and reports a crash after the next 
   await nginx.quit(60_000)
   expect(readFileSync(file, 'utf8')).toBe('up\nHUP\nQUIT\n')
   await nginx.start(file)
-  killGroup(nginx.pid)
+  killProcessGroup(nginx.pid)
   await vi.waitFor(() => expect(onExit.mock.calls).toEqual([['SIGKILL']]), 60_000)
 })
 
@@ -162,14 +165,14 @@ it('reload and quit fail if sending the signal gives EPERM', async () => {
 
 it('writes the output of nginx -t, which quotes the configuration, with mode 0600', async () => {
   const { nginx, file } = create('')
-  await nginx.test(file)
+  await nginx.testConfig(file)
   expect(statSync(`${file}.log`).mode & 0o777).toBe(0o600)
 })
 
 it('does not report the exit of an nginx after leave', async () => {
   const { nginx, pid, onExit } = await start()
-  nginx.leave()
-  killGroup(pid)
+  nginx.detach()
+  killProcessGroup(pid)
   await vi.waitUntil(() => nginx.pid === undefined, 60_000)
   expect(onExit).not.toHaveBeenCalled()
 })
@@ -182,7 +185,7 @@ it('runs nginx in the foreground with inherited output, and nginx -t with a time
     syncBuiltinESMExports()
   })
   const { nginx, file } = create('')
-  await nginx.test(file)
+  await nginx.testConfig(file)
   expect(spawn.mock.lastCall[2].timeout).toBe(120_000)
   await start()
   const [, args, { stdio }] = spawn.mock.lastCall
@@ -195,13 +198,13 @@ it('runs nginx in the foreground with inherited output, and nginx -t with a time
 it('a missing binary has no version, and makes test and start reject', async () => {
   const { nginx, runDir, file } = create('')
   rmSync(join(runDir, 'nginx'))
-  expect(await nginxVersionOf(join(runDir, 'nginx'))).toBeUndefined()
-  await expect(nginx.test(file)).rejects.toThrow('ENOENT')
+  expect(await detectNginxVersion(join(runDir, 'nginx'))).toBeUndefined()
+  await expect(nginx.testConfig(file)).rejects.toThrow('ENOENT')
   await expect(nginx.start(file)).rejects.toThrow('ENOENT')
   expect(nginx.pid).toBeUndefined()
 })
 
 it('findRunningNginx returns an unknown configuration if nginx.conf is missing', async () => {
   const { runDir, pid } = await start(current)
-  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting: false, config: undefined })
+  expect(await findRunningNginx(runDir)).toEqual({ pid, isQuitting: false, configText: undefined })
 })

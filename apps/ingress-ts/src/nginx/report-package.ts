@@ -12,12 +12,12 @@ export async function reportNginxPackage(
   version: string | undefined,
   metrics: Metrics,
   log: Pick<Log, 'info'>,
-  installedPackage: () => Promise<string> = queryDpkg,
+  queryPackageVersion: () => Promise<string> = queryDpkg,
 ): Promise<void> {
   if (version === undefined) return
-  const installed = await installedPackage()
+  const installedVersion = await queryPackageVersion()
   // `--nginx-binary` may point to an nginx other than the packaged one.
-  const revision = installed.startsWith(`${version}-`) ? installed : 'unknown'
+  const revision = installedVersion.startsWith(`${version}-`) ? installedVersion : 'unknown'
   log.info('nginx', { version, package: revision })
   registerPackageInfo(metrics).set({ version, package: revision }, 1)
 }

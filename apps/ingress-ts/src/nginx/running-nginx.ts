@@ -5,14 +5,14 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock } from '@kubewire/daemon-kit'
-import { isShortage } from '@kubewire/daemon-kit/internal'
-import { runningConfigId, withoutConfigId } from './config-id.ts'
+import { isResourceExhaustion } from '@kubewire/daemon-kit/internal'
+import { fetchRunningConfigId, withoutConfigId } from './config-id.ts'
 
 /** An nginx master process that uses the controller's run directory. */
 export interface RunningNginx {
   readonly pid: number
   /** The text of nginx.conf, or `undefined` if the workers may be running a different configuration. */
-  readonly config: string | undefined
+  readonly configText: string | undefined
   /** Whether it is shutting down, and so no longer listens. */
   readonly isQuitting: boolean
 }
@@ -22,11 +22,11 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
   const pid = Number(readOrEmpty(join(runDir, 'nginx.pid')).trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
   // The PID may have been reused by another program.
-  const title = titleOf(pid)
+  const title = readProcessTitle(pid)
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
-  const workers = workersOf(pid)
+  const workers = listWorkers(pid)
   const isQuitting = workers.length > 0 && workers.every(({ isExiting }) => isExiting)
-  return { pid, config: await configOf(pid, runDir), isQuitting }
+  return { pid, configText: await readRunningConfig(pid, runDir), isQuitting }
 }
 
 /**
@@ -35,13 +35,13 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
  */
 export async function waitForExit(pid: number): Promise<string> {
   // The title is `undefined` while the controller is short of file descriptors or memory, so polling continues.
-  const readTitle = (): string | undefined => undefinedOnError(() => titleOf(pid))
+  const readTitle = (): string | undefined => undefinedOnError(() => readProcessTitle(pid))
   while (readTitle() !== '') await systemClock.sleep(200)
   return 'not there any more'
 }
 
 /** Kills a master and its workers, which are in the process group that the master leads. */
-export function killGroup(pid: number): void {
+export function killProcessGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
@@ -50,9 +50,9 @@ export function killGroup(pid: number): void {
 }
 
 /** Returns the workers of a master. nginx marks an exiting worker in its process title (ngx_process_cycle.c). */
-export function workersOf(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
-  return childrenOf(master).flatMap((pid) => {
-    const title = titleOf(pid)
+export function listWorkers(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
+  return listChildPids(master).flatMap((pid) => {
+    const title = readProcessTitle(pid)
     return title.startsWith('nginx: worker') ? { pid, isExiting: title.includes('is shutting down') } : []
   })
 }
@@ -65,20 +65,20 @@ export function hasWorker(master: number): boolean | undefined {
   // Every live child counts, except the cache processes and exiting workers. A newly forked worker still has the
   // master's title.
   const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
-  return undefinedOnError(() => childrenOf(master).some((pid) => isWorker(titleOf(pid))))
+  return undefinedOnError(() => listChildPids(master).some((pid) => isWorker(readProcessTitle(pid))))
 }
 
 /**
  * Returns a function that reports whether the master has abandoned a reload: it is waiting for signals again, and has
- * forked no new child. Call `watchReload` before sending SIGHUP, so that it records the existing children.
+ * forked no new child. Call `createReloadFailureCheck` before sending SIGHUP, so that it records the existing children.
  *
  * /proc/PID/wchan names the kernel function in which a process sleeps, which is a `sigsuspend` for an idle master. The
  * returned function always reports false if the kernel hides `wchan`.
  */
-export function watchReload(master: number): () => boolean {
-  const earlierChildren = undefinedOnError(() => childrenOf(master)) ?? []
+export function createReloadFailureCheck(master: number): () => boolean {
+  const earlierChildren = undefinedOnError(() => listChildPids(master)) ?? []
   const isIdle = (): boolean => readOrEmpty(`/proc/${master}/wchan`).includes('sigsuspend')
-  const hasNewChild = (): boolean => childrenOf(master).some((pid) => !earlierChildren.includes(pid))
+  const hasNewChild = (): boolean => listChildPids(master).some((pid) => !earlierChildren.includes(pid))
   const hasGivenUp = (): boolean => isIdle() && !hasNewChild()
   return () => undefinedOnError(hasGivenUp) === true
 }
@@ -88,12 +88,12 @@ export function watchReload(master: number): () => boolean {
  * each configuration, and the workers report theirs over a Unix socket. Older controller releases write no ID; such a
  * file counts as running if all child processes started after it was written.
  */
-async function configOf(master: number, runDir: string): Promise<string | undefined> {
+async function readRunningConfig(master: number, runDir: string): Promise<string | undefined> {
   const file = join(runDir, 'nginx.conf')
   try {
     const { text, id } = withoutConfigId(readFileSync(file, 'utf8'))
-    if (id !== undefined) return id === (await runningConfigId(runDir)) ? text : undefined
-    const startsMs = childrenOf(master).map((pid) => statSync(`/proc/${pid}`).ctimeMs)
+    if (id !== undefined) return id === (await fetchRunningConfigId(runDir)) ? text : undefined
+    const startsMs = listChildPids(master).map((pid) => statSync(`/proc/${pid}`).ctimeMs)
     return startsMs.length > 0 && Math.min(...startsMs) >= statSync(file).mtimeMs ? text : undefined
   } catch {
     return undefined
@@ -101,7 +101,7 @@ async function configOf(master: number, runDir: string): Promise<string | undefi
 }
 
 /** Returns the PIDs of a master's children. nginx forks from its main thread, so only that task is read. */
-function childrenOf(pid: number): readonly number[] {
+function listChildPids(pid: number): readonly number[] {
   const listed = tryRead(`/proc/${pid}/task/${pid}/children`)
   if (listed !== undefined) return listed.split(' ').filter(Boolean).map(Number)
   // Fall back to scanning /proc on a kernel without CONFIG_PROC_CHILDREN.
@@ -110,7 +110,7 @@ function childrenOf(pid: number): readonly number[] {
 }
 
 /** Returns the process title, such as `nginx: worker process`, or an empty string if the process has exited. */
-function titleOf(pid: number): string {
+function readProcessTitle(pid: number): string {
   return readOrEmpty(`/proc/${pid}/cmdline`)
 }
 
@@ -122,7 +122,7 @@ function tryRead(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8')
   } catch (error) {
-    if (isShortage(error)) throw error
+    if (isResourceExhaustion(error)) throw error
     return undefined
   }
 }

@@ -12,10 +12,10 @@ async function start() {
   mkdirSync(files)
   if (process.getuid() === 0) chownSync(files, 0, 1)
   writeFileSync(path, 'left by an earlier controller')
-  const [take, dropped, warn] = [vi.fn(), vi.fn(), vi.fn()]
-  const server = await serveBatches(path, { take, dropped }, { warn })
+  const [consumeBatch, countDropped, warn] = [vi.fn(), vi.fn(), vi.fn()]
+  const server = await serveBatches(path, { consumeBatch, countDropped }, { warn })
   onTestFinished(() => server.close() && rmSync(directory, { recursive: true }))
-  return { path, files, take, dropped, warn }
+  return { path, files, consumeBatch, countDropped, warn }
 }
 
 it('creates the socket with mode 0660 and the group of the workers', async () => {
@@ -25,7 +25,7 @@ it('creates the socket with mode 0660 and the group of the workers', async () =>
 })
 
 it('skips a malformed line, and receives a batch that is larger than one read', async () => {
-  const { path, take, dropped, warn } = await start()
+  const { path, consumeBatch: take, countDropped: dropped, warn } = await start()
   const rows = ['€'.repeat(100_000)]
   await once(
     connect(path)

@@ -7,18 +7,18 @@ import type { Log } from '@kubewire/daemon-kit'
 import { listenForWorkers } from './listen-for-workers.ts'
 
 /** The consumer of the batches that arrive on one socket. */
-export interface BatchReader<Row> {
-  take(rows: readonly Row[]): void
-  dropped?(count: number): void
+export interface BatchConsumer<Row> {
+  consumeBatch(rows: readonly Row[]): void
+  countDropped?(count: number): void
 }
 
 /** Listens for batches on a Unix socket that nginx's workers may connect to. */
-export function serveBatches<Row>(path: string, reader: BatchReader<Row>, log: Log): Promise<Server> {
-  const takeLine = (line: string): void => {
+export function serveBatches<Row>(path: string, consumer: BatchConsumer<Row>, log: Log): Promise<Server> {
+  const handleLine = (line: string): void => {
     try {
       const value = JSON.parse(line)
-      if (typeof value === 'number') reader.dropped?.(value)
-      else reader.take(value)
+      if (typeof value === 'number') consumer.countDropped?.(value)
+      else consumer.consumeBatch(value)
     } catch {
       log.warn('a batch from nginx is not valid, skipping it', { socket: path, bytes: line.length })
     }
@@ -31,7 +31,7 @@ export function serveBatches<Row>(path: string, reader: BatchReader<Row>, log: L
     })
     socket.on('error', () => socket.destroy())
     socket.on('end', () => {
-      for (const line of text.split('\n')) if (line !== '') takeLine(line)
+      for (const line of text.split('\n')) if (line !== '') handleLine(line)
       socket.end()
     })
   })

@@ -24,7 +24,7 @@ it('rewrites every table after forgetTables, and removes stale sockets', () => {
   files.writeTables(tables)
   createStreamFiles(dir).writeTables(new Map())
   writeFileSync(files.statusSocket, '')
-  files.forgetTables()
+  files.invalidateTableCache()
   files.writeTables(tables)
   files.removeSockets()
   expect(['tables', 'control'].map((name) => readdirSync(join(files.runDir, name)))).toEqual([['a'], []])

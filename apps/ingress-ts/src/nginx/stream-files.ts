@@ -31,7 +31,7 @@ export interface StreamFiles {
    */
   writeTables(tables: ReadonlyMap<string, string>): void
   /** Makes the next `writeTables` write every file, because another controller may have changed them. */
-  forgetTables(): void
+  invalidateTableCache(): void
   /** Removes the sockets of an nginx that has exited, which would prevent a new one from binding them. */
   removeSockets(): void
 }
@@ -39,47 +39,47 @@ export interface StreamFiles {
 /** Returns the run directory of the TCP/UDP nginx, given the main one. */
 export const streamDirectoryOf = (runDir: string): string => resolve(runDir, 'streams')
 
-/** Creates the directory and its subdirectories inside the main run directory, `parent`. */
-export function createStreamFiles(parent: string): StreamFiles {
-  const runDir = streamDirectoryOf(parent)
-  const control = join(runDir, 'control')
+/** Creates the directory and its subdirectories inside the main run directory, `mainRunDir`. */
+export function createStreamFiles(mainRunDir: string): StreamFiles {
+  const runDir = streamDirectoryOf(mainRunDir)
+  const controlDir = join(runDir, 'control')
   const tablesDir = join(runDir, 'tables')
-  for (const path of [runDir, control, tablesDir]) {
+  for (const path of [runDir, controlDir, tablesDir]) {
     mkdirSync(path, { recursive: true })
-    chmodSync(path, path === control ? 0o700 : 0o755)
+    chmodSync(path, path === controlDir ? 0o700 : 0o755)
   }
-  const reserve = join(runDir, 'reserve')
-  const written = new Map<string, string>()
-  let previous: ReadonlyMap<string, string> = new Map()
+  const reserveFile = join(runDir, 'reserve')
+  const writtenContents = new Map<string, string>()
+  let previousTables: ReadonlyMap<string, string> = new Map()
   return {
     runDir,
     configFile: join(runDir, 'nginx.conf'),
-    statusSocket: join(control, 'status.sock'),
+    statusSocket: join(controlDir, 'status.sock'),
     writeTables: (tables) => {
       const tempFile = join(tablesDir, `.${process.pid}`)
       for (const [name, content] of tables) {
-        if (written.get(name) === content) continue
-        writeWithReserve(tempFile, content, reserve)
+        if (writtenContents.get(name) === content) continue
+        writeWithReserve(tempFile, content, reserveFile)
         chmodSync(tempFile, 0o644)
         renameSync(tempFile, join(tablesDir, name))
-        written.set(name, content)
+        writtenContents.set(name, content)
       }
       // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.
       const isKept = (name: string): boolean => {
         if (tables.has(name)) return true
         const isPortFile = /^(?:tcp|udp)-/.test(name)
-        return previous.has(name) && !isPortFile
+        return previousTables.has(name) && !isPortFile
       }
       for (const name of readdirSync(tablesDir).filter((fileName) => !isKept(fileName))) {
         rmSync(join(tablesDir, name), { force: true })
-        written.delete(name)
+        writtenContents.delete(name)
       }
-      previous = tables
-      refill(reserve)
+      previousTables = tables
+      refillReserve(reserveFile)
     },
-    forgetTables: () => written.clear(),
+    invalidateTableCache: () => writtenContents.clear(),
     removeSockets: () => {
-      for (const name of readdirSync(control)) rmSync(join(control, name), { force: true })
+      for (const name of readdirSync(controlDir)) rmSync(join(controlDir, name), { force: true })
     },
   }
 }
@@ -92,19 +92,19 @@ const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false 
  * Writes a file. While the disk is full, it shrinks the reserve and tries again. Each attempt frees only the content's
  * length plus one disk block, because whatever filled the disk may take the rest.
  */
-function writeWithReserve(file: string, content: string, reserve: string): void {
+function writeWithReserve(file: string, content: string, reserveFile: string): void {
   try {
     writeFileSync(file, content)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC' || sizeOf(reserve) === 0) throw error
-    truncateSync(reserve, Math.max(0, sizeOf(reserve) - content.length - blockBytes))
-    writeWithReserve(file, content, reserve)
+    if ((error as NodeJS.ErrnoException).code !== 'ENOSPC' || sizeOf(reserveFile) === 0) throw error
+    truncateSync(reserveFile, Math.max(0, sizeOf(reserveFile) - content.length - blockBytes))
+    writeWithReserve(file, content, reserveFile)
   }
 }
 
-function refill(reserve: string): void {
+function refillReserve(reserveFile: string): void {
   try {
-    appendFileSync(reserve, Buffer.alloc(reserveBytes - sizeOf(reserve)))
+    appendFileSync(reserveFile, Buffer.alloc(reserveBytes - sizeOf(reserveFile)))
   } catch {
     // The tables have been written, so this is not an error. The next `writeTables` tries to refill the reserve again.
   }

@@ -31,7 +31,7 @@ async function start() {
     response.end(`configuration-${world.loads ? written().id : world.runningId}`)
   })
   await once(worker.listen(join(files.runDir, 'control/id.sock')), 'listening')
-  const busy = { has: (port) => port === 'TCP 22', find: vi.fn() }
+  const busy = { has: (port) => port === 'TCP 22', probeConfigPorts: vi.fn() }
   const nginx = createStreamNginx({ binary, onExit() {} }, files, undefined, busy)
   onTestFinished(async () => {
     clock.mockRestore()
@@ -48,7 +48,7 @@ it('starts nginx on the first load, reloads it on the next, and writes its confi
   const { nginx, files } = await start()
   const { pid } = nginx
   await nginx.load(config(2))
-  expect([nginx.pid, nginx.loaded, await nginx.isAnswering()]).toEqual([pid, config(2), true])
+  expect([nginx.pid, nginx.loadedConfig, await nginx.isAnswering()]).toEqual([pid, config(2), true])
   expect(files.removeSockets).toHaveBeenCalledOnce()
   for (const suffix of ['', '.candidate']) expect(statSync(files.configFile + suffix).mode & 0o777).toBe(0o600)
 })
@@ -56,7 +56,7 @@ it('starts nginx on the first load, reloads it on the next, and writes its confi
 it('keeps the running configuration and its file if nginx -t rejects the new one', async () => {
   const { nginx, written } = await start()
   await expect(nginx.load(config('invalid'))).rejects.toThrow('rejects')
-  expect([nginx.loaded, written().text]).toEqual([config(1), config(1)])
+  expect([nginx.loadedConfig, written().text]).toEqual([config(1), config(1)])
 })
 
 it.each([
@@ -66,10 +66,10 @@ it.each([
   const { nginx, world, busy } = await start()
   world.loads = false
   await expect(nginx.load(config(port))).rejects.toThrow('did not load')
-  expect([nginx.loaded, busy.find.mock.calls]).toEqual([loaded, [[config(port), config(1)]]])
+  expect([nginx.loadedConfig, busy.probeConfigPorts.mock.calls]).toEqual([loaded, [[config(port), config(1)]]])
   world.loads = true
   await nginx.load(config(3))
-  expect(nginx.loaded).toBe(config(3))
+  expect(nginx.loadedConfig).toBe(config(3))
 })
 
 it('treats the loaded configuration as unknown if an unconfirmed reload took effect before a port was busy', async () => {
@@ -78,5 +78,5 @@ it('treats the loaded configuration as unknown if an unconfirmed reload took eff
   await expect(nginx.load(config(2))).rejects.toThrow('did not load')
   world.runningId = written().id
   await expect(nginx.load(config(22))).rejects.toThrow('did not load')
-  expect(nginx.loaded).toBeUndefined()
+  expect(nginx.loadedConfig).toBeUndefined()
 })

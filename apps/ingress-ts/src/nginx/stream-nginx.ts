@@ -4,17 +4,17 @@
 // To confirm a reload, each configuration is given a random ID, which the workers report over a Unix socket.
 
 import { writeAtomic } from '@kubewire/daemon-kit'
-import { type BusyPorts, listensOf } from './busy-ports.ts'
-import { getFromSocket, runningConfigId, waitForConfig, withConfigId } from './config-id.ts'
+import { type BusyPorts, parseListenDirectives } from './busy-ports.ts'
+import { fetchRunningConfigId, getFromSocket, waitForConfig, withConfigId } from './config-id.ts'
 import { createNginxProcess, type NginxOptions, type NginxProcess } from './nginx-process.ts'
 import type { RunningNginx } from './running-nginx.ts'
 import type { StreamFiles } from './stream-files.ts'
 
-/** A handle on the TCP/UDP nginx. `quit` shuts it down, and `leave` lets it keep running when the controller exits. */
-export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' | 'quit' | 'leave'> {
+/** A handle on the TCP/UDP nginx. `quit` shuts it down, and `detach` lets it keep running when the controller exits. */
+export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' | 'quit' | 'detach'> {
   readonly files: StreamFiles
   /** The configuration that its workers run, or `undefined` if that is unknown or nginx is not running. */
-  readonly loaded: string | undefined
+  readonly loadedConfig: string | undefined
   /**
    * Tests the configuration, then starts or reloads nginx. Resolves only when a worker confirms that it runs this
    * configuration.
@@ -22,7 +22,7 @@ export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' 
   load(text: string): Promise<void>
   isAnswering(): Promise<boolean>
   /** Returns the text of the status page, or an empty string if nginx is not running. */
-  status(): Promise<string>
+  fetchStubStatus(): Promise<string>
 }
 
 /**
@@ -42,45 +42,45 @@ export function createStreamNginx(
   busyPorts: BusyPorts,
 ): StreamNginx {
   const { runDir, configFile } = files
-  let loaded = runningNginx?.config
-  // The last configuration that a worker was seen to run. Unlike `loaded`, it is kept during a reload.
-  let confirmed = loaded
-  // The IDs of the configurations that were sent to nginx after `confirmed`. Any of them may have taken effect late.
+  let loadedConfig = runningNginx?.configText
+  // The last configuration that a worker was seen to run. Unlike `loadedConfig`, it is kept during a reload.
+  let lastConfirmedConfig = loadedConfig
+  // The IDs of the configurations that were sent to nginx after `lastConfirmedConfig`. Any of them may have taken effect late.
   const unconfirmedIds = new Set<string | undefined>()
   const nginx = createNginxProcess({ ...options, runDir }, runningNginx?.pid)
   // Looks for ports that another process uses. nginx's own ports would look busy too, so the search excludes those of
   // the running configuration, and is skipped if that is unknown.
   const findBusyPorts = async (failedText: string): Promise<void> => {
     const hasExited = nginx.pid === undefined
-    const runningText = hasExited ? '' : confirmed
-    if (runningText !== undefined) await busyPorts.find(failedText, runningText)
+    const runningText = hasExited ? '' : lastConfirmedConfig
+    if (runningText !== undefined) await busyPorts.probeConfigPorts(failedText, runningText)
   }
   // If a busy port caused the failure, nginx should still run the previous configuration, unless a worker reports a
-  // newer ID. The next configuration omits that port and may equal `loaded`, in which case the caller can skip a reload
+  // newer ID. The next configuration omits that port and may equal `loadedConfig`, in which case the caller can skip a reload
   // that would end the UDP sessions.
   const restoreLoadedIfPortIsBusy = async (failedText: string): Promise<void> => {
-    const hasBusyPort = listensOf(failedText).some(({ port }) => busyPorts.has(port))
+    const hasBusyPort = parseListenDirectives(failedText).some(({ protocolAndPort }) => busyPorts.has(protocolAndPort))
     if (!hasBusyPort) return
-    const runsNewerConfig = unconfirmedIds.has(await runningConfigId(runDir))
-    if (!runsNewerConfig) loaded = confirmed
+    const runsNewerConfig = unconfirmedIds.has(await fetchRunningConfigId(runDir))
+    if (!runsNewerConfig) loadedConfig = lastConfirmedConfig
   }
   return {
     files,
     get pid() {
       return nginx.pid
     },
-    get loaded() {
-      return nginx.pid === undefined ? undefined : loaded
+    get loadedConfig() {
+      return nginx.pid === undefined ? undefined : loadedConfig
     },
     load: async (text) => {
       const config = withConfigId(text, runDir)
       const candidate = `${configFile}.candidate`
       await writeAtomic(candidate, config.text, { mode: 0o600 })
-      const testError = await nginx.test(candidate)
+      const testError = await nginx.testConfig(candidate)
       if (testError !== undefined) throw new Error(`nginx rejects the configuration: ${testError.message}`)
       await writeAtomic(configFile, config.text, { mode: 0o600 })
       // Until it is confirmed, the reload may or may not have taken effect.
-      loaded = undefined
+      loadedConfig = undefined
       unconfirmedIds.add(config.id)
       if (nginx.pid === undefined) {
         files.removeSockets()
@@ -91,17 +91,17 @@ export function createStreamNginx(
         await restoreLoadedIfPortIsBusy(text)
         throw error
       })
-      loaded = text
-      confirmed = text
+      loadedConfig = text
+      lastConfirmedConfig = text
       unconfirmedIds.clear()
     },
-    isAnswering: async () => (await runningConfigId(runDir)) !== undefined,
-    status: () => getFromSocket(files.statusSocket),
+    isAnswering: async () => (await fetchRunningConfigId(runDir)) !== undefined,
+    fetchStubStatus: () => getFromSocket(files.statusSocket),
     hasOldWorkers: nginx.hasOldWorkers,
     quit: (limitMs) => {
-      loaded = undefined
+      loadedConfig = undefined
       return nginx.quit(limitMs)
     },
-    leave: nginx.leave,
+    detach: nginx.detach,
   }
 }

@@ -12,7 +12,7 @@ export interface UserIds {
 }
 
 /** Returns the IDs of a user, or `undefined` if the name is unknown. */
-export async function userIds(user: string): Promise<UserIds | undefined> {
+export async function lookUpUserIds(user: string): Promise<UserIds | undefined> {
   return parsePasswd(readPasswd(), user) ?? (await runIdCommand(user))
 }
 

@@ -9,7 +9,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { orphansOf, servedCertificates, servedSeriesPredicate } from './model-metrics.ts'
+import { buildOrphanSeries, createIsSeriesServed, listServedCertificates } from './model-metrics.ts'
 import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {
@@ -31,13 +31,15 @@ export function createClusterMetrics(
   const hosts = {
     has: (host: string): boolean => {
       if (host === '_') return false
-      return pipeline.outputs.hosts.get(host) !== undefined || pipeline.gateway.hostnames.get(host) !== undefined
+      return (
+        pipeline.outputs.ingressByHost.get(host) !== undefined || pipeline.gateway.hostnames.get(host) !== undefined
+      )
     },
   }
   requestMetrics?.setKnownHosts(hosts)
   let isStale = false
   // Tests whether the labels of a request series still describe something that is served.
-  let isServed: Parameters<RequestMetrics['sweep']>[0] = () => true
+  let isServed: Parameters<RequestMetrics['removeObsoleteSeries']>[0] = () => true
   return {
     invalidate() {
       isStale = true
@@ -45,28 +47,28 @@ export function createClusterMetrics(
     update(model) {
       const { quarantine, outputs } = pipeline
       if (isStale) {
-        metrics.certificates(servedCertificates(model))
+        metrics.setCertificates(listServedCertificates(model))
         // An orphan is an Ingress with a path that lacks its Service or endpoints. `lastGood` holds the last version of
         // each Ingress that nginx accepted.
-        metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
-        if (requestMetrics !== undefined) isServed = servedSeriesPredicate(model)
+        metrics.setOrphanIngresses(() => buildOrphanSeries(model, quarantine.lastGood.ingresses.values()))
+        if (requestMetrics !== undefined) isServed = createIsSeriesServed(model)
       }
       isStale = false
-      // Remove the request series and the admission webhook's counters (`forgetChecks`) of what is no longer served.
-      requestMetrics?.sweep(isServed)
-      metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
-      metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))
+      // Remove the request series and the admission webhook's counters (`pruneAdmissionCounters`) of what is no longer served.
+      requestMetrics?.removeObsoleteSeries(isServed)
+      metrics.pruneAdmissionCounters((key) => quarantine.lastGood.ingresses.has(key))
+      metrics.setQuarantinedIngresses(quarantine.list('ingress').map(({ ingress }) => ingressLabelsOf(ingress)))
       // A key of the controller's ConfigMap is rejected if its value is invalid, or if `nginx -t` fails with it.
       const invalidKeys = outputs.problems
         .values()
         .filter(isRejectedSetting)
         // The path of such a problem is `data["KEY"]`. Extract the key.
         .map(({ path }) => path.slice('data["'.length, -'"]'.length))
-      metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalidKeys])
+      metrics.setRejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalidKeys])
     },
   }
 }
 
-function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {
+function ingressLabelsOf({ metadata }: KubeObject): { readonly namespace: string; readonly ingress: string } {
   return { namespace: metadata?.namespace ?? '', ingress: metadata?.name ?? '' }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { eventObject } from './event-object.ts'
+import { findInvolvedObject } from './event-object.ts'
 
 test.each([
   ['HTTPRoute', 'gateway.networking.k8s.io/v1'],
@@ -7,5 +7,5 @@ test.each([
   ['Service', 'v1'],
 ])('the stub for an uncached %s has apiVersion %s', (kind, apiVersion) => {
   const pipeline = { view: { snapshot: () => ({}) } }
-  expect(eventObject({ kind, namespace: 'shop', name: 'web' }, pipeline as never).apiVersion).toBe(apiVersion)
+  expect(findInvolvedObject({ kind, namespace: 'shop', name: 'web' }, pipeline as never).apiVersion).toBe(apiVersion)
 })

@@ -14,7 +14,7 @@ const collectionByKind = new Map(
  * because `kubectl describe` finds Events by it. Returns a stub without a UID if the object is not cached, or is not an
  * Ingress, a Service or a Gateway API object.
  */
-export function eventObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
+export function findInvolvedObject({ kind, namespace, name }: ObjectRef, { view }: Pick<Pipeline, 'view'>): KubeObject {
   const collection = collectionByKind.get(kind)
   const cached = collection && view.snapshot()[collection]?.get(name, namespace)
   if (cached !== undefined) return cached

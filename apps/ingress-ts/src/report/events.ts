@@ -22,25 +22,25 @@ export interface EventWriter {
 }
 
 /** The maximum number of queued Events per namespace. Further ones are dropped. */
-const waitingLimit = 1000
+const maxQueuedPerNamespace = 1000
 /** How many recent Events are remembered to suppress duplicates. */
-const rememberedLimit = 2000
-const suppressMs = 10 * 60 * 1000
+const maxRecentEvents = 2000
+const duplicateWindowMs = 10 * 60 * 1000
 
 /** Creates a writer. `host` becomes the Events' `source.host`. Failures are logged at debug level only. */
 export function createEventWriter(cluster: Cluster, host: string, log: Log): EventWriter {
   // When each recent Event was queued, oldest first.
-  const recorded = new Map<string, number>()
+  const recentEventTimes = new Map<string, number>()
   // The number of queued Events per namespace.
-  const waiting = new Map<string, number>()
+  const queuedByNamespace = new Map<string, number>()
   // At most one write runs at a time for each namespace, and four in total.
   const limit = limitByNamespace(1, 4)
   const forgetOldest = (nowMs: number): void => {
-    for (const [key, atMs] of recorded) {
-      const hasExpired = nowMs - atMs >= suppressMs
-      const isOverLimit = recorded.size > rememberedLimit
+    for (const [key, atMs] of recentEventTimes) {
+      const hasExpired = nowMs - atMs >= duplicateWindowMs
+      const isOverLimit = recentEventTimes.size > maxRecentEvents
       if (!hasExpired && !isOverLimit) return
-      recorded.delete(key)
+      recentEventTimes.delete(key)
     }
   }
   return {
@@ -49,16 +49,16 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
       const nowMs = systemClock.nowMs()
       forgetOldest(nowMs)
       const { namespace = '' } = event.object.metadata ?? {}
-      const count = waiting.get(namespace) ?? 0
-      if (recorded.has(key) || count >= waitingLimit) return
-      recorded.set(key, nowMs)
-      waiting.set(namespace, count + 1)
-      void limit(namespace, () => send(cluster, event, host))
+      const count = queuedByNamespace.get(namespace) ?? 0
+      if (recentEventTimes.has(key) || count >= maxQueuedPerNamespace) return
+      recentEventTimes.set(key, nowMs)
+      queuedByNamespace.set(namespace, count + 1)
+      void limit(namespace, () => postEvent(cluster, event, host))
         .catch((error: unknown) => log.debug('event', { error: String(error) }))
         .finally(() => {
-          const remaining = (waiting.get(namespace) ?? 1) - 1
-          if (remaining === 0) waiting.delete(namespace)
-          else waiting.set(namespace, remaining)
+          const remaining = (queuedByNamespace.get(namespace) ?? 1) - 1
+          if (remaining === 0) queuedByNamespace.delete(namespace)
+          else queuedByNamespace.set(namespace, remaining)
         })
     },
   }
@@ -69,7 +69,7 @@ function duplicateKeyOf({ object: { metadata }, reason, message }: EventInput): 
   return [metadata?.namespace, metadata?.name, metadata?.uid, metadata?.resourceVersion, reason, message].join('\n')
 }
 
-async function send(cluster: Cluster, { object, type, reason, message }: EventInput, host: string): Promise<void> {
+async function postEvent(cluster: Cluster, { object, type, reason, message }: EventInput, host: string): Promise<void> {
   const { name = '', namespace = 'default', uid, resourceVersion } = object.metadata ?? {}
   const now = new Date()
   // The timestamps of an Event have whole seconds.

@@ -3,7 +3,7 @@
 // its status and write it if it differs. Routes can be numerous, so only those that may have changed are checked.
 
 import type { Log } from '@kubewire/daemon-kit'
-import { wallMs } from '@kubewire/daemon-kit/internal'
+import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import { type Cluster, resourcePath, WatchError } from '@kubewire/informer'
 import { gatewayResource } from '@kubewire/informer/resources'
 import { deepEqual, type KubeObject, keyOf, type LoadBalancerIngress, printRef, refOf } from '@kubewire/kube-model'
@@ -11,7 +11,7 @@ import type { StatusUpdate } from '@kubewire/kube-model/gateway'
 import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import { createWriteLoop } from './write-loop.ts'
-import type { Write } from './write-queue.ts'
+import type { PendingApiWrite } from './write-queue.ts'
 
 export interface GatewayStatusWriterParts {
   readonly cluster: Cluster
@@ -22,17 +22,17 @@ export interface GatewayStatusWriterParts {
 
 export interface GatewayStatusWriter {
   /**
-   * Schedules a check of these routes, given as `KIND namespace/name`, or of all routes if `keys` is undefined. Objects
+   * Schedules a check of these routes, given as `KIND namespace/name`, or of all routes if `routeKeys` is undefined. Objects
    * of other kinds are checked every time.
    */
-  check(keys: readonly string[] | undefined): void
+  scheduleReconcile(routeKeys: readonly string[] | undefined): void
   /** Sets the controller's load balancer addresses, which Ingress statuses list and Gateways may share. */
   setAddresses(addresses: readonly LoadBalancerIngress[]): void
   /**
    * Reports whether this writer has written a status on top of this version of an object. Given the old object of an
    * update event, it lets the caller recognize the writer's own updates.
    */
-  hasWritten(object: KubeObject): boolean
+  hasWrittenStatusOver(object: KubeObject): boolean
   close(): Promise<void>
 }
 
@@ -50,10 +50,10 @@ export function createGatewayStatusWriter({
    * key is the cached `metadata` object, so an entry no longer matches once the cache has a newer version.
    */
   const writtenStatuses = new WeakMap<object, string>()
-  const check = (keys: readonly string[] | undefined): void => {
+  const scheduleReconcile = (routeKeys: readonly string[] | undefined): void => {
     // A replica that is not the leader does not track changed routes, so it checks all routes if it becomes the leader.
-    if (keys === undefined || !isLeader()) staleRoutes = undefined
-    else for (const key of keys) staleRoutes?.add(key)
+    if (routeKeys === undefined || !isLeader()) staleRoutes = undefined
+    else for (const key of routeKeys) staleRoutes?.add(key)
     if (isLeader()) loop.markDirty()
   }
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
@@ -66,50 +66,50 @@ export function createGatewayStatusWriter({
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
       // The write queue does not retry a 409 Conflict, so schedule a new check of this object.
-      if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
+      if (error instanceof WatchError && error.status?.code === 409) scheduleReconcile([`${kind} ${keyOf(object)}`])
       throw error
     })
-    writtenStatuses.set(metadata, textOf(object.status))
+    writtenStatuses.set(metadata, serializeStatus(object.status))
   }
   // After `markDirty`, the loop runs this callback, which puts the necessary writes into a queue that sends them.
   const loop = createWriteLoop('a Gateway API status', log, (queue) => {
-    const checkedRoutes = staleRoutes
-    const state = pipeline.acceptedState(checkedRoutes)
+    const reconciledRoutes = staleRoutes
+    const state = pipeline.acceptedState(reconciledRoutes)
     // nginx has not accepted a configuration yet.
     if (state === undefined) return
     staleRoutes = new Set()
     // Kubernetes timestamps have no fractional seconds.
-    const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
-    const writes: Write[] = []
+    const now = new Date(wallClockMs()).toISOString().replace(/\.\d+/, '')
+    const writes: PendingApiWrite[] = []
     for (const update of planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)) {
       // `object` is the cached object with the status that it should have.
       const { object, kind } = update
-      const text = textOf(object.status)
+      const text = serializeStatus(object.status)
       if (writtenStatuses.get(object.metadata ?? {}) === text) continue
       writes.push({
-        object: refOf(object, kind),
-        content: `${object.metadata?.resourceVersion} ${text}`,
+        objectRef: refOf(object, kind),
+        fingerprint: `${object.metadata?.resourceVersion} ${text}`,
         send: () => writeStatus(update),
       })
     }
-    const wasChecked = (object: Write['object']): boolean =>
-      checkedRoutes === undefined || !object.kind.endsWith('Route') || checkedRoutes.has(printRef(object))
+    const wasReconciled = (object: PendingApiWrite['objectRef']): boolean =>
+      reconciledRoutes === undefined || !object.kind.endsWith('Route') || reconciledRoutes.has(printRef(object))
     // Replace the pending writes of the objects just checked. The queue keeps those of the other routes.
-    queue.replace(writes, wasChecked)
+    queue.replacePending(writes, wasReconciled)
   })
   return {
-    check,
+    scheduleReconcile,
     setAddresses(newAddresses) {
       // `check([])` adds no route, but it schedules a pass, and every pass checks the Gateways.
-      if (!deepEqual(addresses, newAddresses)) check([])
+      if (!deepEqual(addresses, newAddresses)) scheduleReconcile([])
       addresses = newAddresses
     },
-    hasWritten: ({ metadata = {} }) => writtenStatuses.has(metadata),
+    hasWrittenStatusOver: ({ metadata = {} }) => writtenStatuses.has(metadata),
     close: loop.close,
   }
 }
 
 /** Serializes a status for comparison, without the transition times. */
-function textOf(status: object): string {
+function serializeStatus(status: object): string {
   return JSON.stringify(status, (key, value: unknown) => (key === 'lastTransitionTime' ? undefined : value))
 }

@@ -59,7 +59,7 @@ it.each([
   async (code, count, plans) => {
     const { writer, written, refuseRoute, acceptedState } = start()
     refuseRoute(code)
-    writer.onLeader(true)
+    writer.onLeadershipChange(true)
     expect(await written('route/status')).toHaveLength(count)
     expect(acceptedState.mock.calls.flat().filter((routes) => !Array.isArray(routes))).toEqual(plans)
   },
@@ -67,19 +67,19 @@ it.each([
 
 it('does not write a status again while the informer cache lags behind', async () => {
   const { writer, written } = start()
-  writer.onLeader(true)
+  writer.onLeadershipChange(true)
   expect(await written('/status')).toHaveLength(3)
-  writer.onAccepted({ routes: [], haveGatewaysChanged: true })
+  writer.onConfigAccepted({ routes: [], haveGatewaysChanged: true })
   expect(await written('/status')).toEqual([])
 })
 
 it.each([
-  ['has lost the Lease', (writer) => writer.onLeader(false)],
+  ['has lost the Lease', (writer) => writer.onLeadershipChange(false)],
   ['is closed', (writer) => writer.close()],
 ])('stops retrying a status when the writer %s', async (_, stop) => {
   const { writer, written, refuseRoute } = start()
   refuseRoute(500, 500, 500)
-  writer.onLeader(true)
+  writer.onLeadershipChange(true)
   expect(await written('route/status')).toHaveLength(3)
   await stop(writer)
   expect(await written('route/status')).toEqual([])
@@ -87,15 +87,15 @@ it.each([
 
 it('creates the Service of a Gateway only as the leader, and updates its EndpointSlice on any replica', async () => {
   const { writer, put, written } = start()
-  const accept = () => writer.onAccepted({ routes: [], haveGatewaysChanged: true })
+  const accept = () => writer.onConfigAccepted({ routes: [], haveGatewaysChanged: true })
   accept()
   expect(await written('/')).toEqual([])
-  writer.onLeader(true)
+  writer.onLeadershipChange(true)
   put(...(await written('/configmaps')))
   accept()
   const [service] = await written('/services/')
   expect(service.spec).toMatchObject({ type: 'LoadBalancer', ports: [{ port: 80 }] })
-  writer.onLeader(false)
+  writer.onLeadershipChange(false)
   expect(await written('/')).toEqual([])
 
   put(service, endpointSlice('edge/controller', ['10.244.1.5']))

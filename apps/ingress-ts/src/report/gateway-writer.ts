@@ -7,12 +7,12 @@ import { type Cluster, resourcePath } from '@kubewire/informer'
 import { gatewayResource } from '@kubewire/informer/resources'
 import { type LoadBalancerIngress, refOf } from '@kubewire/kube-model'
 import { planGatewayServices, planGatewaySlices } from '@kubewire/nginx-gen/gateway'
-import { type Accepted, type Pipeline, planClassFinalizers } from '@kubewire/nginx-gen/internal'
+import { type AcceptedChanges, type Pipeline, planClassFinalizers } from '@kubewire/nginx-gen/internal'
 import type { StateChange } from '../cluster/cluster-state.ts'
 import { createGatewayStatusWriter } from './gateway-status-writer.ts'
 import { createWriteLoop } from './write-loop.ts'
 import { writeObject } from './write-object.ts'
-import type { Write } from './write-queue.ts'
+import type { PendingApiWrite } from './write-queue.ts'
 
 export interface GatewayWriterParts {
   readonly cluster: Cluster
@@ -27,24 +27,24 @@ export interface GatewayWriterParts {
  * Receives the notifications that can make a write necessary. Only the leader writes statuses, finalizers and Services.
  */
 export interface GatewayWriter {
-  onLeader(isLeader: boolean): void
+  onLeadershipChange(isLeader: boolean): void
   /** Sets the controller's addresses, the same ones that are published in Ingress statuses. */
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
   /** Called when nginx has accepted a configuration, with the routes that changed in it. */
-  onAccepted(accepted: Pick<Accepted, 'routes' | 'haveGatewaysChanged'>): void
+  onConfigAccepted(accepted: Pick<AcceptedChanges, 'routes' | 'haveGatewaysChanged'>): void
   /** Called when a watched object changes. */
   onChange(change: StateChange): void
   /** Removes the GatewayClass finalizers. Called when the last replica shuts down. */
-  release(): Promise<void>
+  removeClassFinalizers(): Promise<void>
   close(): Promise<void>
 }
 
 export function createGatewayWriter({ cluster, log, pipeline, controllerService }: GatewayWriterParts): GatewayWriter {
   let isLeader = false
-  // `statuses.check` schedules a status check of the listed routes, or of all routes for `undefined`. Objects of other
+  // `statusWriter.scheduleReconcile` schedules a status check of the listed routes, or of all routes for `undefined`. Objects of other
   // kinds, such as Gateways, are checked every time, even for `[]`.
-  const statuses = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
-  const infrastructure = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
+  const statusWriter = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
+  const serviceLoop = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
     // The model describes what nginx serves. The empty list selects no routes, because they are not needed here.
     const model = pipeline.acceptedState([])?.model
     // Gateways get their own Services only with `--gateway-service-type`.
@@ -55,64 +55,69 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
       ...(isLeader ? planGatewayServices(model, snapshot) : []),
     ]
-    queue.replace(
+    queue.replacePending(
       writes.map((write) => ({
-        object: refOf(write.object),
-        content: JSON.stringify(write),
+        objectRef: refOf(write.object),
+        fingerprint: JSON.stringify(write),
         send: () => writeObject(cluster, write),
       })),
     )
   })
   // With `isLastReplicaStopping`, the writes remove this controller's finalizer from the GatewayClasses.
-  const finalizerWrites = ({ isLastReplicaStopping }: { readonly isLastReplicaStopping: boolean }): readonly Write[] =>
+  const finalizerWrites = ({
+    isLastReplicaStopping,
+  }: {
+    readonly isLastReplicaStopping: boolean
+  }): readonly PendingApiWrite[] =>
     planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map((object) => {
       const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
       const path = resourcePath(gatewayResource('GatewayClass', object.apiVersion?.split('/')[1] ?? 'v1'), { name })
       const body = { metadata: { resourceVersion, finalizers } }
       return {
-        object: { kind: 'GatewayClass', name },
-        content: JSON.stringify(body),
+        objectRef: { kind: 'GatewayClass', name },
+        fingerprint: JSON.stringify(body),
         send: () => cluster.request({ method: 'PATCH', path, contentType: 'application/merge-patch+json', body }),
       }
     })
   const finalizers = createWriteLoop('the finalizer of a GatewayClass', log, (queue) =>
-    queue.replace(isLeader ? finalizerWrites({ isLastReplicaStopping: false }) : []),
+    queue.replacePending(isLeader ? finalizerWrites({ isLastReplicaStopping: false }) : []),
   )
   return {
-    onLeader: (leads) => {
+    onLeadershipChange: (leads) => {
       isLeader = leads
-      statuses.check(undefined)
+      statusWriter.scheduleReconcile(undefined)
       finalizers.markDirty()
-      infrastructure.markDirty()
+      serviceLoop.markDirty()
     },
-    onAddresses: statuses.setAddresses,
-    onAccepted: ({ routes: changed, haveGatewaysChanged }) => {
+    onAddresses: statusWriter.setAddresses,
+    onConfigAccepted: ({ routes: changed, haveGatewaysChanged }) => {
       if (haveGatewaysChanged) {
-        infrastructure.markDirty()
-        statuses.check(undefined)
-      } else if (changed.length > 0) statuses.check(changed)
+        serviceLoop.markDirty()
+        statusWriter.scheduleReconcile(undefined)
+      } else if (changed.length > 0) statusWriter.scheduleReconcile(changed)
     },
-    onChange: ({ kind, key, previous }) => {
+    onChange: ({ kind, key, previousIfSameConfig }) => {
       // The change `kinds` means that the set of watched Gateway API kinds has changed.
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
-      // `previous`, the object before the change, is set only if the spec is unchanged, as in a status update. Check
+      // `previousIfSameConfig`, the object before the change, is set only if the spec is unchanged, as in a status update. Check
       // that status again, unless this writer made the update itself. Ingress statuses have their own writer.
-      const isStatusUpdate = previous !== undefined && kind !== 'ingresses'
-      if (isStatusUpdate && !statuses.hasWritten(previous)) statuses.check([`${previous.kind} ${key}`])
+      const isStatusUpdate = previousIfSameConfig !== undefined && kind !== 'ingresses'
+      if (isStatusUpdate && !statusWriter.hasWrittenStatusOver(previousIfSameConfig))
+        statusWriter.scheduleReconcile([`${previousIfSameConfig.kind} ${key}`])
       if (kind !== 'services' && kind !== 'endpointSlices') return
       // `key` is `namespace/name`, and the names of the Services of Gateways start with `gateway-`.
       const affectsGateways = key === controllerService || key.includes('/gateway-')
       if (!affectsGateways) return
-      infrastructure.markDirty()
-      statuses.check([])
+      serviceLoop.markDirty()
+      statusWriter.scheduleReconcile([])
     },
-    release: async () => {
+    removeClassFinalizers: async () => {
       isLeader = false
       await finalizers.close()
       await Promise.all(finalizerWrites({ isLastReplicaStopping: true }).map(({ send }) => send()))
     },
     close: async () => {
-      await Promise.all([statuses.close(), infrastructure.close(), finalizers.close()])
+      await Promise.all([statusWriter.close(), serviceLoop.close(), finalizers.close()])
     },
   }
 }

@@ -13,19 +13,19 @@ export interface LogLimiter {
    * next summary, and the caller logs the line only at debug level (`--v=3`). A group's summaries use the `level` of
    * its first call.
    */
-  admits(group: string, level: Level, object: string): boolean
+  shouldLog(group: string, level: Level, object: string): boolean
   /** Logs the summaries that are due. The limiter has no timer, so the caller must call this regularly. */
-  flush(): void
+  logDueSummaries(): void
 }
 
 interface Group {
   readonly level: Level
   windowEndMs: number
   /** The number of lines requested in the current one-minute window. */
-  lines: number
+  linesInWindow: number
   nextSummaryMs: number
   /** The objects that were not logged individually since the last summary. */
-  readonly omitted: Set<string>
+  readonly omittedObjects: Set<string>
 }
 
 const linesPerWindow = 20
@@ -36,25 +36,31 @@ const maxExamples = 5
 export function createLogLimiter(log: Log, nowMs: () => number): LogLimiter {
   const groups = new Map<string, Group>()
   return {
-    admits: (name, level, object) => {
-      const group = groups.get(name) ?? { level, windowEndMs: 0, lines: 0, nextSummaryMs: 0, omitted: new Set() }
+    shouldLog: (name, level, object) => {
+      const group = groups.get(name) ?? {
+        level,
+        windowEndMs: 0,
+        linesInWindow: 0,
+        nextSummaryMs: 0,
+        omittedObjects: new Set(),
+      }
       groups.set(name, group)
       if (nowMs() >= group.windowEndMs) {
         group.windowEndMs = nowMs() + windowMs
-        group.lines = 0
+        group.linesInWindow = 0
       }
-      group.lines++
-      if (group.lines <= linesPerWindow) return true
-      group.omitted.add(object)
+      group.linesInWindow++
+      if (group.linesInWindow <= linesPerWindow) return true
+      group.omittedObjects.add(object)
       return false
     },
-    flush: () => {
+    logDueSummaries: () => {
       for (const [name, group] of groups) {
-        const { level, omitted } = group
-        if (omitted.size === 0 || nowMs() < group.nextSummaryMs) continue
-        const examples = [...omitted].slice(0, maxExamples).join(', ')
-        log[level](`${name}; --v=3 logs each`, { count: omitted.size, examples })
-        omitted.clear()
+        const { level, omittedObjects } = group
+        if (omittedObjects.size === 0 || nowMs() < group.nextSummaryMs) continue
+        const examples = [...omittedObjects].slice(0, maxExamples).join(', ')
+        log[level](`${name}; --v=3 logs each`, { count: omittedObjects.size, examples })
+        omittedObjects.clear()
         group.nextSummaryMs = nowMs() + summaryIntervalMs
       }
     },

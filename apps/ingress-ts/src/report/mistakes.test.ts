@@ -3,7 +3,7 @@
 
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
-import { added, Pipeline } from '@kubewire/nginx-gen/internal'
+import { addedEntries, Pipeline } from '@kubewire/nginx-gen/internal'
 import { expect, it } from 'vitest'
 import { createProblemReporter } from './problem-reporter.ts'
 
@@ -53,8 +53,8 @@ function start(objects, options = {}) {
   const pipeline = new Pipeline(
     {
       snapshot: () => snapshot,
-      slicesOf: (key) => slices.get(key) ?? [],
-      unreadSecrets: () => new Set(),
+      endpointSlicesOf: (key) => slices.get(key) ?? [],
+      unfetchedSecrets: () => new Set(),
       resolve: (name) => (name === 'db.example.net' ? ['203.0.113.5'] : []),
     },
     {
@@ -70,13 +70,13 @@ function start(objects, options = {}) {
   const reporter = createProblemReporter({ log, events: { record: tell }, flags }, pipeline, () => nowMs)
   const pass = (polls) => {
     pipeline.update()
-    reporter.add(added(pipeline.outputs.problems).map(([, problem]) => problem))
+    reporter.reportNewProblems(addedEntries(pipeline.outputs.problems).map(([, problem]) => problem))
     pipeline.outputs.problems.commit()
-    for (let left = polls; left > 0; left--, nowMs += 500) reporter.poll()
+    for (let left = polls; left > 0; left--, nowMs += 500) reporter.reportDeferredProblems()
   }
   const setEndpoints = (key, addresses) => {
     slices.set(key, [endpointSlice(key, addresses)])
-    pipeline.note({ kind: 'endpointSlices', key })
+    pipeline.markChanged({ kind: 'endpointSlices', key })
   }
   pass(2)
   return { lines, events, pass, setEndpoints }

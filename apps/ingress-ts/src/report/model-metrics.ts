@@ -6,11 +6,11 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { Certificate, Model } from '@kubewire/nginx-gen'
-import type { CertificateDetails, Orphan } from '../metrics/metrics.ts'
+import type { CertificateDetails, OrphanIngressSeries } from '../metrics/metrics.ts'
 import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Returns a function that reports whether the path and backend of a request metric series still exist. */
-export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => boolean {
+export function createIsSeriesServed(model: Model): (labels: SeriesLabels) => boolean {
   // The served paths of Ingresses and of Gateway API routes, each as `NAMESPACE,NAME,SERVICE,PATH`.
   const paths = new Set<string>()
   for (const { route } of model.servers.flatMap(({ locations }) => locations))
@@ -28,7 +28,7 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
 }
 
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
-export function servedCertificates(model: Model): readonly CertificateDetails[] {
+export function listServedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
   // Each element maps hosts to certificate IDs. The first is for the Ingresses, and the others are for Gateway ports.
   const idsByHostMaps = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
@@ -71,7 +71,7 @@ interface OrphanState {
  * Returns two `orphan_ingress` series for each Ingress: whether any path lacks its Service, and whether any lacks
  * endpoints.
  */
-export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly Orphan[] {
+export function buildOrphanSeries(model: Model, ingresses: Iterable<Ingress>): readonly OrphanIngressSeries[] {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
   const byIngress = new Map<string, OrphanState>()
   for (const { route } of model.servers.flatMap((server) => server.locations)) {

@@ -1,18 +1,18 @@
 import { expect, it, vi } from 'vitest'
-import { createOwnerWriter } from './owner-writer.ts'
+import { createHostOwnersWriter } from './owner-writer.ts'
 
 it('writes the host ownership ConfigMap only as the leader, and retries after a failure', async () => {
   const object = { kind: 'ConfigMap', metadata: { namespace: 'edge', name: 'owners', resourceVersion: '7' } }
   const [request, warn] = [vi.fn().mockRejectedValueOnce(new Error('forbidden')), vi.fn()]
-  const writer = createOwnerWriter(
+  const writer = createHostOwnersWriter(
     { request },
-    { outputs: { ownerRecord: { values: () => [{ verb: 'update', object }] } } },
+    { outputs: { hostOwnersWrite: { values: () => [{ verb: 'update', object }] } } },
     { warn },
   )
-  writer.note()
+  writer.queueUpdate()
   await new Promise((resolve) => setImmediate(resolve))
   expect(request).not.toHaveBeenCalled()
-  writer.onLeader(true)
+  writer.onLeadershipChange(true)
   await vi.waitUntil(() => request.mock.calls.length === 2, 60_000)
   await writer.close()
   expect(request).toHaveBeenLastCalledWith({

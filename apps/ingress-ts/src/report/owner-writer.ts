@@ -9,31 +9,31 @@ import { writeObject } from './write-object.ts'
 import { createWriteQueue } from './write-queue.ts'
 
 /** Writes the ConfigMap while this replica is the leader. */
-export interface OwnerWriter {
-  onLeader(isLeader: boolean): void
+export interface HostOwnersWriter {
+  onLeadershipChange(isLeader: boolean): void
   /** Queues the write that brings the ConfigMap up to date, if one is needed. Call it after the pipeline has run. */
-  note(): void
+  queueUpdate(): void
   close(): Promise<void>
 }
 
-export function createOwnerWriter(cluster: Cluster, { outputs }: Pipeline, log: Log): OwnerWriter {
+export function createHostOwnersWriter(cluster: Cluster, { outputs }: Pipeline, log: Log): HostOwnersWriter {
   const queue = createWriteQueue('the record of host owners', log)
   let isLeader = false
-  // `ownerRecord` contains the pending write, if any. A replica that is not the leader empties its queue instead.
-  const note = (): void =>
-    queue.replace(
-      (isLeader ? outputs.ownerRecord.values() : []).map((write) => ({
-        object: refOf(write.object),
-        // The queue compares `content` to recognize a write that it already has.
-        content: JSON.stringify(write),
+  // `hostOwnersWrite` contains the pending write, if any. A replica that is not the leader empties its queue instead.
+  const queueUpdate = (): void =>
+    queue.replacePending(
+      (isLeader ? outputs.hostOwnersWrite.values() : []).map((write) => ({
+        objectRef: refOf(write.object),
+        // The queue compares `fingerprint` to recognize a write that it already has.
+        fingerprint: JSON.stringify(write),
         send: () => writeObject(cluster, write),
       })),
     )
   return {
-    note,
-    onLeader: (leads) => {
+    queueUpdate,
+    onLeadershipChange: (leads) => {
       isLeader = leads
-      note()
+      queueUpdate()
     },
     close: queue.close,
   }

@@ -4,28 +4,28 @@
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import { added, type Pipeline } from '@kubewire/nginx-gen/internal'
-import { eventObject } from './event-object.ts'
+import { addedEntries, type Pipeline } from '@kubewire/nginx-gen/internal'
+import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
 import { createLogLimiter } from './log-limiter.ts'
-import { withOutcomes } from './rejections.ts'
+import { explainRejections } from './rejections.ts'
 import { suggestFix } from './suggest-fix.ts'
 
 export interface ProblemReporter {
   /**
    * Reports the new problems of a configuration that nginx has accepted. Those about missing backends are deferred to
-   * `poll`.
+   * `reportDeferredProblems`.
    */
-  add(problems: readonly Problem[]): void
+  reportNewProblems(problems: readonly Problem[]): void
   /**
    * Reports the deferred problems that were already known at the previous call and still exist. These are missing
    * backends, and warnings about the cluster's state, such as a Service without endpoints.
    */
-  poll(): void
+  reportDeferredProblems(): void
 }
 
 /**
- * The interval between calls of `poll`. Objects that are applied together arrive within this time, so their order
+ * The interval between calls of `reportDeferredProblems`. Objects that are applied together arrive within this time, so their order
  * causes no warning.
  */
 export const problemPollMs = 500
@@ -37,7 +37,7 @@ export function createProblemReporter(
 ): ProblemReporter {
   // The pipeline generates the configuration, and keeps two tables of problems, both keyed by `printProblem`.
   // `configProblems` has those of the configuration. `diagnostics` has the warnings about the cluster's state, which do
-  // not pass through `add`: `poll` reads the new ones from the table.
+  // not pass through `reportNewProblems`: `reportDeferredProblems` reads the new ones from the table.
   const { problems: configProblems, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
   // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the
@@ -48,33 +48,33 @@ export function createProblemReporter(
     const level = levelOf(problem)
     const summaryMessage = summaryMessageOf(problem)
     const fix = suggestFix(problem, flags)
-    // Beyond the rate limit, a problem is logged only at debug level, and `limiter.flush` counts it in a summary.
-    const isLogged = summaryMessage === undefined || limiter.admits(summaryMessage, level, printRef(problem.object))
+    // Beyond the rate limit, a problem is logged only at debug level, and `limiter.logDueSummaries` counts it in a summary.
+    const isLogged = summaryMessage === undefined || limiter.shouldLog(summaryMessage, level, printRef(problem.object))
     log[isLogged ? level : 'debug'](printProblem(problem), fix === undefined ? {} : { fix })
     const reason = eventReason(problem)
     if (reason === undefined) return
     // `path` is the field with the problem, and `fallback` says what the controller does instead.
     const message = `${problem.path}: ${problem.message}; ${problem.fallback}${fix === undefined ? '' : `; ${fix}`}`
-    events.record({ object: eventObject(problem.object, pipeline), type: 'Warning', reason, message })
+    events.record({ object: findInvolvedObject(problem.object, pipeline), type: 'Warning', reason, message })
   }
   return {
-    add: (problems) => {
-      for (const problem of problems) if (isAboutBackend(problem)) newlyDeferred.push(problem)
-      const others = problems.filter((problem) => !isAboutBackend(problem))
-      // For a rejected Ingress, `withOutcomes` adds what is served instead, such as its last accepted version.
-      for (const problem of withOutcomes(others, pipeline)) report(problem)
+    reportNewProblems: (problems) => {
+      for (const problem of problems) if (isMissingBackend(problem)) newlyDeferred.push(problem)
+      const others = problems.filter((problem) => !isMissingBackend(problem))
+      // For a rejected Ingress, `explainRejections` adds what is served instead, such as its last accepted version.
+      for (const problem of explainRejections(others, pipeline)) report(problem)
     },
-    poll: () => {
+    reportDeferredProblems: () => {
       for (const problem of dueAtNextPoll) {
         const key = printProblem(problem)
-        // Report the problem only if it still exists. `peek` returns a table's current values for a key.
-        if (configProblems.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
+        // Report the problem only if it still exists. `getAllUntracked` returns a table's current values for a key.
+        if (configProblems.getAllUntracked(key).length + diagnostics.getAllUntracked(key).length > 0) report(problem)
       }
-      dueAtNextPoll = [...newlyDeferred, ...added(diagnostics).map(([, problem]) => problem)]
+      dueAtNextPoll = [...newlyDeferred, ...addedEntries(diagnostics).map(([, problem]) => problem)]
       newlyDeferred = []
-      // `added` returns the table's entries that are new since its last `commit`.
+      // `addedEntries` returns the table's entries that are new since its last `commit`.
       diagnostics.commit()
-      limiter.flush()
+      limiter.logDueSummaries()
     },
   }
 }
@@ -84,7 +84,7 @@ export function isRejectedSetting({ code, severity }: Problem): boolean {
   return code === 'NGX_SETTING_VALUE' || (code === 'NGX_SETTING_UNAVAILABLE' && severity === 'error')
 }
 
-function isAboutBackend({ code, reason }: Problem): boolean {
+function isMissingBackend({ code, reason }: Problem): boolean {
   return code === 'NGX_BACKEND' || reason === 'BackendNotFound'
 }
 
@@ -102,7 +102,7 @@ function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
  * is not rate-limited.
  */
 function summaryMessageOf(problem: Problem): string | undefined {
-  if (isAboutBackend(problem)) return 'more backends name a Service or port that does not exist'
+  if (isMissingBackend(problem)) return 'more backends name a Service or port that does not exist'
   if (problem.code === 'NGX_NO_ENDPOINTS') return 'more Services have no ready endpoint'
   if (problem.reason === 'OtherController') return 'more Ingresses belong to another controller'
   return problem.code === 'NGX_INGRESS_NOT_SELECTED' ? 'more Ingresses are ignored because of their class' : undefined

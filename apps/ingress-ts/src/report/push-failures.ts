@@ -17,14 +17,14 @@ export function trackPushFailures(
   parts: {
     readonly log: Log
     readonly events: EventWriter
-    readonly controllerMetrics: Pick<ControllerMetrics, 'pushed'>
+    readonly controllerMetrics: Pick<ControllerMetrics, 'recordPush'>
     readonly pod: { readonly name: string; readonly namespace: string }
   },
   retry: () => void,
 ): PushListener {
   let timer: NodeJS.Timeout | undefined
   return (kind, error) => {
-    parts.controllerMetrics.pushed(kind, error === undefined)
+    parts.controllerMetrics.recordPush(kind, error === undefined)
     if (error === undefined) return
     // `servers` is the name of the push that carries the certificates and the host names that use them.
     const message = `failed to update ${kind === 'servers' ? 'certificates' : kind} in nginx, retrying; if memory is short, raise lua-shared-dicts: ${error.message}`

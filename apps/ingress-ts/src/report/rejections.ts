@@ -8,7 +8,7 @@ import type { Pipeline } from '@kubewire/nginx-gen/internal'
  * The message for a rejected Ingress that has no last good version, and has access rules such as authentication. Its
  * paths are denied, so that requests for them cannot reach another, unprotected Ingress.
  */
-export const deniedPaths = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
+export const deniedPathsMessage = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
 
 /**
  * Appends what is served instead, if anything, to each error of a rejected Ingress. The text goes into `fallback`, the
@@ -17,23 +17,23 @@ export const deniedPaths = 'its paths answer 503 (403 with auth-tls-secret), bec
  * If one problem of a field rejects the object, the field's other problems are merged into that one. Otherwise the same
  * field could be reported both as rejecting the object and as being ignored.
  */
-export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
-  const withOutcome = (problem: Problem): Problem => {
+export function explainRejections(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
+  const appendWhatIsServed = (problem: Problem): Problem => {
     const { object, severity, fallback } = problem
     if (object.kind !== 'Ingress' || severity !== 'error') return problem
-    const version = outputs.translated.get(objectKey(object.namespace, object.name))?.version
+    const version = outputs.ingressesToTranslate.get(objectKey(object.namespace, object.name))?.version
     // `version` says what is served for the Ingress: nothing (`undefined`), the version in the cluster (`wanted`), an
     // earlier one (`last-good`), or a denial of its paths (any other value).
     if (version === undefined || version === 'wanted') return problem
     return {
       ...problem,
-      fallback: `${fallback}; ${version === 'last-good' ? 'its last good version is served' : deniedPaths}`,
+      fallback: `${fallback}; ${version === 'last-good' ? 'its last good version is served' : deniedPathsMessage}`,
     }
   }
   const byField = groupBy(problems, ({ object, path }) => `${printRef(object)} ${path}`)
   return [...byField.values()].flatMap((fieldProblems) => {
     const rejection = fieldProblems.find(({ effect }) => effect === 'rejects')
-    if (rejection === undefined) return fieldProblems.map(withOutcome)
-    return withOutcome({ ...rejection, message: fieldProblems.map(({ message }) => message).join(', and ') })
+    if (rejection === undefined) return fieldProblems.map(appendWhatIsServed)
+    return appendWhatIsServed({ ...rejection, message: fieldProblems.map(({ message }) => message).join(', and ') })
   })
 }

@@ -13,7 +13,7 @@ it.each([
   ['again after a successful reload', [...attempt('a', 1), reloaded, ...attempt('a', 1)], 4],
 ])('logs a failing reload %s', (_, reports, errors) => {
   const log = { debug() {}, info() {}, error: vi.fn() }
-  const controllerMetrics = { reloaded() {}, configHash() {} }
+  const controllerMetrics = { recordReload() {}, setConfigHash() {} }
   const base = { log, controllerMetrics, events: { record() {} }, flags: {}, pod: {} }
   const reporter = createReporter(base, { outputs: {} }, undefined)
   for (const report of reports) reporter.report(report)

@@ -3,19 +3,19 @@
 // excluded because `nginx -t` fails with it. `Pipeline` generates the configuration, and is only read here.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
-import { wallMs } from '@kubewire/daemon-kit/internal'
+import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import { type KubeObject, printRef } from '@kubewire/kube-model'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import type { Accepted, Pipeline, Quarantined, SyncReport } from '@kubewire/nginx-gen/internal'
-import { createExpiryReport } from '../certificates/expiry-report.ts'
+import type { AcceptedChanges, Pipeline, QuarantineEntry, SyncReport } from '@kubewire/nginx-gen/internal'
+import { createExpiryWarner } from '../certificates/expiry-report.ts'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
 import { createClusterMetrics } from './cluster-metrics.ts'
-import { eventObject } from './event-object.ts'
+import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
-import { certificateDetails, servedCertificates } from './model-metrics.ts'
+import { certificateDetails, listServedCertificates } from './model-metrics.ts'
 import { createProblemReporter } from './problem-reporter.ts'
-import { deniedPaths } from './rejections.ts'
+import { deniedPathsMessage } from './rejections.ts'
 
 interface ReporterContext {
   readonly flags: IngressFlags
@@ -31,12 +31,12 @@ export interface Reporter {
    * Updates the metrics that describe the whole cluster, and removes the series of deleted objects. Called before each
    * scrape and periodically.
    */
-  refresh(): void
+  refreshMetrics(): void
   /**
    * Warns about the backends and IngressClasses that are missing now and were at the previous call. The delay avoids
    * warnings about objects that are created moments apart. Called periodically.
    */
-  poll(): void
+  reportDeferredProblems(): void
 }
 
 export function createReporter(
@@ -45,23 +45,23 @@ export function createReporter(
   requestMetrics: RequestMetrics | undefined,
 ): Reporter {
   const { log, events, controllerMetrics: metrics, flags } = context
-  const warnAboutExpiry = createExpiryReport(log)
+  const warnAboutExpiry = createExpiryWarner(log)
   const problemReporter = createProblemReporter(context, pipeline, systemClock.nowMs)
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
   // Whether nginx has accepted at least one configuration.
   let hasAccepted = false
   const clusterMetrics = createClusterMetrics(metrics, pipeline, requestMetrics)
-  const reportAccepted = ({ ingresses, problems, certificates }: Accepted): void => {
+  const reportAccepted = ({ ingresses, problems, certificates }: AcceptedChanges): void => {
     if (!hasAccepted) log.info('initial sync is complete', { ingresses: ingresses.length })
     hasAccepted = true
     clusterMetrics.invalidate()
-    metrics.accepted()
+    metrics.recordConfigAccepted()
     // `certificates` lists only the newly accepted ones. Without `isPartial`, the warnings already logged for the other
     // served certificates would be forgotten, and logged again later.
     const isPartial = true
     const details = certificates.map(([host, certificate]) => certificateDetails(host, certificate))
-    warnAboutExpiry(details, wallMs(), isPartial)
-    problemReporter.add(problems)
+    warnAboutExpiry(details, wallClockMs(), isPartial)
+    problemReporter.reportNewProblems(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
     if (flags['disable-sync-events']) return
     for (const object of ingresses)
@@ -72,7 +72,7 @@ export function createReporter(
   let lastRejection: string | undefined
   let lastFailure: string | undefined
   const reportFailure = (reason: string): void => {
-    metrics.reloaded(false, [])
+    metrics.recordReload(false, [])
     events.record({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
   }
   const report = (result: SyncReport): void => {
@@ -85,14 +85,14 @@ export function createReporter(
         lastFailure = undefined
         const reasons = result.reasons.join('; ')
         log.info(result.causes.includes('start') ? 'nginx started' : 'nginx reloaded', { reasons })
-        metrics.reloaded(true, result.causes)
-        metrics.configHash(hashOf(result.text))
+        metrics.recordReload(true, result.causes)
+        metrics.setConfigHash(fnv1aHash(result.text))
         const message = `NGINX reload triggered due to a change in configuration: ${reasons}`
         events.record({ object: pod, type: 'Normal', reason: 'RELOAD', message })
         break
       }
       case 'adopted':
-        metrics.configHash(hashOf(result.text))
+        metrics.setConfigHash(fnv1aHash(result.text))
         log.info('took over the running nginx without a reload')
         break
       // `nginx -t` failed. The same message counts as a repeat only if a sync has failed since the last reload.
@@ -140,16 +140,16 @@ export function createReporter(
     }
     previousKind = result.kind
   }
-  const refresh = (): void => {
+  const refreshMetrics = (): void => {
     if (!hasAccepted) return
     const model = pipeline.model()
     clusterMetrics.update(model)
-    warnAboutExpiry(servedCertificates(model), wallMs())
+    warnAboutExpiry(listServedCertificates(model), wallClockMs())
   }
-  return { report, refresh, poll: problemReporter.poll }
+  return { report, refreshMetrics, reportDeferredProblems: problemReporter.reportDeferredProblems }
 }
 
-function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: Quarantined): void {
+function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: QuarantineEntry): void {
   const { key, reason: message } = entry
   const recordEvent = (object: KubeObject, why: string): void =>
     events.record({
@@ -165,15 +165,15 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
   } else if (entry.kind === 'setting') {
     const [namespace = '', name = ''] = flags.configmap.split('/')
     log.error('nginx rejected a ConfigMap value, it is not applied until nginx accepts it', { key, message })
-    recordEvent(eventObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
+    recordEvent(findInvolvedObject({ kind: 'ConfigMap', namespace, name }, pipeline), `setting ${key}: ${message}`)
   }
 }
 
 // Describes what clients get instead of a quarantined Ingress. `isDenied` means that it has access rules, so its paths
 // answer with an error rather than fall through to another Ingress.
-function whatIsServed({ servesLastGood, isDenied }: Extract<Quarantined, { kind: 'ingress' }>): string {
+function whatIsServed({ servesLastGood, isDenied }: Extract<QuarantineEntry, { kind: 'ingress' }>): string {
   if (servesLastGood) return 'its last good version is served'
-  return isDenied ? deniedPaths : 'it is not served'
+  return isDenied ? deniedPathsMessage : 'it is not served'
 }
 
 /** Warns that an object's new or changed access rule is not active, because nginx fails to reload. */
@@ -186,7 +186,12 @@ function reportPendingAccess(
     ? 'a new access rule needs an nginx reload, which is failing; the affected paths answer 503 until it succeeds'
     : 'a changed access rule needs an nginx reload, which is failing; the previous rules apply until it succeeds'
   log.warn(`${printRef(object)}: ${message}`)
-  events.record({ object: eventObject(object, pipeline), type: 'Warning', reason: 'AccessRulesPending', message })
+  events.record({
+    object: findInvolvedObject(object, pipeline),
+    type: 'Warning',
+    reason: 'AccessRulesPending',
+    message,
+  })
 }
 
 function messageOf(error: unknown): string {
@@ -194,7 +199,7 @@ function messageOf(error: unknown): string {
 }
 
 // Computes the 32-bit FNV-1a hash, for the `config_hash` metric.
-function hashOf(text: string): number {
+function fnv1aHash(text: string): number {
   let hash = 0x811c9dc5
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
   return hash >>> 0

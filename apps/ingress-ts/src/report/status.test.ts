@@ -2,7 +2,7 @@ import { createLog } from '@kubewire/daemon-kit'
 import { type Cluster, WatchError } from '@kubewire/informer'
 import type { Ingress } from '@kubewire/kube-model'
 import { describe, expect, it, vi } from 'vitest'
-import { createStatusWriter, type StatusWriterParts } from './status.ts'
+import { createIngressStatusWriter, type IngressStatusWriterParts } from './status.ts'
 
 /** API responses by path. A missing path gives 404, and an Error is thrown. */
 type Answers = { readonly [path: string]: object }
@@ -16,7 +16,7 @@ const front: Ingress = {
 }
 
 /** Returns the bodies that the leader writes in its first iteration and at shutdown. */
-async function written(answers: Answers, parts: Partial<StatusWriterParts>): Promise<readonly unknown[]> {
+async function written(answers: Answers, parts: Partial<IngressStatusWriterParts>): Promise<readonly unknown[]> {
   const bodies: unknown[] = []
   const cluster = {
     request: async ({ method, path, body }: { method: string; path: string; body?: unknown }) => {
@@ -27,17 +27,17 @@ async function written(answers: Answers, parts: Partial<StatusWriterParts>): Pro
       return answer
     },
   } as unknown as Cluster
-  const writer = createStatusWriter({
+  const writer = createIngressStatusWriter({
     cluster,
     pod: { name: 'controller-0', namespace: 'ingress' },
-    served: () => [front],
-    published: '',
+    servedIngresses: () => [front],
+    publishStatusAddress: '',
     publishService: '',
     usesInternalAddresses: false,
     intervalMs: 60_000,
     clearsOnShutdown: false,
     election: undefined,
-    onLeader: () => {},
+    onLeadershipChange: () => {},
     log: createLog({ format: 'klog', level: 'error', write: () => {} }),
     ...parts,
   })
@@ -50,8 +50,13 @@ describe('the status of Ingresses', () => {
   const service = '/api/v1/namespaces/ingress/services/front'
   const pod = '/api/v1/namespaces/ingress/pods/controller-0'
   const balancer = { spec: { type: 'LoadBalancer' }, status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } }
-  const rows: readonly (readonly [string, Answers, Partial<StatusWriterParts>, readonly unknown[]])[] = [
-    ['gets the address of --publish-status-address', {}, { published: '192.0.2.8' }, [[{ ip: '192.0.2.8' }]]],
+  const rows: readonly (readonly [string, Answers, Partial<IngressStatusWriterParts>, readonly unknown[]])[] = [
+    [
+      'gets the address of --publish-status-address',
+      {},
+      { publishStatusAddress: '192.0.2.8' },
+      [[{ ip: '192.0.2.8' }]],
+    ],
     [
       'gets the address of the --publish-service',
       { [service]: balancer },
@@ -78,7 +83,7 @@ describe('the status of Ingresses', () => {
       {},
       [],
     ],
-    ['is not written if it already has the address', {}, { published: '192.0.2.1' }, []],
+    ['is not written if it already has the address', {}, { publishStatusAddress: '192.0.2.1' }, []],
   ]
   it.each(rows)('%s', async (_, answers, parts, addresses) => {
     expect(await written(answers, parts)).toEqual(
@@ -89,7 +94,7 @@ describe('the status of Ingresses', () => {
   it('is written with PUT if PATCH is forbidden', async () => {
     const path = '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front'
     const answers = { PATCH: forbidden, [path]: { ...front, spec: {} } }
-    expect(await written(answers, { published: '192.0.2.8' })).toEqual([
+    expect(await written(answers, { publishStatusAddress: '192.0.2.8' })).toEqual([
       { ...front, spec: {}, status: { loadBalancer: { ingress: [{ ip: '192.0.2.8' }] } } },
     ])
   })
@@ -97,17 +102,17 @@ describe('the status of Ingresses', () => {
 
 it('writes a status once per interval, however often another controller overwrites it', async () => {
   let writes = 0
-  const writer = createStatusWriter({
+  const writer = createIngressStatusWriter({
     cluster: { request: async () => writes++ },
-    served: () => [front],
-    published: '192.0.2.9',
+    servedIngresses: () => [front],
+    publishStatusAddress: '192.0.2.9',
     publishService: '',
     intervalMs: 600_000,
-    onLeader: () => {},
+    onLeadershipChange: () => {},
   })
   for (let round = 0; round < 20; round++) {
     await new Promise((resolve) => setImmediate(resolve))
-    writer.wake()
+    writer.scheduleReconcile()
   }
   await writer.close()
   expect(writes).toBe(1)
@@ -138,7 +143,7 @@ it.each([
   [
     'keeps a status with two addresses but removes the finalizers',
     ['controller-0'],
-    { clearsOnShutdown: true, published: '192.0.2.1,192.0.2.2' },
+    { clearsOnShutdown: true, publishStatusAddress: '192.0.2.1,192.0.2.2' },
     false,
     true,
   ],
@@ -148,10 +153,10 @@ it.each([
     '/api/v1/namespaces/ingress/pods': { items },
     '/api/v1/namespaces/ingress/pods/controller-0': items[0],
   }
-  const onLastReplica = vi.fn()
-  const bodies = await written(answers, { published: '192.0.2.1', onLastReplica, ...parts })
+  const onLastReplicaStopping = vi.fn()
+  const bodies = await written(answers, { publishStatusAddress: '192.0.2.1', onLastReplicaStopping, ...parts })
   expect(bodies.some(({ status }) => status.loadBalancer.ingress.length === 0)).toBe(isCleared)
-  expect(onLastReplica).toHaveBeenCalledTimes(Number(isReleased))
+  expect(onLastReplicaStopping).toHaveBeenCalledTimes(Number(isReleased))
 })
 
 it('at shutdown, keeps the status and the finalizers if the replicas cannot be listed', async () => {
@@ -159,30 +164,32 @@ it('at shutdown, keeps the status and the finalizers if the replicas cannot be l
     '/api/v1/namespaces/ingress/pods': down,
     '/api/v1/namespaces/ingress/pods/controller-0': { metadata: { name: 'controller-0', labels: { app: 'edge' } } },
   }
-  const onLastReplica = vi.fn()
-  expect(await written(answers, { published: '192.0.2.1', clearsOnShutdown: true, onLastReplica })).toEqual([])
-  expect(onLastReplica).not.toHaveBeenCalled()
+  const onLastReplicaStopping = vi.fn()
+  expect(
+    await written(answers, { publishStatusAddress: '192.0.2.1', clearsOnShutdown: true, onLastReplicaStopping }),
+  ).toEqual([])
+  expect(onLastReplicaStopping).not.toHaveBeenCalled()
 })
 
 it('does not fall back to PUT if PATCH fails with an error other than 403', async () => {
   const answers = { PATCH: down, '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/front': front }
-  expect(await written(answers, { published: '192.0.2.8' })).toEqual([])
+  expect(await written(answers, { publishStatusAddress: '192.0.2.8' })).toEqual([])
 })
 
 it('logs a missing controller Pod once, and again after another error', async () => {
   const log = { warn: vi.fn(), debug() {} }
   let error = notFound
-  const writer = createStatusWriter({
+  const writer = createIngressStatusWriter({
     cluster: { request: () => Promise.reject(error) },
     pod: { name: 'controller-0', namespace: 'ingress' },
-    published: '',
+    publishStatusAddress: '',
     publishService: '',
     intervalMs: 600_000,
-    onLeader: () => {},
+    onLeadershipChange: () => {},
     log,
   })
   for (error of [notFound, notFound, notFound, down, down, notFound]) {
-    writer.wake()
+    writer.scheduleReconcile()
     await new Promise((resolve) => setImmediate(resolve))
   }
   await writer.close()
@@ -191,17 +198,17 @@ it('logs a missing controller Pod once, and again after another error', async ()
 })
 
 it.each([
-  ['status write', { published: '192.0.2.8' }],
+  ['status write', { publishStatusAddress: '192.0.2.8' }],
   ['Lease', { election: { id: 'leader', ttlMs: 1000 } }],
 ])('logs a forbidden %s once while it is retried', async (_, parts) => {
   const log = { warn: vi.fn(), debug: vi.fn() }
-  const writer = createStatusWriter({
+  const writer = createIngressStatusWriter({
     cluster: { request: () => Promise.reject(forbidden) },
     pod: { name: 'controller-0', namespace: 'ingress' },
-    served: () => [front],
+    servedIngresses: () => [front],
     publishService: '',
     intervalMs: 600_000,
-    onLeader: () => {},
+    onLeadershipChange: () => {},
     log: { ...log, error: log.warn },
     ...parts,
   })

@@ -6,14 +6,14 @@ import { createWriteQueue, type WriteQueue } from './write-queue.ts'
 
 /**
  * Creates a loop that calls `plan` after `markDirty`, at most every 100 ms. `plan` adds the writes to a queue, which
- * sends and retries them. `what` names the written thing in log lines, such as `a Gateway API status`.
+ * sends and retries them. `resourceDescription` names the written thing in log lines, such as `a Gateway API status`.
  */
 export function createWriteLoop(
-  what: string,
+  resourceDescription: string,
   log: Log,
   plan: (queue: WriteQueue) => void,
 ): Pick<SyncLoop, 'markDirty' | 'close'> {
-  const queue = createWriteQueue(what, log)
+  const queue = createWriteQueue(resourceDescription, log)
   const loop = createSyncLoop({
     minIntervalMs: 100,
     // Each run calls `snapshot`, `plan` and `apply` in turn. The result of `snapshot` is the argument of `plan`.
@@ -21,7 +21,7 @@ export function createWriteLoop(
     plan,
     // There is nothing to apply, because the queue sends the writes itself.
     apply: async () => {},
-    onFailure: (error) => log.warn(`failed to compute ${what}, retrying`, { error: String(error) }),
+    onFailure: (error) => log.warn(`failed to compute ${resourceDescription}, retrying`, { error: String(error) }),
   })
   return { markDirty: loop.markDirty, close: () => loop.close().then(queue.close) }
 }

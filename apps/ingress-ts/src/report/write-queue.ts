@@ -8,10 +8,10 @@ import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import { limitByNamespace } from '../cluster/limit-parallel.ts'
 
 /** A pending write. The queue keeps at most one per object. */
-export interface Write {
-  readonly object: ObjectRef
+export interface PendingApiWrite {
+  readonly objectRef: ObjectRef
   /** Identifies what is written. If a failed write is queued again with the same content, it keeps its back-off. */
-  readonly content: string
+  readonly fingerprint: string
   readonly send: () => Promise<unknown>
 }
 
@@ -20,22 +20,22 @@ export interface WriteQueue {
    * Replaces the pending writes with `writes`. If `isReplaced` is given, pending writes of objects for which it returns
    * false are kept.
    */
-  replace(writes: Iterable<Write>, isReplaced?: (object: ObjectRef) => boolean): void
+  replacePending(writes: Iterable<PendingApiWrite>, isReplaced?: (object: ObjectRef) => boolean): void
   /** Drops the pending writes, and waits for the requests in flight. */
   close(): Promise<void>
 }
 
-/** Creates a queue. `what` completes "failed to update …" in the log. */
-export function createWriteQueue(what: string, log: Log): WriteQueue {
+/** Creates a queue. `resourceDescription` completes "failed to update …" in the log. */
+export function createWriteQueue(resourceDescription: string, log: Log): WriteQueue {
   // Like client-go's workqueue, it contains only keys, here `KIND namespace/name`. The writes are in `pendingWrites`.
   const queue = createWorkQueue<string>({ rateLimiter: rateLimiters.exponential({ baseMs: 250, maxMs: 30_000 }) })
   // At most 8 concurrent requests per namespace, and 32 in total.
   const limit = limitByNamespace(8, 32)
-  const pendingWrites = new Map<string, Write>()
+  const pendingWrites = new Map<string, PendingApiWrite>()
   // The last error of each object, so that a repeat is logged only at debug level.
   const lastErrors = new Map<string, string>()
   const attempt = async (key: string): Promise<void> => {
-    // `undefined` if `replace` has dropped the write since its key was queued.
+    // `undefined` if `replacePending` has dropped the write since its key was queued.
     const write = pendingWrites.get(key)
     try {
       await write?.send()
@@ -46,17 +46,17 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
       if (!isOutdated) {
         const level = lastErrors.get(key) === String(error) ? 'debug' : 'warn'
         lastErrors.set(key, String(error))
-        log[level](`failed to update ${what}, retrying`, { object: key, error: String(error) })
+        log[level](`failed to update ${resourceDescription}, retrying`, { object: key, error: String(error) })
         return queue.addRateLimited(key)
       }
     }
-    const wasReplacedInFlight = pendingWrites.get(key)?.content !== write?.content
+    const wasReplacedInFlight = pendingWrites.get(key)?.fingerprint !== write?.fingerprint
     if (!wasReplacedInFlight) pendingWrites.delete(key)
     lastErrors.delete(key)
     queue.forget(key)
   }
   const dispatch = async (key: string): Promise<void> => {
-    await limit(pendingWrites.get(key)?.object.namespace ?? '', () => attempt(key))
+    await limit(pendingWrites.get(key)?.objectRef.namespace ?? '', () => attempt(key))
     queue.done(key)
   }
   const dispatchUntilClosed = async (): Promise<void> => {
@@ -64,12 +64,12 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
   }
   void dispatchUntilClosed()
   return {
-    replace: (writes, isReplaced = () => true) => {
-      const wanted = new Map(Array.from(writes, (write) => [printRef(write.object), write]))
-      for (const [key, { object }] of pendingWrites)
-        if (!wanted.has(key) && isReplaced(object)) pendingWrites.delete(key)
+    replacePending: (writes, isReplaced = () => true) => {
+      const wanted = new Map(Array.from(writes, (write) => [printRef(write.objectRef), write]))
+      for (const [key, { objectRef }] of pendingWrites)
+        if (!wanted.has(key) && isReplaced(objectRef)) pendingWrites.delete(key)
       for (const [key, write] of wanted) {
-        const isNew = pendingWrites.get(key)?.content !== write.content
+        const isNew = pendingWrites.get(key)?.fingerprint !== write.fingerprint
         pendingWrites.set(key, write)
         if (isNew) queue.add(key)
       }

@@ -5,7 +5,7 @@ import { gateway, gatewayObject, ingress, pod } from '@kubewire/kube-model/testi
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createEventWriter } from './events.ts'
 import { createGatewayWriter } from './gateway-writer.ts'
-import { createStatusWriter } from './status.ts'
+import { createIngressStatusWriter } from './status.ts'
 import { writeObject } from './write-object.ts'
 import { createWriteQueue } from './write-queue.ts'
 
@@ -59,9 +59,9 @@ describe('Events', () => {
 })
 
 describe('a write', () => {
-  const write = (send, content = '', namespace = 'shop') => ({
-    object: { kind: 'Ingress', namespace, name: 'a' },
-    content,
+  const write = (send, fingerprint = '', namespace = 'shop') => ({
+    objectRef: { kind: 'Ingress', namespace, name: 'a' },
+    fingerprint,
     send,
   })
 
@@ -72,17 +72,21 @@ describe('a write', () => {
     [409, 1],
   ])('that fails with HTTP %i is sent %i times in the first second', async (code, calls) => {
     const send = vi.fn(() => refuse(code))
-    createWriteQueue('', log).replace([write(send)])
+    createWriteQueue('', log).replacePending([write(send)])
     expect(await callsAfter(send, 1000)).toBe(calls)
   })
 
   it.each([
-    ['keeps its back-off when it is queued again', (queue, same) => queue.replace([same]), 2],
-    ['is still retried after the writes of other objects are replaced', (queue) => queue.replace([], () => false), 2],
-    ['is dropped when it is no longer needed', (queue) => queue.replace([]), 1],
+    ['keeps its back-off when it is queued again', (queue, same) => queue.replacePending([same]), 2],
+    [
+      'is still retried after the writes of other objects are replaced',
+      (queue) => queue.replacePending([], () => false),
+      2,
+    ],
+    ['is dropped when it is no longer needed', (queue) => queue.replacePending([]), 1],
   ])('that failed %s', async (_, act, calls) => {
     const [queue, send] = [createWriteQueue('', log), vi.fn(() => refuse(500))]
-    queue.replace([write(send)])
+    queue.replacePending([write(send)])
     await callsAfter(send, 1)
     act(queue, write(send))
     expect([await callsAfter(send, 1), await callsAfter(send, 300)]).toEqual([1, calls])
@@ -92,15 +96,15 @@ describe('a write', () => {
 
   it('that is queued while an earlier one for the object is in flight is sent afterwards', async () => {
     const [queue, send] = [createWriteQueue('', log), vi.fn(slowly)]
-    queue.replace([write(send, 'old')])
+    queue.replacePending([write(send, 'old')])
     await callsAfter(send, 1)
-    queue.replace([write(send, 'new')])
+    queue.replacePending([write(send, 'new')])
     expect([await callsAfter(send, 1), await callsAfter(send, 1000)]).toEqual([1, 2])
   })
 
   it('is awaited by close if it is among the 32 in flight, and dropped otherwise', async () => {
     const [queue, send, closed] = [createWriteQueue('', log), vi.fn(slowly), vi.fn()]
-    queue.replace(Array.from({ length: 40 }, (_, at) => write(send, '', `n${at}`)))
+    queue.replacePending(Array.from({ length: 40 }, (_, at) => write(send, '', `n${at}`)))
     await callsAfter(send, 1)
     void queue.close().then(closed)
     expect([await callsAfter(closed, 1), await callsAfter(send, 1000), await callsAfter(closed, 0)]).toEqual([0, 32, 1])
@@ -130,19 +134,27 @@ describe('a write', () => {
 
 describe('the Ingress status writer', () => {
   function start() {
-    const world = { lease: undefined, isCutOff: false, patch: vi.fn(), onLeader: vi.fn(), onLastReplica: vi.fn() }
+    const world = {
+      lease: undefined,
+      isCutOff: false,
+      patch: vi.fn(),
+      onLeadershipChange: vi.fn(),
+      onLastReplicaStopping: vi.fn(),
+    }
     const request = async ({ method, path, body }) => {
       if (!path.includes('leases')) return method === 'PATCH' ? world.patch(body) : pod('edge/edge-0', [])
       if (world.isCutOff) return refuse(500)
       world.lease = body ?? world.lease
       return world.lease ?? refuse(404)
     }
-    const writer = createStatusWriter({
+    const writer = createIngressStatusWriter({
       ...world,
       cluster: { request },
       pod: { namespace: 'edge', name: 'edge-0' },
-      served: () => [{ ...ingress('shop/a', {}), status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } }],
-      published: '192.0.2.9',
+      servedIngresses: () => [
+        { ...ingress('shop/a', {}), status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } },
+      ],
+      publishStatusAddress: '192.0.2.9',
       publishService: '',
       intervalMs: 5000,
       clearsOnShutdown: true,
@@ -156,7 +168,7 @@ describe('the Ingress status writer', () => {
     const { world, writer } = start()
     expect(await callsAfter(world.patch, 59_000)).toBe(12)
     await writer.close()
-    expect(world.onLeader.mock.calls).toEqual([[true], [false]])
+    expect(world.onLeadershipChange.mock.calls).toEqual([[true], [false]])
   })
 
   it('stops leading before its Lease expires if the API server fails, and then writes nothing, even at shutdown', async () => {
@@ -165,9 +177,9 @@ describe('the Ingress status writer', () => {
     await callsAfter(world.patch, 1)
     world.isCutOff = true
     const calls = await callsAfter(world.patch, 39_000)
-    expect(world.onLeader.mock.calls).toEqual([[true], [false]])
+    expect(world.onLeadershipChange.mock.calls).toEqual([[true], [false]])
     await writer.close()
-    expect([await callsAfter(world.patch, 60_000), world.onLastReplica.mock.calls]).toEqual([calls, []])
+    expect([await callsAfter(world.patch, 60_000), world.onLastReplicaStopping.mock.calls]).toEqual([calls, []])
   })
 })
 
@@ -185,11 +197,11 @@ it('only the leader sets the finalizer of a GatewayClass, and does not set it ag
   const change = () => writer.onChange({ kind: 'gateways', key: 'shop/edge' })
   const steps = [
     [change, 1],
-    [() => writer.onLeader(true), 2],
+    [() => writer.onLeadershipChange(true), 2],
     [() => [snapshot.gateways.pop(), change()], 1],
-    [() => [snapshot.gateways.push(gateway('shop/edge')), writer.onLeader(false)], 1],
-    [() => writer.onLeader(true), 2],
-    [writer.release, 1],
+    [() => [snapshot.gateways.push(gateway('shop/edge')), writer.onLeadershipChange(false)], 1],
+    [() => writer.onLeadershipChange(true), 2],
+    [writer.removeClassFinalizers, 1],
     [change, 1],
   ]
   for (const [step, finalizers] of steps) {

@@ -7,12 +7,12 @@ import type { Log } from '@kubewire/daemon-kit'
 import {
   decodeWorkerQuery,
   type SessionRules,
-  WorkerAnswers,
   type WorkerInstructions,
+  WorkerQueryHandler,
 } from '@kubewire/nginx-gen/internal'
 import { listenForWorkers } from '../nginx/listen-for-workers.ts'
-import type { SessionReport } from './session-report.ts'
-import { isRunning } from './worker-files.ts'
+import type { SessionReporter } from './session-report.ts'
+import { isProcessRunning } from './worker-files.ts'
 
 /** The dependencies of `serveSessions`. */
 export interface SessionParts {
@@ -20,11 +20,11 @@ export interface SessionParts {
    * Returns the access rules to check sessions against. Returns `undefined` until the controller has first applied the
    * cluster state to nginx, because until then every session would appear to have lost its Ingress.
    */
-  readonly rules: () => SessionRules | undefined
+  readonly accessRules: () => SessionRules | undefined
   /** Returns the additional instructions for a worker, such as to end all its sessions. */
   readonly instructionsFor: (pid: number) => WorkerInstructions
   /** Reports denied and ended sessions to the operator. */
-  readonly report: SessionReport
+  readonly reporter: SessionReporter
   readonly log: Log
 }
 
@@ -39,30 +39,35 @@ const sweepIntervalMs = 2000
 /** Listens on `path`. A worker that gets no response keeps its previous decisions, and tries again. */
 export async function serveSessions(
   path: string,
-  { rules, instructionsFor, report, log }: SessionParts,
+  { accessRules, instructionsFor, reporter, log }: SessionParts,
 ): Promise<Server> {
   // Decides on the submitted sessions, and keeps state for each worker until `forget` is called.
-  const answers = new WorkerAnswers()
+  const reauthorizer = new WorkerQueryHandler()
   const pids = new Set<number>()
   const answerLine = (line: string): string => {
     const request = decodeWorkerQuery(JSON.parse(line))
     if (request === undefined) throw new Error('expected the process ID of a worker')
     pids.add(request.pid)
-    report.noteRequest(request)
-    const current = rules()
+    reporter.recordRequest(request)
+    const currentRules = accessRules()
     // An empty response makes the worker keep its previous decisions and try again.
-    if (current === undefined) return ''
+    if (currentRules === undefined) return ''
     const endMs = performance.now() + timeSliceMs
-    // `answered.answer` is for the worker. The other fields, such as the newly denied sessions, are for the report.
-    const answered = answers.answer(request, instructionsFor(request.pid), current, () => performance.now() < endMs)
-    report.noteResponse(answered)
-    return `${JSON.stringify(answered.answer)}\n`
+    // `outcome.answer` is for the worker. The other fields, such as the newly denied sessions, are for the report.
+    const outcome = reauthorizer.answer(
+      request,
+      instructionsFor(request.pid),
+      currentRules,
+      () => performance.now() < endMs,
+    )
+    reporter.recordResponse(outcome)
+    return `${JSON.stringify(outcome.answer)}\n`
   }
   const forgetExitedWorkers = (): void => {
-    for (const pid of [...pids].filter((workerPid) => !isRunning(workerPid))) {
+    for (const pid of [...pids].filter((workerPid) => !isProcessRunning(workerPid))) {
       pids.delete(pid)
-      answers.forget(pid)
-      report.forget(pid)
+      reauthorizer.forget(pid)
+      reporter.forgetWorker(pid)
     }
   }
   const server = createServer((socket) => {

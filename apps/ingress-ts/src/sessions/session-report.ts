@@ -2,20 +2,25 @@
 // configuration change. They appear in two metrics and in Events on the controller's Pod. Such a session ends after a
 // grace period, unless the change is undone.
 
-import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
+import {
+  denialCauses,
+  describeDenialCause,
+  type WorkerQuery,
+  type WorkerQueryResult,
+} from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
 
 /**
  * Each nginx worker polls the controller to ask whether its open sessions are still allowed. The server that answers
  * (serve-sessions.ts) passes each request and response to this interface.
  */
-export interface SessionReport {
+export interface SessionReporter {
   /** Records how many sessions the worker has in their grace period (`refusedCount`), and how many it has ended. */
-  noteRequest(request: WorkerQuery): void
+  recordRequest(request: WorkerQuery): void
   /** Schedules an Event about newly revoked sessions, and warns at once about those that cannot be ended. */
-  noteResponse(answered: AnsweredQuery): void
+  recordResponse(answered: WorkerQueryResult): void
   /** Removes an exited worker's sessions from the gauge. */
-  forget(pid: number): void
+  forgetWorker(pid: number): void
   /** Writes an Event about sessions that cannot be ended automatically, with the `command` that ends them. */
   warnNotEnded(text: string, command: string): void
 }
@@ -24,26 +29,26 @@ export interface SessionReport {
  * How long revoked sessions are collected for one Event. Every worker learns of a change within two seconds, so the
  * Event covers them all.
  */
-const gatherMs = 4000
+const eventBatchWindowMs = 4000
 /** The maximum number of causes that one Event lists. */
 const maxCauses = 5
 
 /** Creates the report and registers its metrics. */
-export function createSessionReport({
+export function createSessionReporter({
   metrics,
   labels,
   events,
   pod,
-}: Pick<DaemonContext, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReport {
+}: Pick<DaemonContext, 'metrics' | 'labels' | 'events' | 'pod'>): SessionReporter {
   // The number of each worker's sessions that are in their grace period, by PID.
   const deniedByWorker = new Map<number, number>()
-  const ended = metrics.counter({
+  const endedCounter = metrics.counter({
     name: 'nginx_ingress_controller_sessions_ended_total',
-    help: `Sessions that were ended because a change took their access away, by reason: ${refusalCauses.join(', ')}`,
+    help: `Sessions that were ended because a change took their access away, by reason: ${denialCauses.join(', ')}`,
     labelNames: [...Object.keys(labels), 'reason'],
   })
   // Adding 0 creates the series, so that each is exported before its first session ends.
-  for (const reason of refusalCauses) ended.inc({ ...labels, reason }, 0)
+  for (const reason of denialCauses) endedCounter.inc({ ...labels, reason }, 0)
   const inGracePeriod: ReturnType<typeof metrics.gauge> = metrics.gauge({
     name: 'nginx_ingress_controller_sessions_in_grace_period',
     help: 'Open sessions that will end unless their access is restored',
@@ -56,26 +61,28 @@ export function createSessionReport({
   const warnNotEnded = (text: string, command: string): void =>
     warn('SessionsNotEnded', `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`)
   // The revoked sessions that the next Event will cover, counted by cause.
-  const byCause = new Map<string, number>()
+  const revokedCountByCause = new Map<string, number>()
   const warnSessionsEnding = (end: Date): void => {
-    warn('SessionsEnding', describeEndingSessions(byCause, end))
-    byCause.clear()
+    warn('SessionsEnding', describeEndingSessions(revokedCountByCause, end))
+    revokedCountByCause.clear()
   }
   return {
     warnNotEnded,
-    forget: (pid) => deniedByWorker.delete(pid),
-    noteRequest: (request) => {
+    forgetWorker: (pid) => deniedByWorker.delete(pid),
+    recordRequest: (request) => {
       deniedByWorker.set(request.pid, request.refusedCount)
-      for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
+      for (const [reason, count] of request.endedCountsByCause)
+        if (count > 0) endedCounter.inc({ ...labels, reason }, count)
     },
-    // `newDenials` has an entry for each session whose grace period begins now. `stuck` lists the reasons for denying
+    // `newDenials` has an entry for each session whose grace period begins now. `stuckSessionReasons` lists the reasons for denying
     // HTTP/2 streams that cannot be ended, because their connection also carries other requests.
-    noteResponse: ({ answer, newDenials, stuck }) => {
+    recordResponse: ({ answer, newDenials, stuckSessionReasons }) => {
       // The first revoked session starts the timer for the Event.
-      if (newDenials.length > 0 && byCause.size === 0)
-        setTimeout(warnSessionsEnding, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
-      for (const cause of newDenials.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)
-      for (const reason of stuck) {
+      if (newDenials.length > 0 && revokedCountByCause.size === 0)
+        setTimeout(warnSessionsEnding, eventBatchWindowMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
+      for (const cause of newDenials.map(describeDenialCause))
+        revokedCountByCause.set(cause, (revokedCountByCause.get(cause) ?? 0) + 1)
+      for (const reason of stuckSessionReasons) {
         const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
         warnNotEnded(text, '/dbg end-sessions')
       }

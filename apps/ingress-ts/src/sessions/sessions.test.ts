@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers'
 import { parseSettings } from '@kubewire/nginx-gen'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { serveSessions } from './serve-sessions.ts'
-import { reauthorizesSessions, takeCrashedWorkers } from './worker-files.ts'
+import { collectCrashedWorkers, reauthorizesSessions } from './worker-files.ts'
 
 vi.mock('node:fs', { spy: true })
 
@@ -17,16 +17,16 @@ function createDirectory() {
 }
 
 /** The session rules of a cluster that has no TCP or UDP ports. */
-const empty = { settings: () => parseSettings({}).value, isListed: () => false }
+const empty = { settings: () => parseSettings({}).value, isConfigMapStreamPort: () => false }
 const session = { text: 'socket 9000\tTCP\t192.0.2.1\t\t' }
 
-async function start(rules) {
+async function start(accessRules) {
   const path = join(createDirectory(), 'sessions.sock')
   mkdirSync(join(path, '../files'))
   const parts = {
-    rules,
+    accessRules,
     instructionsFor: (pid) => ({ stop: pid === 7, endsShared: false }),
-    report: { noteRequest: vi.fn(), noteResponse: vi.fn(), forget: vi.fn() },
+    reporter: { recordRequest: vi.fn(), recordResponse: vi.fn(), forgetWorker: vi.fn() },
     log: { error: vi.fn() },
   }
   const server = await serveSessions(path, parts)
@@ -40,10 +40,14 @@ async function start(rules) {
 }
 
 it('denies a session whose port is no longer served, and reports it as stuck', async () => {
-  const { ask, report } = await start(() => empty)
+  const { ask, reporter } = await start(() => empty)
   const reason = 'client 192.0.2.1 to port 9000: the ConfigMap no longer serves it'
   const answer = JSON.parse(await ask({ pid: 7, sessions: [session], stuck: [session] }))
-  expect([answer.refusals, answer.stop, report.noteResponse.mock.calls[0][0].stuck]).toEqual([[reason], true, [reason]])
+  expect([answer.refusals, answer.stop, reporter.recordResponse.mock.calls[0][0].stuckSessionReasons]).toEqual([
+    [reason],
+    true,
+    [reason],
+  ])
 })
 
 it('sends an empty response before the first sync', async () => {
@@ -63,7 +67,7 @@ it('takeCrashedWorkers returns an exited worker with a leftover file only once',
   const directory = createDirectory()
   const ended = 2 ** 22 + 1
   for (const name of [process.pid, ended]) writeFileSync(join(directory, String(name)), '')
-  expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[ended], []])
+  expect([collectCrashedWorkers(directory), collectCrashedWorkers(directory)]).toEqual([[ended], []])
   expect(readdirSync(directory)).toEqual([String(process.pid)])
   expect([reauthorizesSessions(directory, process.pid), reauthorizesSessions(directory, 1)]).toEqual([true, false])
 })
@@ -74,5 +78,5 @@ it('takeCrashedWorkers finds a crashed worker on the next call after EMFILE', ()
   vi.mocked(readdirSync).mockImplementationOnce(() => {
     throw Object.assign(new Error('too many open files'), { code: 'EMFILE' })
   })
-  expect([takeCrashedWorkers(directory), takeCrashedWorkers(directory)]).toEqual([[], [4194305]])
+  expect([collectCrashedWorkers(directory), collectCrashedWorkers(directory)]).toEqual([[], [4194305]])
 })

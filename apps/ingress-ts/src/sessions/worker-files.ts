@@ -14,11 +14,11 @@ export function reauthorizesSessions(directory: string, pid: number): boolean {
 /**
  * Returns the PIDs of the workers that have exited with open connections since the last call, and removes their files.
  */
-export function takeCrashedWorkers(directory: string): readonly number[] {
+export function collectCrashedWorkers(directory: string): readonly number[] {
   const crashed: number[] = []
   try {
     for (const name of readdirSync(directory)) {
-      if (!/^\d+$/.test(name) || isRunning(Number(name))) continue
+      if (!/^\d+$/.test(name) || isProcessRunning(Number(name))) continue
       // The worker may have removed its file and exited normally since the directory was read.
       if (!existsSync(join(directory, name))) continue
       rmSync(join(directory, name), { force: true, recursive: true })
@@ -31,6 +31,6 @@ export function takeCrashedWorkers(directory: string): readonly number[] {
 }
 
 /** Reports whether a process exists. The check works even when no file descriptor is free. */
-export function isRunning(pid: number): boolean {
+export function isProcessRunning(pid: number): boolean {
   return existsSync(`/proc/${pid}`)
 }

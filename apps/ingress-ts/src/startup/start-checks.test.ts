@@ -4,7 +4,7 @@ import { type Cluster, type ClusterRequest, errorOfStatus } from '@kubewire/info
 import type { IngressFlags } from '@kubewire/nginx-gen'
 import { ingressFlags } from '@kubewire/nginx-gen'
 import { describe, expect, it } from 'vitest'
-import { checkCluster, checkPorts, ownPod, zoneOfPod } from './start-checks.ts'
+import { checkCluster, checkPorts, fetchPodZone, ownPod } from './start-checks.ts'
 
 function flagsOf(...argv: readonly string[]): IngressFlags {
   return parseFlags(ingressFlags, argv, { dialect: 'pflag' }).values
@@ -138,13 +138,13 @@ describe('zoneOfPod', () => {
       '/api/v1/namespaces/edge/pods/edge-0': { spec: { nodeName: 'n1' } },
       '/api/v1/nodes/n1': { metadata: { labels: { 'topology.kubernetes.io/zone': 'west' } } },
     })
-    expect(await zoneOfPod(cluster, pod, silent)).toBe('west')
+    expect(await fetchPodZone(cluster, pod, silent)).toBe('west')
   })
 
   it('returns undefined and logs a warning if the Pod cannot be read', async () => {
     const warnings: string[] = []
     const log = { ...silent, warn: (message: string) => void warnings.push(message) }
-    expect(await zoneOfPod(clusterOf({}), pod, log)).toBeUndefined()
+    expect(await fetchPodZone(clusterOf({}), pod, log)).toBeUndefined()
     expect(warnings).toEqual(['failed to read the zone of the Node, ignoring topology hints'])
   })
 })

@@ -74,11 +74,21 @@ export async function checkCluster(
     const [namespace = '', service = ''] = flags[name].split('/')
     if (namespace === '' || service === '')
       throw new StartError(`expected namespace/name in --${name}, got ${flags[name]}`)
-    await mustExist(cluster, resourcePath(Services, { namespace, name: service }), `Service ${flags[name]}`, name)
+    await requireObjectExists(
+      cluster,
+      resourcePath(Services, { namespace, name: service }),
+      `Service ${flags[name]}`,
+      name,
+    )
   }
   const namespace = flags['watch-namespace']
   if (namespace !== '')
-    await mustExist(cluster, resourcePath(Namespaces, { name: namespace }), `Namespace ${namespace}`, 'watch-namespace')
+    await requireObjectExists(
+      cluster,
+      resourcePath(Namespaces, { name: namespace }),
+      `Namespace ${namespace}`,
+      'watch-namespace',
+    )
 }
 
 /** The delay between attempts starts at 1 s and grows by a factor of 1.5, with ±10% jitter. */
@@ -108,10 +118,10 @@ async function waitForApiServer(
 function whyUnreachable(cluster: Cluster): Promise<string | undefined> {
   return cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
     (version) => {
-      mustBeRecent(version)
+      requireSupportedVersion(version)
       return undefined
     },
-    (error: unknown) => (isHttpResponse(error) ? undefined : textOf(error)),
+    (error: unknown) => (isHttpResponse(error) ? undefined : errorMessageOf(error)),
   )
 }
 
@@ -122,18 +132,18 @@ interface ServerVersion {
 
 // Throws for Kubernetes before 1.19, which added the networking.k8s.io/v1 Ingress. Managed clusters report a minor
 // version such as `27+`.
-function mustBeRecent({ major, minor }: ServerVersion): void {
+function requireSupportedVersion({ major, minor }: ServerVersion): void {
   if (Number.parseInt(major ?? '', 10) === 1 && Number.parseInt(minor ?? '', 10) < 19)
     throw new StartError(`expected Kubernetes 1.19 or newer, the API server is ${major}.${minor}`)
 }
 
-async function mustExist(cluster: Cluster, path: string, objectName: string, flag: string): Promise<void> {
+async function requireObjectExists(cluster: Cluster, path: string, objectName: string, flag: string): Promise<void> {
   try {
     await cluster.request({ method: 'GET', path })
   } catch (error) {
     const isAbsent = error instanceof WatchError && error.status?.code === 404
     throw new StartError(
-      `${objectName} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${textOf(error)}`}`,
+      `${objectName} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${errorMessageOf(error)}`}`,
     )
   }
 }
@@ -152,7 +162,7 @@ const zoneLabel = 'topology.kubernetes.io/zone'
  * Returns the zone of the Pod's Node, for topology-aware routing. Returns `undefined` if the Pod has no Node or the
  * Node has no zone label. If either cannot be read, it logs a warning and also returns `undefined`.
  */
-export async function zoneOfPod(
+export async function fetchPodZone(
   cluster: Cluster,
   pod: { readonly name: string; readonly namespace: string },
   log: Log,
@@ -164,7 +174,7 @@ export async function zoneOfPod(
     const node = await cluster.request<Node>({ method: 'GET', path: resourcePath(Nodes, { name }) })
     return node.metadata?.labels?.[zoneLabel]
   } catch (error) {
-    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: textOf(error) })
+    log.warn('failed to read the zone of the Node, ignoring topology hints', { error: errorMessageOf(error) })
     return undefined
   }
 }
@@ -175,6 +185,6 @@ function isHttpResponse(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code !== undefined
 }
 
-function textOf(error: unknown): string {
+function errorMessageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

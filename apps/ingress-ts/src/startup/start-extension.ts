@@ -3,7 +3,7 @@
 
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { NamedExtension } from '@kubewire/nginx-gen/quarantine'
-import { followExtension, loadExtension } from '../config/extension-file.ts'
+import { loadExtension, watchExtension } from '../config/extension-file.ts'
 import type { DaemonContext } from '../daemon-context.ts'
 import { StartError } from '../start-error.ts'
 import type { SyncController } from '../sync/controller.ts'
@@ -22,7 +22,7 @@ export async function loadInitialExtension(file: string): Promise<NamedExtension
  * Adds the extension to the pipeline that generates the configuration, and replaces it whenever the file changes. A
  * version that fails to load is reported like a failed nginx reload, and the previous version stays active.
  */
-export function useExtension(
+export function installAndWatchExtension(
   { log, shutdown, events, pod, controllerMetrics }: DaemonContext,
   extension: NamedExtension,
   { pipeline, controller }: { readonly pipeline: Pipeline; readonly controller: SyncController },
@@ -35,11 +35,11 @@ export function useExtension(
     // Request that the nginx configuration be generated and applied again.
     controller.synchronizer.dispatch({ kind: 'changed' })
   }
-  // `followExtension` logs a failed load through this function, which adds the metric and the Event.
+  // `watchExtension` logs a failed load through this function, which adds the metric and the Event.
   const error: typeof log.error = (message, fields) => {
     log.error(message, fields)
     // Count a failed reload, with an empty list of causes.
-    controllerMetrics.reloaded(false, [])
+    controllerMetrics.recordReload(false, [])
     events.record({
       object: { apiVersion: 'v1', kind: 'Pod', metadata: pod },
       type: 'Warning',
@@ -47,6 +47,6 @@ export function useExtension(
       message,
     })
   }
-  const following = followExtension(extension.file, replaceExtension, { error })
-  shutdown.defer('extension', () => following.close())
+  const watcher = watchExtension(extension.file, replaceExtension, { error })
+  shutdown.defer('extension', () => watcher.close())
 }

@@ -28,7 +28,7 @@ it.each([
   const files = { ...(await createNginxFiles(runDir, userInfo().username)), inaccessibleDirectory }
   const [log, cluster] = [{ info() {}, warn: vi.fn() }, { request: vi.fn(async () => ({})) }]
   const base = { flags, log, cluster, pod: { namespace: 'edge', name: 'edge-0' }, metrics: createMetrics() }
-  const { options } = (await startPipeline(base, { state: {} }, { files, nginxVersion })).options
+  const { options } = (await startPipeline(base, { clusterState: {} }, { files, nginxVersion })).options
   expect({
     warns: log.warn.mock.calls.some(([, fields]) => fields?.newestTested),
     hasSessions: JSON.stringify(options).includes(files.sessionsDir),

@@ -4,13 +4,13 @@
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
-import { configPaths, controllerOptions } from '../config/controller-options.ts'
+import { buildControllerOptions, prepareConfigPaths } from '../config/controller-options.ts'
 import type { DaemonContext } from '../daemon-context.ts'
-import { serveNames } from '../names/serve-names.ts'
-import { linkLua, luaDirectory } from '../nginx/link-lua.ts'
+import { serveDestinationDns } from '../names/serve-names.ts'
+import { findLuaDirectory, linkLua } from '../nginx/link-lua.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import { reportNginxPackage } from '../nginx/report-package.ts'
-import { zoneOfPod } from './start-checks.ts'
+import { fetchPodZone } from './start-checks.ts'
 import { streamNginxOptions } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
 
@@ -18,7 +18,7 @@ import type { WatchedInputs } from './start-watching.ts'
  * The inputs that `serve` prepares early. The slow ones are promises, so that they overlap with the start of the
  * informers.
  */
-export interface Prepared {
+export interface PipelineStartupInputs {
   readonly files: NginxFiles
   readonly nginxVersion: Promise<string | undefined>
   readonly fallbackCertificate: Promise<string>
@@ -26,22 +26,22 @@ export interface Prepared {
 
 /**
  * Creates the pipeline, which computes nothing until its first `update`. Also starts the loopback DNS server
- * (`serveNames`) through which nginx resolves host names such as those of auth URLs.
+ * (`serveDestinationDns`) through which nginx resolves host names such as those of auth URLs.
  */
 export async function startPipeline(
   context: DaemonContext,
   watched: WatchedInputs,
-  prepared: Prepared,
+  startupInputs: PipelineStartupInputs,
 ): Promise<Pipeline> {
   const { flags, log, pod } = context
-  const { files, fallbackCertificate } = prepared
-  const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(context.cluster, pod, log) : undefined
+  const { files, fallbackCertificate } = startupInputs
+  const zone = flags['enable-topology-aware-routing'] ? await fetchPodZone(context.cluster, pod, log) : undefined
   // nginx's workers ask the controller over a Unix socket whether their open sessions, such as WebSockets, are still
   // allowed. If they cannot enter the run directory, they cannot reach that socket, so the check is turned off.
   const sessionsDirectory = files.inaccessibleDirectory === undefined ? files.sessionsDir : undefined
   const options = {
-    ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),
-    nginxVersion: await prepared.nginxVersion,
+    ...buildControllerOptions(flags, watched.clusterState.hasIngressClasses, zone, sessionsDirectory),
+    nginxVersion: await startupInputs.nginxVersion,
     gateway: toGatewayOptions(flags, pod.namespace),
     // The ConfigMap that records which namespace owns each host name. With a single watched namespace, there is none.
     hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
@@ -52,11 +52,11 @@ export async function startPipeline(
       version: options.nginxVersion,
       newestTested: newestTestedNginx,
     })
-  await serveNames(watched.resolver, options, log)
+  await serveDestinationDns(watched.resolver, options, log)
   return new Pipeline(watched.view, {
     options,
     // `linkLua` links the controller's Lua code into the run directory, and returns the path of the link.
-    paths: configPaths(flags, files, linkLua(files.runDir, luaDirectory())),
+    paths: prepareConfigPaths(flags, files, linkLua(files.runDir, findLuaDirectory())),
     // With `data`, routes are pushed to nginx as a table and change without a reload. With `static`, they are
     // `location` blocks in nginx.conf.
     routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',

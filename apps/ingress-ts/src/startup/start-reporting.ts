@@ -11,27 +11,27 @@ import { join } from 'node:path'
 import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline, SyncReport } from '@kubewire/nginx-gen/internal'
 import type { ClusterState } from '../cluster/cluster-state.ts'
-import { requestMetricsOf } from '../config/controller-options.ts'
+import { registerRequestMetrics } from '../config/controller-options.ts'
 import type { DaemonContext } from '../daemon-context.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
 import { serveBatches } from '../nginx/serve-batches.ts'
 import { createGatewayWriter, type GatewayWriter } from '../report/gateway-writer.ts'
-import { createOwnerWriter, type OwnerWriter } from '../report/owner-writer.ts'
+import { createHostOwnersWriter, type HostOwnersWriter } from '../report/owner-writer.ts'
 import { problemPollMs } from '../report/problem-reporter.ts'
 import { createReporter, type Reporter } from '../report/report.ts'
-import { createStatusWriter, type StatusWriter } from '../report/status.ts'
+import { createIngressStatusWriter, type IngressStatusWriter } from '../report/status.ts'
 import { createSpanQueue } from '../tracing/span-queue.ts'
 
 /** How often unreferenced Secrets and obsolete metric series are dropped. Each scrape also drops obsolete series. */
 const sweepMs = 300_000
 
 /** The callbacks for `serve`, and the Ingress status writer, which exists only with `--update-status`. */
-type Reporting = Omit<Reporter, 'poll'> & {
-  readonly status: StatusWriter | undefined
-  readonly onStreamPorts: () => void
+type Reporting = Omit<Reporter, 'reportDeferredProblems'> & {
+  readonly ingressStatusWriter: IngressStatusWriter | undefined
+  readonly onStreamPortsChanged: () => void
 }
 
-/** Starts the reporter and the writers. The caller must close `status` before it stops the sync controller. */
+/** Starts the reporter and the writers. The caller must close `ingressStatusWriter` before it stops the sync controller. */
 export async function startReporting(
   context: DaemonContext,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
@@ -39,70 +39,71 @@ export async function startReporting(
   const { flags, cluster, log, shutdown } = context
   const requestMetrics = await startRequestMetrics(context, join(runDir, 'metrics.sock'))
   const reporter = createReporter(context, pipeline, requestMetrics)
-  const spans = createSpanQueue(context, () => pipeline.settings?.model.settings)
+  const spans = createSpanQueue(context, () => pipeline.settings?.baseModel.settings)
   const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
   shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))
   // The Service that selects the controller's Pods. Its endpoints are copied to the Services of Gateways.
   const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
-  const gateways = flags['enable-gateway-api']
+  const gatewayWriter = flags['enable-gateway-api']
     ? createGatewayWriter({ cluster, log, pipeline, controllerService })
     : undefined
-  if (gateways !== undefined) shutdown.defer('Gateway API writer', () => gateways.close())
-  const owners = createOwnerWriter(cluster, pipeline, log)
-  shutdown.defer('record of host owners', () => owners.close())
-  const status = startStatus(context, pipeline, gateways, owners)
+  if (gatewayWriter !== undefined) shutdown.defer('Gateway API writer', () => gatewayWriter.close())
+  const hostOwnersWriter = createHostOwnersWriter(cluster, pipeline, log)
+  shutdown.defer('record of host owners', () => hostOwnersWriter.close())
+  const ingressStatusWriter = startIngressStatusWriter(context, pipeline, gatewayWriter, hostOwnersWriter)
   // Without --update-status there is no leader election, so every replica writes the ConfigMap that records who owns
   // each host name.
-  if (status === undefined) owners.onLeader(true)
+  if (ingressStatusWriter === undefined) hostOwnersWriter.onLeadershipChange(true)
   state.changes$.subscribe((change) => {
-    gateways?.onChange(change)
-    // `wake` makes the status writer check an Ingress, which `report` does after a sync. An update of only the status
-    // triggers no sync, so it needs a `wake` here. Such an update has `previous` set.
-    if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
-    if (change.kind === 'services' && change.key === flags['publish-service']) status?.wake()
+    gatewayWriter?.onChange(change)
+    // `scheduleReconcile` makes the status writer check an Ingress, which `report` does after a sync. An update of only the status
+    // triggers no sync, so it needs a `scheduleReconcile` here. Such an update has `previousIfSameConfig` set.
+    if (change.kind === 'ingresses' && change.previousIfSameConfig !== undefined)
+      ingressStatusWriter?.scheduleReconcile([change.key])
+    if (change.kind === 'services' && change.key === flags['publish-service']) ingressStatusWriter?.scheduleReconcile()
   })
   setInterval(() => {
-    state.sweep((key) => pipeline.references({ kind: 'secrets', key }))
-    reporter.refresh()
+    state.dropUnreferencedSecrets((key) => pipeline.dependsOn({ kind: 'secrets', key }))
+    reporter.refreshMetrics()
   }, sweepMs).unref()
-  const polling = setInterval(reporter.poll, problemPollMs).unref()
+  const polling = setInterval(reporter.reportDeferredProblems, problemPollMs).unref()
   shutdown.defer('problem reports', () => clearInterval(polling))
   const report = (result: SyncReport): void => {
     reporter.report(result)
     // Queue the updates that this sync requires in the ConfigMap of host owners.
-    owners.note()
+    hostOwnersWriter.queueUpdate()
     // Statuses describe only what nginx has accepted.
     if (result.kind !== 'accepted') return
-    gateways?.onAccepted(result)
-    if (result.ingresses.length > 0) status?.wake(result.ingresses.map(keyOf))
+    gatewayWriter?.onConfigAccepted(result)
+    if (result.ingresses.length > 0) ingressStatusWriter?.scheduleReconcile(result.ingresses.map(keyOf))
   }
   // Called when the TCP and UDP ports change. The Services and statuses of Gateways depend on them, so it counts as a
   // change of Gateways.
-  const onStreamPorts = (): void => gateways?.onAccepted({ routes: [], haveGatewaysChanged: true })
-  return { report, refresh: reporter.refresh, status, onStreamPorts }
+  const onStreamPortsChanged = (): void => gatewayWriter?.onConfigAccepted({ routes: [], haveGatewaysChanged: true })
+  return { report, refreshMetrics: reporter.refreshMetrics, ingressStatusWriter, onStreamPortsChanged }
 }
 
 async function startRequestMetrics(context: DaemonContext, socket: string): Promise<RequestMetrics | undefined> {
-  const requestMetrics = requestMetricsOf(context.flags, context.metrics, context.labels)
+  const requestMetrics = registerRequestMetrics(context.flags, context.metrics, context.labels)
   if (requestMetrics === undefined) return undefined
   const batches = await serveBatches(socket, requestMetrics, context.log)
   context.shutdown.defer('request metrics', () => void batches.close())
   return requestMetrics
 }
 
-function startStatus(
+function startIngressStatusWriter(
   context: DaemonContext,
   pipeline: Pipeline,
-  gateways: GatewayWriter | undefined,
-  owners: OwnerWriter,
-): StatusWriter | undefined {
+  gatewayWriter: GatewayWriter | undefined,
+  hostOwnersWriter: HostOwnersWriter,
+): IngressStatusWriter | undefined {
   const { flags, cluster, pod, log, controllerMetrics } = context
   if (!flags['update-status']) return undefined
-  return createStatusWriter({
+  return createIngressStatusWriter({
     cluster,
     pod,
-    served: (keys) => servedIngresses(pipeline, keys),
-    published: flags['publish-status-address'],
+    servedIngresses: (keys) => servedIngresses(pipeline, keys),
+    publishStatusAddress: flags['publish-status-address'],
     publishService: flags['publish-service'],
     usesInternalAddresses: flags['report-node-internal-ip-address'],
     intervalMs: Math.max(5, flags['status-update-interval']) * 1000,
@@ -110,13 +111,13 @@ function startStatus(
     election: flags['disable-leader-election']
       ? undefined
       : { id: flags['election-id'], ttlMs: flags['election-ttl'] > 0 ? flags['election-ttl'] : 30_000 },
-    onLeader: (isLeader) => {
+    onLeadershipChange: (isLeader) => {
       controllerMetrics.isLeader(flags['election-id'], isLeader)
-      gateways?.onLeader(isLeader)
-      owners.onLeader(isLeader)
+      gatewayWriter?.onLeadershipChange(isLeader)
+      hostOwnersWriter.onLeadershipChange(isLeader)
     },
-    onAddresses: gateways?.onAddresses,
-    onLastReplica: gateways?.release,
+    onAddresses: gatewayWriter?.onAddresses,
+    onLastReplicaStopping: gatewayWriter?.removeClassFinalizers,
     log,
   })
 }

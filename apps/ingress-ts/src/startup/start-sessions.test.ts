@@ -1,31 +1,31 @@
-// Tests the Events, log lines and worker orders of `startSessions`, with mocked workers.
+// Tests the Events, log lines and worker orders of `startSessionSupervisor`, with mocked workers.
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { Subject } from 'rxjs'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { createOldWorkerCheck } from '../nginx/old-workers.ts'
+import { createOldWorkerLimiter } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
-import { reauthorizesSessions, takeCrashedWorkers } from '../sessions/worker-files.ts'
-import { startSessions } from './start-sessions.ts'
+import { collectCrashedWorkers, reauthorizesSessions } from '../sessions/worker-files.ts'
+import { startSessionSupervisor } from './start-sessions.ts'
 
 vi.mock('../nginx/old-workers.ts')
 vi.mock('../sessions/serve-sessions.ts')
 vi.mock('../sessions/worker-files.ts')
 
 async function start({ ageMs = 3_600_000, watches = false, endsSessions = true, crashed = [] } = {}) {
-  createOldWorkerCheck.mockReturnValue({ check: () => [{ pid: 7, ageMs }], isStopping: () => false })
+  createOldWorkerLimiter.mockReturnValue({ enforceLimits: () => [{ pid: 7, ageMs }], isStopping: () => false })
   reauthorizesSessions.mockReturnValue(watches)
-  takeCrashedWorkers.mockReturnValue(crashed)
-  const [shutdown, reports$, tell, warn] = [new AbortController(), new Subject(), vi.fn(), vi.fn()]
+  collectCrashedWorkers.mockReturnValue(crashed)
+  const [shutdown, syncReports$, tell, warn] = [new AbortController(), new Subject(), vi.fn(), vi.fn()]
   onTestFinished(() => shutdown.abort())
   const settings = { 'end-refused-sessions': endsSessions, 'worker-shutdown-timeout': '240s' }
-  const sessions = await startSessions(
+  const sessions = await startSessionSupervisor(
     { log: { warn }, pod: {}, events: { record: tell }, shutdown, metrics: createMetrics(), labels: {} },
-    { nginx: {}, push: {}, streams: { nginx: { files: {} } }, reports$ },
-    { pipeline: { settings: { model: { settings } }, sessionRules: () => 'rules' }, files: { runDir: '/run' } },
+    { nginx: {}, controlClient: {}, streams: { nginx: { files: {} } }, syncReports$ },
+    { pipeline: { settings: { baseModel: { settings } }, sessionRules: () => 'rules' }, files: { runDir: '/run' } },
   )
-  reports$.next({ kind: 'reloaded' })
-  return { ...sessions, ...serveSessions.mock.lastCall[1], reports$, tell, warn }
+  syncReports$.next({ kind: 'reloaded' })
+  return { ...sessions, ...serveSessions.mock.lastCall[1], syncReports$, tell, warn }
 }
 
 it.each([
@@ -42,7 +42,7 @@ it.each([[[]], [[8]]])('logs a warning only if workers have crashed: %j', async 
 })
 
 it('provides no session rules before the first sync, and closes shared HTTP/2 connections only after endStuck', async () => {
-  const { rules, reports$, instructionsFor, endStuck } = await start()
+  const { accessRules: rules, syncReports$: reports$, instructionsFor, closeRevokedHttp2: endStuck } = await start()
   expect([rules(), instructionsFor(7).endsShared]).toEqual([undefined, false])
   reports$.next({ kind: 'accepted' })
   endStuck()

@@ -8,57 +8,57 @@
 // - The nginx process metrics are registered here, because they must be corrected after a worker crashes.
 
 import { join } from 'node:path'
-import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
+import { type Pipeline, sessionGraceMs, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
-import { createOldWorkerCheck } from '../nginx/old-workers.ts'
+import { createOldWorkerLimiter } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
-import { createSessionReport } from '../sessions/session-report.ts'
-import { reauthorizesSessions, takeCrashedWorkers } from '../sessions/worker-files.ts'
-import type { Applying } from './start-applying.ts'
+import { createSessionReporter } from '../sessions/session-report.ts'
+import { collectCrashedWorkers, reauthorizesSessions } from '../sessions/worker-files.ts'
+import type { NginxRuntime } from './start-applying.ts'
 
 /** The operation behind `/dbg end-sessions`, a debugging command that an operator runs in the controller's Pod. */
-export interface Sessions {
+export interface SessionSupervisor {
   /**
    * Has the workers close the HTTP/2 connections that carry a "stuck" stream: one that is revoked and past its grace
    * period, but stays open because other requests share its connection. Returns the command's output.
    */
-  endStuck(): string
+  closeRevokedHttp2(): string
 }
 
 const checkIntervalMs = 5000
 /**
- * For this long after a call of `endStuck`, the workers are told to close HTTP/2 connections with a revoked stream. A
+ * For this long after a call of `closeRevokedHttp2`, the workers are told to close HTTP/2 connections with a revoked stream. A
  * worker that has such a stream polls the controller every second.
  */
-const endStuckForMs = 5000
+const closeRevokedForMs = 5000
 
 /** Starts the periodic check of the workers, and the socket on which they re-authorize their sessions. */
-export async function startSessions(
+export async function startSessionSupervisor(
   context: DaemonContext,
-  applying: Applying,
+  nginxRuntime: NginxRuntime,
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
-): Promise<Sessions> {
+): Promise<SessionSupervisor> {
   const { log, shutdown } = context
-  const { nginx, streams, reports$ } = applying
-  const report = createSessionReport(context)
-  const noteCrashes = registerProcessMetrics(context, applying, files)
+  const { nginx, streams, syncReports$ } = nginxRuntime
+  const reporter = createSessionReporter(context)
+  const checkForCrashedWorkers = registerProcessMetrics(context, nginxRuntime, files)
 
-  const oldWorkers = createOldWorkerCheck(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
+  const oldWorkerLimiter = createOldWorkerLimiter(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
   const checkWorkers = (): void => {
-    noteCrashes()
-    const settings = pipeline.settings?.model.settings
+    checkForCrashedWorkers()
+    const settings = pipeline.settings?.baseModel.settings
     const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
-    const remainingOldWorkers = oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')
+    const remainingOldWorkers = oldWorkerLimiter.enforceLimits(masters, settings?.['worker-shutdown-timeout'] ?? '0')
     if (!settings?.['end-refused-sessions']) return
     // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
     // grace period, tell the operator how to kill it.
     for (const { pid, ageMs } of remainingOldWorkers) {
-      if (ageMs < graceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
+      if (ageMs < sessionGraceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
-      report.warnNotEnded(text, `sh -c 'kill ${pid}'`)
+      reporter.warnNotEnded(text, `sh -c 'kill ${pid}'`)
     }
   }
   const timer = setInterval(checkWorkers, checkIntervalMs).unref()
@@ -66,25 +66,25 @@ export async function startSessions(
 
   let hasSynced = false
   // `accepted` reports that nginx has applied the cluster state. `reloaded` means that workers have just become old.
-  reports$.subscribe(({ kind }) => {
+  syncReports$.subscribe(({ kind }) => {
     hasSynced ||= kind === 'accepted'
     if (kind === 'reloaded') checkWorkers()
   })
-  let endStuckUntilMs = 0
+  let closeRevokedUntilMs = 0
   await serveSessions(join(files.runDir, 'sessions.sock'), {
     log,
     // The access rules that sessions are checked against. There are none until nginx has accepted a configuration.
-    rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
+    accessRules: () => (hasSynced ? pipeline.sessionRules() : undefined),
     instructionsFor: (pid): WorkerInstructions => ({
-      stop: oldWorkers.isStopping(pid),
+      stop: oldWorkerLimiter.isStopping(pid),
       // While this is true, a revoked HTTP/2 stream ends its whole connection, even if other requests share it.
-      endsShared: performance.now() < endStuckUntilMs,
+      endsShared: performance.now() < closeRevokedUntilMs,
     }),
-    report,
+    reporter,
   })
   return {
-    endStuck: () => {
-      endStuckUntilMs = performance.now() + endStuckForMs
+    closeRevokedHttp2: () => {
+      closeRevokedUntilMs = performance.now() + closeRevokedForMs
       return 'closing the HTTP/2 connections that carry a refused stream whose time is up\n'
     },
   }
@@ -96,23 +96,27 @@ export async function startSessions(
  */
 function registerProcessMetrics(
   { metrics, labels, log }: DaemonContext,
-  { nginx, push, streams }: Applying,
+  { nginx, controlClient, streams }: NginxRuntime,
   files: NginxFiles,
 ): () => void {
   const sources = [
-    { status: push.status, masterPid: () => nginx.pid, leak: createLeakCorrection(files.configFile) },
     {
-      status: streams.nginx.status,
+      fetchStubStatus: controlClient.fetchStubStatus,
+      masterPid: () => nginx.pid,
+      leakCorrection: createLeakCorrection(files.configFile),
+    },
+    {
+      fetchStubStatus: streams.nginx.fetchStubStatus,
       masterPid: () => streams.nginx.pid,
-      leak: createLeakCorrection(streams.nginx.files.configFile),
+      leakCorrection: createLeakCorrection(streams.nginx.files.configFile),
     },
   ]
-  const noteCrashes = (): void => {
-    const pids = takeCrashedWorkers(files.sessionsDir)
+  const checkForCrashedWorkers = (): void => {
+    const pids = collectCrashedWorkers(files.sessionsDir)
     if (pids.length === 0) return
     log.warn('nginx workers have ended with open connections, taking those off the gauges', { pids: pids.join() })
-    for (const { leak } of sources) leak.measureAgain()
+    for (const { leakCorrection } of sources) leakCorrection.scheduleMeasurement()
   }
-  registerNginxMetrics(metrics, labels, sources, noteCrashes)
-  return noteCrashes
+  registerNginxMetrics(metrics, labels, sources, checkForCrashedWorkers)
+  return checkForCrashedWorkers
 }

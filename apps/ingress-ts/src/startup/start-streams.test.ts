@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import timersPromises from 'node:timers/promises'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { startStreams, streamNginxOptions } from './start-streams.ts'
+import { createStreamRuntime, streamNginxOptions } from './start-streams.ts'
 
 function createDirectory() {
   const directory = mkdtempSync(join(tmpdir(), 'kwtest-streams-'))
@@ -38,29 +38,48 @@ it.each([
     syncBuiltinESMExports()
   })
   // With tables but no stream port, nginx is not started.
-  const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
+  const wanted = {
+    hasStreams: false,
+    hasHeadlessPassthrough: true,
+    tables: new Map([['hosts', '']]),
+    model: { stream: [] },
+  }
   const outcome = await new Promise((resolve) => {
     const events = { record: ({ type }) => resolve(type) }
-    const streams = startStreams(
-      { flags: {}, log: { error() {}, debug() {} }, events, controllerMetrics: { reloaded() {} } },
-      { pipeline: { streams: wanted }, files: { runDir }, push: { isOwner }, onPorts: () => resolve('accepted') },
+    const streams = createStreamRuntime(
+      { flags: {}, log: { error() {}, debug() {} }, events, controllerMetrics: { recordReload() {} } },
+      {
+        pipeline: { streams: wanted },
+        files: { runDir },
+        controlClient: { isOwner },
+        onPortsChanged: () => resolve('accepted'),
+      },
     )
     onTestFinished(streams.close)
-    streams.note()
+    streams.syncIfChanged()
   })
   expect([outcome, readdirSync(join(runDir, 'streams/tables'))]).toEqual([expected, tables])
   expect(sleep).toHaveBeenCalledWith(1000, true, { ref: false })
 })
 
 it('logs an error once while the retries of an update fail in the same way', async () => {
-  const wanted = { hasStreams: false, hasPassthrough: true, tables: new Map([['hosts', '']]), model: { stream: [] } }
+  const wanted = {
+    hasStreams: false,
+    hasHeadlessPassthrough: true,
+    tables: new Map([['hosts', '']]),
+    model: { stream: [] },
+  }
   const log = { error: vi.fn(), debug: vi.fn() }
-  const streams = startStreams(
-    { flags: {}, log, events: { record() {} }, controllerMetrics: { reloaded() {} } },
-    { pipeline: { streams: wanted }, files: { runDir: createDirectory() }, push: { isOwner: async () => false } },
+  const streams = createStreamRuntime(
+    { flags: {}, log, events: { record() {} }, controllerMetrics: { recordReload() {} } },
+    {
+      pipeline: { streams: wanted },
+      files: { runDir: createDirectory() },
+      controlClient: { isOwner: async () => false },
+    },
   )
   onTestFinished(streams.close)
-  streams.note()
+  streams.syncIfChanged()
   await vi.waitUntil(() => log.debug.mock.calls.length > 0, { timeout: 60_000 })
   expect(log.error).toHaveBeenCalledOnce()
 })

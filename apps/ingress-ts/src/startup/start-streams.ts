@@ -4,10 +4,10 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Pipeline, WantedStreams } from '@kubewire/nginx-gen/internal'
+import type { Pipeline, WantedStreamConfig } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
 import type { BusyPorts } from '../nginx/busy-ports.ts'
-import type { DataPush } from '../nginx/data-push.ts'
+import type { NginxControlClient } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
 import { createStreamFiles, streamDirectoryOf } from '../nginx/stream-files.ts'
@@ -16,10 +16,10 @@ import { streamScript } from '../nginx/stream-script.ts'
 import { createStreamSync, type StreamReport, type StreamSync } from '../sync/stream-sync.ts'
 
 /** The TCP/UDP nginx and its sync loops. */
-export interface Streams extends StreamSync {
+export interface StreamRuntime extends StreamSync {
   readonly nginx: StreamNginx
   /** Returns the `streams` section of `/syncz`, the endpoint that reports the controller's progress. */
-  progress(): object
+  syncProgress(): object
 }
 
 interface StreamParts {
@@ -27,14 +27,14 @@ interface StreamParts {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
   /** The client of the HTTP nginx, used here only to ask whether this controller still owns nginx. */
-  readonly push: DataPush
+  readonly controlClient: NginxControlClient
   readonly busyPorts: BusyPorts
   /** The TCP/UDP nginx that a previous controller left running, if any. */
-  readonly found: RunningNginx | undefined
+  readonly inheritedHttpNginx: RunningNginx | undefined
   /** Called after nginx has exited and before it is started again, to recreate the links in the run directory. */
   readonly beforeRestart: () => void
   /** Called when the set of served ports has changed. */
-  readonly onPorts: () => void
+  readonly onPortsChanged: () => void
 }
 
 /**
@@ -49,7 +49,7 @@ export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles):
 }
 
 /** Creates the handle and the sync loops. nginx itself starts when the first TCP or UDP port is configured. */
-export function startStreams(context: DaemonContext, parts: StreamParts): Streams {
+export function createStreamRuntime(context: DaemonContext, parts: StreamParts): StreamRuntime {
   const { flags, log, events, controllerMetrics: metrics } = context
   const { pipeline } = parts
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
@@ -59,23 +59,23 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
   const onExit = (status: string): void => {
     log.error('the nginx for streams exited, restarting it', { status })
     parts.beforeRestart()
-    sync.noteExit()
+    sync.restartAfterExit()
   }
   // Called when nginx serves the desired streams.
-  const onAccepted = (served: WantedStreams): void => {
+  const onAccepted = (served: WantedStreamConfig): void => {
     // Record the recovery from a failure here, because it may not have taken a reload.
-    if (lastError !== undefined) metrics.accepted('streams')
+    if (lastError !== undefined) metrics.recordConfigAccepted('streams')
     lastError = undefined
     const before = pipeline.acceptedStreams
     pipeline.acceptedStreams = served
-    if (before === undefined || portsOf(before) !== portsOf(served)) parts.onPorts()
+    if (before === undefined || serializePorts(before) !== serializePorts(served)) parts.onPortsChanged()
   }
   const onFailed = (cause: unknown): void => {
     const error = cause instanceof Error ? cause.message : String(cause)
     log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
     lastError = error
     // The arguments are whether the reload succeeded, its causes, and which nginx it concerns.
-    metrics.reloaded(false, [], 'streams')
+    metrics.recordReload(false, [], 'streams')
     events.record({
       object: pod,
       type: 'Warning',
@@ -86,7 +86,7 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
   const onLoaded = (kind: 'started' | 'reloaded'): void => {
     reloads++
     log.info(`the nginx for streams ${kind}`)
-    metrics.reloaded(true, ['stream'], 'streams')
+    metrics.recordReload(true, ['stream'], 'streams')
     if (kind === 'started' && pipeline.options.streamNginx?.script === undefined)
       log.warn('ngx_stream_js_module is not usable, so each endpoint change of a stream ends all UDP sessions')
   }
@@ -97,24 +97,29 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
     else onLoaded(result.kind)
   }
   const files = createStreamFiles(parts.files.runDir)
-  const nginx = createStreamNginx({ binary: flags['nginx-binary'], log, onExit }, files, parts.found, parts.busyPorts)
+  const nginx = createStreamNginx(
+    { binary: flags['nginx-binary'], log, onExit },
+    files,
+    parts.inheritedHttpNginx,
+    parts.busyPorts,
+  )
   const sync = createStreamSync({
     nginx,
-    wanted: () => pipeline.streams as WantedStreams,
+    desiredStreams: () => pipeline.streams as WantedStreamConfig,
     // A newer controller process may take over, and this one must then stop writing. Only the HTTP nginx knows which
     // controller is the owner. If it is down or unresponsive, assume ownership, so that stream updates continue.
-    isOwner: () => Promise.race([parts.push.isOwner(), sleep(1000, true, { ref: false })]).catch(() => true),
+    isOwner: () => Promise.race([parts.controlClient.isOwner(), sleep(1000, true, { ref: false })]).catch(() => true),
     reloadsPerSecond: flags['sync-rate-limit'],
     report,
   })
-  return { ...sync, nginx, progress: () => ({ pid: nginx.pid, reloads, isSettled: sync.isSettled() }) }
+  return { ...sync, nginx, syncProgress: () => ({ pid: nginx.pid, reloads, isSettled: sync.isUpToDate() }) }
 }
 
 /**
  * Serializes the served ports, to detect a change that affects the Services and statuses of Gateways. `model.stream`
  * has the ports of the TCP and UDP ConfigMaps. The ports of Gateways are compared without their `hosts`.
  */
-function portsOf({ model }: WantedStreams): string {
+function serializePorts({ model }: WantedStreamConfig): string {
   return JSON.stringify([
     model.stream.map(({ port }) => port),
     model.gateway?.streams?.map(({ hosts: _, ...port }) => port),

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { withoutConfigId } from '../nginx/config-id.ts'
 import { PushError, takenOverStatus } from '../nginx/data-push.ts'
 import { createNginxFiles } from '../nginx/nginx-files.ts'
-import { createHandover, retryPush } from './handover.ts'
+import { createConfigLoader, retryPush } from './handover.ts'
 
 const text = 'events {\n}\nhttp {\n    access_log off;\n}\n'
 
@@ -28,8 +28,8 @@ async function reloading(routes) {
     rmSync(runDir, { recursive: true })
   })
   const nginx = { pid: 1, reload: () => {} }
-  const push = { isOwner: async () => true, generation: async () => state.asked }
-  const handover = createHandover({ files, nginx, push, flags: { 'reload-drain': 0 }, log: console })
+  const controlClient = { isOwner: async () => true, fetchConfigGeneration: async () => state.asked }
+  const handover = createConfigLoader({ files, nginx, controlClient, flags: { 'reload-drain': 0 }, log: console })
   const done = handover.reload({ text, files: [], data: { routes }, isForeign: false }).then(() => {
     state.isDone = true
   })
@@ -84,7 +84,7 @@ async function obedient() {
     rmSync(runDir, { recursive: true })
   })
   const reload = () => {
-    const handed = [files.routesFile, files.seedFile]
+    const handed = [files.routesFile, files.sharedDictSeedFile]
       .filter(existsSync)
       .map((file) => `${(statSync(file).mode & 0o777).toString(8)}:${readFileSync(file, 'utf8').trim()}`)
     world.id = withoutConfigId(readFileSync(files.configFile, 'utf8')).id
@@ -96,18 +96,22 @@ async function obedient() {
     reload()
   }
   const nginx = { pid: undefined, start, reload }
-  const push = {
-    ...{ takeOver: note('take over'), pushChange: note('push'), drain: note('drain') },
-    ...{ isOwner: async () => world.isOwner, generation: async () => 3, status: async () => world.status },
+  const controlClient = {
+    ...{ takeOver: note('take over'), pushChange: note('push'), drainKeepAlive: note('drain') },
+    ...{
+      isOwner: async () => world.isOwner,
+      fetchConfigGeneration: async () => 3,
+      fetchStubStatus: async () => world.status,
+    },
   }
   const parts = {
     files,
     nginx,
-    push,
+    controlClient,
     flags: { 'reload-drain': 200, 'dynamic-configuration-retries': 2 },
     log: { warn: () => {} },
   }
-  const handover = createHandover(parts)
+  const handover = createConfigLoader(parts)
   const apply = (change = {}) =>
     handover
       .reload({ text, files: [], data: { routes: {}, certificates: 'keys' }, isForeign: false, ...change })
@@ -128,7 +132,7 @@ it('rejects a reload after another controller has taken over, unless the reload 
     'take over',
   ])
   handover.amendReload({ late: '1' }, [])
-  expect([parts.files.seedFile, parts.files.routesFile].filter(existsSync)).toEqual([])
+  expect([parts.files.sharedDictSeedFile, parts.files.routesFile].filter(existsSync)).toEqual([])
 })
 
 it('drains connections before a reload unless --reload-drain is 0, and reloads even if the drain fails', async () => {
@@ -138,7 +142,7 @@ it('drains connections before a reload unless --reload-drain is 0, and reloads e
   parts.flags['reload-drain'] = 0
   expect(await apply()).toEqual(['load 600:'])
   parts.flags['reload-drain'] = 200
-  parts.push.drain = () => Promise.reject(new Error('no answer'))
+  parts.controlClient.drainKeepAlive = () => Promise.reject(new Error('no answer'))
   expect(await apply()).toEqual(['load 600:'])
 })
 

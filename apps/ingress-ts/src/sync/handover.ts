@@ -1,4 +1,4 @@
-// Loads a new configuration into the nginx that serves HTTP, by starting or reloading it. `handoverSteps` chooses the
+// Loads a new configuration into the nginx that serves HTTP, by starting or reloading it. `planHandoverSteps` chooses the
 // steps and their order; this file carries them out. It also exports `retryPush`.
 //
 // nginx keeps its dynamic data (backends, certificates and routes) in Lua shared dictionaries, which the controller
@@ -9,10 +9,10 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import type { DataChange, IngressFlags } from '@kubewire/nginx-gen'
-import type { ReloadRequest, SyncPort } from '@kubewire/nginx-gen/internal'
-import { type HandoverStep, handoverSteps } from '@kubewire/nginx-gen/internal'
+import type { ReloadRequest, SyncEffects } from '@kubewire/nginx-gen/internal'
+import { type HandoverStep, planHandoverSteps } from '@kubewire/nginx-gen/internal'
 import { waitForConfig, withConfigId } from '../nginx/config-id.ts'
-import { type DataPush, PushError, takenOverStatus } from '../nginx/data-push.ts'
+import { type NginxControlClient, PushError, takenOverStatus } from '../nginx/data-push.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
 import type { NginxProcess } from '../nginx/nginx-process.ts'
 
@@ -20,7 +20,7 @@ import type { NginxProcess } from '../nginx/nginx-process.ts'
 export interface NginxParts {
   readonly files: NginxFiles
   readonly nginx: NginxProcess
-  readonly push: DataPush
+  readonly controlClient: NginxControlClient
   readonly flags: IngressFlags
   readonly log: Log
 }
@@ -29,7 +29,7 @@ export interface NginxParts {
  * How long to wait for the old workers to stop accepting connections. nginx signals them 100 ms after it starts the new
  * ones (ngx_master_process_cycle).
  */
-const oldWorkersMs = 500
+const oldWorkersWaitMs = 500
 /**
  * Returns the timeout for loading a configuration: 30 s, plus 3 s for each full second that `nginx -t` took. A timeout
  * is needed because nginx does not notify the controller of a failed reload.
@@ -39,7 +39,7 @@ const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testM
 /** The routes and files of the reload in progress. `amendReload` can add to them. */
 interface PendingReload {
   /** The lines for the routes file, or `undefined` once that file has been written. Later lines are appended to it. */
-  unwrittenLines: string[] | undefined
+  unwrittenRouteLines: string[] | undefined
   /** The names of the password files and CA certificates that the configuration refers to. */
   readonly fileNames: Set<string>
 }
@@ -48,12 +48,12 @@ interface PendingReload {
  * Creates `reload`, which starts or reloads nginx, and `amendReload`, which adds later route changes to a reload in
  * progress. `testMs` returns the duration of the last successful `nginx -t`.
  */
-export function createHandover(
+export function createConfigLoader(
   parts: NginxParts,
-  testMs: () => number = () => 0,
-): Pick<SyncPort, 'reload' | 'amendReload'> {
-  const { files, nginx, push } = parts
-  const drainConnections = createDrain(parts)
+  lastTestDurationMs: () => number = () => 0,
+): Pick<SyncEffects, 'reload' | 'amendReload'> {
+  const { files, nginx, controlClient } = parts
+  const drainConnections = createKeepAliveDrain(parts)
   let previousFileNames: ReadonlySet<string> = new Set()
   let reloadInProgress: PendingReload | undefined
   /**
@@ -67,7 +67,7 @@ export function createHandover(
     const config = withConfigId(text, files.runDir)
     await files.writeConfig(config.text)
     await startOrReload()
-    await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(testMs()))
+    await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(lastTestDurationMs()))
   }
   const load = async (request: ReloadRequest, pending: PendingReload): Promise<void> => {
     const { text, isForeign } = request
@@ -77,36 +77,40 @@ export function createHandover(
     const steps: Record<HandoverStep, () => unknown> = {
       'remove-sockets': () => files.removeSockets(),
       'check-owner': async () => {
-        if (!(await push.isOwner())) throw new PushError('another controller has taken over', takenOverStatus)
+        if (!(await controlClient.isOwner())) throw new PushError('another controller has taken over', takenOverStatus)
       },
-      'push-data': () => push.pushChange({ ...data, routes: {} }),
+      'push-data': () => controlClient.pushChange({ ...data, routes: {} }),
       'write-files': async () => {
         await files.writeFiles(request.files)
-        writeFileSync(files.routesFile, (pending.unwrittenLines ?? []).join(''), { mode: 0o600 })
-        pending.unwrittenLines = undefined
+        writeFileSync(files.routesFile, (pending.unwrittenRouteLines ?? []).join(''), { mode: 0o600 })
+        pending.unwrittenRouteLines = undefined
       },
       // Runs only if the reload recreates some of nginx's shared dictionaries, which would leave them empty. nginx
       // fills them from the seed file, including `generation`, its count of starts and reloads.
       seed: async () =>
-        writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
-          mode: 0o600,
-        }),
+        writeFileSync(
+          files.sharedDictSeedFile,
+          JSON.stringify({ ...data, generation: await controlClient.fetchConfigGeneration() }),
+          {
+            mode: 0o600,
+          },
+        ),
       start: () => activateConfig(text, () => nginx.start(files.configFile)),
       reload: () => activateConfig(text, () => drainConnections().then(nginx.reload)),
-      'await-old-workers': () => systemClock.sleep(oldWorkersMs),
-      'take-over': () => push.takeOver(),
+      'await-old-workers': () => systemClock.sleep(oldWorkersWaitMs),
+      'take-over': () => controlClient.takeOver(),
     }
     if (nginx.pid === undefined) runningConfigText = undefined
     else runningConfigText ??= readFileSync(files.configFile, 'utf8')
     // `isForeign` means that another controller process started this nginx, so its dynamic data is unknown.
     const running = runningConfigText === undefined ? undefined : { text: runningConfigText, isForeign }
-    for (const step of handoverSteps(text, running)) await steps[step]()
+    for (const step of planHandoverSteps(text, running)) await steps[step]()
     runningConfigText = undefined
   }
   return {
     reload: async (request) => {
       const pending = {
-        unwrittenLines: linesOf(request.data.routes),
+        unwrittenRouteLines: printRouteLines(request.data.routes),
         fileNames: new Set(request.files.map(({ name }) => name)),
       }
       reloadInProgress = pending
@@ -114,7 +118,7 @@ export function createHandover(
         await load(request, pending)
       } finally {
         reloadInProgress = undefined
-        for (const file of [files.routesFile, files.seedFile]) rmSync(file, { force: true })
+        for (const file of [files.routesFile, files.sharedDictSeedFile]) rmSync(file, { force: true })
       }
       // Keep the files of the previous configuration too, because the old workers may still read a password file.
       files.removeFilesExcept(new Set([...pending.fileNames, ...previousFileNames]))
@@ -125,14 +129,14 @@ export function createHandover(
       if (pending === undefined) return
       for (const { name } of addedFiles) pending.fileNames.add(name)
       if (Object.keys(routes).length === 0) return
-      if (pending.unwrittenLines === undefined) appendFileSync(files.routesFile, linesOf(routes).join(''))
-      else pending.unwrittenLines = pending.unwrittenLines.concat(linesOf(routes))
+      if (pending.unwrittenRouteLines === undefined) appendFileSync(files.routesFile, printRouteLines(routes).join(''))
+      else pending.unwrittenRouteLines = pending.unwrittenRouteLines.concat(printRouteLines(routes))
     },
   }
 }
 
 /** Formats routes for the routes file, as one JSON line of `[host, routes]` for each host. */
-function linesOf(routes: DataChange['routes']): string[] {
+function printRouteLines(routes: DataChange['routes']): string[] {
   return Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
 }
 
@@ -146,7 +150,7 @@ function hasClients(statusPage: string): boolean {
  * loses any request that a client has just sent on one. To prevent that, nginx first adds `Connection: close` to its
  * responses for the duration of `--reload-drain`.
  */
-function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
+function createKeepAliveDrain({ controlClient, flags, log }: NginxParts): () => Promise<void> {
   let drainEndMs = Number.NEGATIVE_INFINITY
   return async () => {
     const drainMs = flags['reload-drain']
@@ -154,9 +158,9 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
     try {
       // During the previous reload's drain, all clients may be reconnecting, so a low connection count proves nothing.
       const isDraining = systemClock.nowMs() < drainEndMs
-      if (!isDraining && !hasClients(await push.status())) return
+      if (!isDraining && !hasClients(await controlClient.fetchStubStatus())) return
       // Drain for one second longer than the wait below, because the old workers keep serving while the new ones start.
-      await push.drain(drainMs + 1000)
+      await controlClient.drainKeepAlive(drainMs + 1000)
       drainEndMs = systemClock.nowMs() + drainMs + 1000
       await systemClock.sleep(drainMs)
     } catch (error) {

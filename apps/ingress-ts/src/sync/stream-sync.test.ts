@@ -7,27 +7,40 @@ afterEach(() => void vi.useRealTimers())
 const clock = { nowMs: () => Date.now(), sleep: (ms) => new Promise((done) => setTimeout(done, ms)) }
 
 function start() {
-  const world = { calls: [], accepted: [], isOwner: true, isBroken: false, hasOldWorkers: false, wanted: undefined }
+  const world = {
+    calls: [],
+    accepted: [],
+    isOwner: true,
+    isBroken: false,
+    hasOldWorkers: false,
+    desiredStreams: undefined,
+  }
   const nginx = {
     pid: undefined,
-    loaded: undefined,
-    files: { writeTables: (tables) => world.calls.push(`write ${tables}`), forgetTables: () => {} },
+    loadedConfig: undefined,
+    files: { writeTables: (tables) => world.calls.push(`write ${tables}`), invalidateTableCache: () => {} },
     load: async (text) => {
       if (world.isBroken) throw new Error('the port is in use')
       world.calls.push(`load ${text}`)
-      Object.assign(nginx, { pid: 7, loaded: text })
+      Object.assign(nginx, { pid: 7, loadedConfig: text })
     },
-    quit: async () => Object.assign(nginx, { pid: undefined, loaded: undefined }),
+    quit: async () => Object.assign(nginx, { pid: undefined, loadedConfig: undefined }),
     hasOldWorkers: () => world.hasOldWorkers,
     isAnswering: async () => !world.isBroken,
   }
   const sync = createStreamSync({
-    ...{ nginx, clock, reloadsPerSecond: 0.1, wanted: () => world.wanted, isOwner: async () => world.isOwner },
+    ...{
+      nginx,
+      clock,
+      reloadsPerSecond: 0.1,
+      desiredStreams: () => world.desiredStreams,
+      isOwner: async () => world.isOwner,
+    },
     report: (report) => report.kind === 'accepted' && world.accepted.push(report.streams.text),
   })
   const want = (text, tables = '', settings = {}) => {
-    world.wanted = { text, tables, hasStreams: text !== 'none', model: { settings } }
-    sync.note()
+    world.desiredStreams = { text, tables, hasStreams: text !== 'none', model: { settings } }
+    sync.syncIfChanged()
     return vi.advanceTimersByTimeAsync(10)
   }
   return { world, nginx, sync, want }
@@ -37,7 +50,7 @@ it('does not start nginx without streams, and is unhealthy until the first sync'
   const { world, sync, want } = start()
   expect(await sync.whyNotServing()).toBeDefined()
   await want('none')
-  expect([world.calls, await sync.whyNotServing(), sync.isSettled()]).toEqual([[], undefined, true])
+  expect([world.calls, await sync.whyNotServing(), sync.isUpToDate()]).toEqual([[], undefined, true])
 })
 
 it('writes tables at once while a reload waits for the rate limit, and reports only loaded configurations as accepted', async () => {
@@ -56,10 +69,10 @@ it('waits for old workers with enable-serial-reloads', async () => {
   world.hasOldWorkers = true
   await want('b', '', { 'enable-serial-reloads': true })
   await vi.advanceTimersByTimeAsync(60_000)
-  expect(nginx.loaded).toBe('a')
+  expect(nginx.loadedConfig).toBe('a')
   world.hasOldWorkers = false
   await vi.advanceTimersByTimeAsync(1000)
-  expect(nginx.loaded).toBe('b')
+  expect(nginx.loadedConfig).toBe('b')
 })
 
 it('stays healthy while a first stream cannot start, but not when nginx stops answering', async () => {
@@ -67,10 +80,10 @@ it('stays healthy while a first stream cannot start, but not when nginx stops an
   await want('none')
   world.isBroken = true
   await want('a')
-  expect([await sync.whyNotServing(), sync.isSettled()]).toEqual([undefined, false])
+  expect([await sync.whyNotServing(), sync.isUpToDate()]).toEqual([undefined, false])
   world.isBroken = false
   await vi.advanceTimersByTimeAsync(1000)
-  expect(sync.isSettled()).toBe(true)
+  expect(sync.isUpToDate()).toBe(true)
   world.isBroken = true
   expect(await sync.whyNotServing()).toMatch(/does not answer/)
 })
@@ -82,7 +95,7 @@ it('keeps nginx running if a stream is added again before its last session has e
   for (const text of ['none', 'b']) {
     await want(text)
     await vi.advanceTimersByTimeAsync(20_000)
-    expect([nginx.pid, nginx.loaded]).toEqual([7, text])
+    expect([nginx.pid, nginx.loadedConfig]).toEqual([7, text])
   }
 })
 
@@ -92,7 +105,7 @@ it('neither writes tables nor restarts nginx after another controller has taken 
   world.isOwner = false
   await want('b', '2')
   nginx.pid = undefined
-  sync.noteExit()
+  sync.restartAfterExit()
   await vi.advanceTimersByTimeAsync(60_000)
   expect(world.calls).toEqual(['write 1', 'load a'])
 })
@@ -102,7 +115,8 @@ it('freePortsFor waits only for a port on which the TCP/UDP nginx still listens'
   await want('listen 9000;\nlisten 80 udp reuseport;')
   await want('b')
   const freed = []
-  for (const port of ['80', '[::]:9000']) void sync.freePortsFor(`  listen ${port} ssl;`).then(() => freed.push(port))
+  for (const port of ['80', '[::]:9000'])
+    void sync.waitForPortsReleased(`  listen ${port} ssl;`).then(() => freed.push(port))
   await vi.advanceTimersByTimeAsync(9000)
   expect(freed).toEqual(['80'])
   await vi.advanceTimersByTimeAsync(2000)
@@ -115,12 +129,12 @@ it('is unhealthy after each crash, until nginx runs again', async () => {
   for (let crashes = 0; crashes < 2; crashes++) {
     world.isBroken = true
     nginx.pid = undefined
-    sync.noteExit()
+    sync.restartAfterExit()
     await vi.advanceTimersByTimeAsync(20_000)
     expect(await sync.whyNotServing()).toMatch(/not running/)
     world.isBroken = false
     await vi.advanceTimersByTimeAsync(20_000)
-    expect([await sync.whyNotServing(), sync.isSettled()]).toEqual([undefined, true])
+    expect([await sync.whyNotServing(), sync.isUpToDate()]).toEqual([undefined, true])
   }
 })
 
@@ -129,7 +143,7 @@ it.each([
   [false, 7],
 ])('stops an nginx without streams or sessions only as its owner (isOwner=%s)', async (isOwner, pid) => {
   const { world, nginx, want } = start()
-  const forget = vi.spyOn(nginx.files, 'forgetTables')
+  const forget = vi.spyOn(nginx.files, 'invalidateTableCache')
   await want('a')
   world.hasOldWorkers = true
   await want('none')
@@ -144,5 +158,5 @@ it('drops a pending reload at shutdown', async () => {
   await want('a')
   await want('b')
   await Promise.all([sync.close(), vi.advanceTimersByTimeAsync(20_000)])
-  expect(nginx.loaded).toBe('a')
+  expect(nginx.loadedConfig).toBe('a')
 })

@@ -2,23 +2,23 @@
 // writes the tables, which are files of endpoints that nginx reads for each new session. The process loop starts,
 // reloads and stops nginx. They are separate so that an endpoint change never waits for a reload.
 //
-// A "stream" is a TCP or UDP port that nginx proxies. `WantedStreams` is one version of the desired state: the `text`
+// A "stream" is a TCP or UDP port that nginx proxies. `WantedStreamConfig` is one version of the desired state: the `text`
 // of nginx.conf, the `tables`, and whether there are any streams. Each version passes through three stages:
 //
-// 1. `wanted()`: it has been generated.
-// 2. `written`: its tables have been written, or no nginx needs them.
-// 3. `accepted`: nginx also runs its nginx.conf, or is stopped because there are no streams.
+// 1. `desiredStreams()`: it has been generated.
+// 2. `writtenStreams`: its tables have been written, or no nginx needs them.
+// 3. `acceptedStreams`: nginx also runs its nginx.conf, or is stopped because there are no streams.
 
 import { type Clock, createSyncLoop, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
-import type { WantedStreams } from '@kubewire/nginx-gen/internal'
-import { listensOf } from '../nginx/busy-ports.ts'
+import type { WantedStreamConfig } from '@kubewire/nginx-gen/internal'
+import { parseListenDirectives } from '../nginx/busy-ports.ts'
 import type { StreamNginx } from '../nginx/stream-nginx.ts'
 
 /** The dependencies of the loops. */
 export interface StreamSyncParts {
   readonly nginx: StreamNginx
   /** Returns the desired configuration and tables. The same object is returned until they change. */
-  readonly wanted: () => WantedStreams
+  readonly desiredStreams: () => WantedStreamConfig
   /** Resolves to false once another controller has taken over. */
   readonly isOwner: () => Promise<boolean>
   readonly reloadsPerSecond: number
@@ -26,25 +26,25 @@ export interface StreamSyncParts {
   readonly clock?: Clock
 }
 
-/** An event of the sync loops. `accepted` means that nginx now serves these streams. */
+/** An event of the sync loops. `acceptedStreams` means that nginx now serves these streams. */
 export type StreamReport =
   | { readonly kind: 'started' | 'reloaded' | 'stopped' }
-  | { readonly kind: 'accepted'; readonly streams: WantedStreams }
+  | { readonly kind: 'accepted'; readonly streams: WantedStreamConfig }
   | { readonly kind: 'failed'; readonly error: unknown }
 
 /** The running loops. */
 export interface StreamSync {
   /** Starts a sync if the desired state has changed. The loops do nothing before the first call. */
-  note(): void
+  syncIfChanged(): void
   /** Restarts nginx after it has exited unexpectedly. */
-  noteExit(): void
+  restartAfterExit(): void
   /**
    * Waits up to 15 s until the TCP/UDP nginx has released the ports that `text`, a configuration of the HTTP nginx,
    * listens on.
    */
-  freePortsFor(text: string): Promise<void>
+  waitForPortsReleased(text: string): Promise<void>
   /** Reports whether nginx serves the desired state. */
-  isSettled(): boolean
+  isUpToDate(): boolean
   /** Returns the reason why the health check should fail, or `undefined` if it should pass. */
   whyNotServing(): Promise<string | undefined>
   close(): Promise<void>
@@ -54,44 +54,44 @@ const oldWorkersPollMs = 1000
 /** How long an nginx without sessions gets to quit before it is killed. */
 const quitLimitMs = 1000
 const portPollMs = 50
-const portLimitMs = 15_000
+const portReleaseTimeoutMs = 15_000
 
 export function createStreamSync(parts: StreamSyncParts): StreamSync {
-  const { nginx, wanted, report, clock = systemClock } = parts
-  let written: WantedStreams | undefined
-  let accepted: WantedStreams | undefined
+  const { nginx, desiredStreams, report, clock = systemClock } = parts
+  let writtenStreams: WantedStreamConfig | undefined
+  let acceptedStreams: WantedStreamConfig | undefined
   // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
   let nextReloadMs = 0
   // A stopped nginx counts as up to date if there are no streams to serve.
-  const isServed = ({ text, hasStreams }: WantedStreams): boolean =>
-    nginx.pid === undefined ? !hasStreams : nginx.loaded === text
+  const isServed = ({ text, hasStreams }: WantedStreamConfig): boolean =>
+    nginx.pid === undefined ? !hasStreams : nginx.loadedConfig === text
   const acceptIfServed = (): void => {
-    if (written === undefined || written === accepted) return
-    if (!isServed(written)) return
-    accepted = written
-    report({ kind: 'accepted', streams: written })
+    if (writtenStreams === undefined || writtenStreams === acceptedStreams) return
+    if (!isServed(writtenStreams)) return
+    acceptedStreams = writtenStreams
+    report({ kind: 'accepted', streams: writtenStreams })
   }
   const requireOwnership = async (): Promise<void> => {
     if (await parts.isOwner()) return
     // The other controller may rewrite the tables, so what this one last wrote can no longer be relied on.
-    nginx.files.forgetTables()
+    nginx.files.invalidateTableCache()
     throw new Error('another controller has taken over')
   }
   // Starts or reloads nginx if needed. A reload first waits for the rate limit and, with `enable-serial-reloads`, for
   // the old workers to exit.
   const startOrReload = async (signal: AbortSignal): Promise<void> => {
     const awaitsOldWorkers = (): boolean =>
-      written?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
+      writtenStreams?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
     while (!signal.aborted && nginx.pid !== undefined) {
       if (awaitsOldWorkers()) await clock.sleep(oldWorkersPollMs, signal)
       else if (clock.nowMs() < nextReloadMs) await clock.sleep(nextReloadMs - clock.nowMs(), signal)
       else break
     }
     await requireOwnership()
-    if (signal.aborted || written === undefined || isServed(written)) return
+    if (signal.aborted || writtenStreams === undefined || isServed(writtenStreams)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
-    await nginx.load(written.text)
+    await nginx.load(writtenStreams.text)
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
   }
@@ -100,7 +100,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const stopWhenEmpty = async (signal: AbortSignal): Promise<void> => {
     const isUnused = (): boolean => {
       if (signal.aborted || nginx.pid === undefined) return false
-      return written?.hasStreams === false && isServed(written)
+      return writtenStreams?.hasStreams === false && isServed(writtenStreams)
     }
     if (!isUnused()) return
     // The reload that removed the last port left the open sessions in the old workers, so wait for those to exit. A
@@ -114,7 +114,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   }
   // Creates a loop that runs `apply` after `markDirty`, and retries it on failure. `apply` reads its own input, so the
   // loop's `snapshot` and `plan` steps are placeholders.
-  const loopOf = (apply: (signal: AbortSignal) => Promise<void>): SyncLoop =>
+  const createRetryingLoop = (apply: (signal: AbortSignal) => Promise<void>): SyncLoop =>
     createSyncLoop({
       snapshot: () => true,
       plan: () => true,
@@ -123,44 +123,48 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       maxRetryMs: 10_000,
       clock,
     })
-  const processLoop = loopOf(async (signal) => {
+  const processLoop = createRetryingLoop(async (signal) => {
     await startOrReload(signal)
     hasExited = false
     acceptIfServed()
     await stopWhenEmpty(signal)
   })
-  const tableLoop = loopOf(async () => {
-    const next = wanted()
-    // With `hasPassthrough`, the HTTP nginx reads the tables too, for TLS passthrough to headless Services.
-    if (next.hasStreams || next.hasPassthrough || nginx.pid !== undefined) {
+  const tableLoop = createRetryingLoop(async () => {
+    const next = desiredStreams()
+    // With `hasHeadlessPassthrough`, the HTTP nginx reads the tables too, for TLS passthrough to headless Services.
+    if (next.hasStreams || next.hasHeadlessPassthrough || nginx.pid !== undefined) {
       await requireOwnership()
       nginx.files.writeTables(next.tables)
     }
-    written = next
+    writtenStreams = next
     acceptIfServed()
     const mustStop = !next.hasStreams && nginx.pid !== undefined
     if (!isServed(next) || mustStop) processLoop.markDirty()
   })
   return {
-    note: () => {
-      if (wanted() !== written) tableLoop.markDirty()
+    syncIfChanged: () => {
+      if (desiredStreams() !== writtenStreams) tableLoop.markDirty()
     },
-    noteExit: () => {
+    restartAfterExit: () => {
       hasExited = true
-      if (written !== undefined) processLoop.markDirty()
+      if (writtenStreams !== undefined) processLoop.markDirty()
     },
-    freePortsFor: async (text) => {
-      const neededPorts = new Set(listensOf(text).map(({ port }) => port))
-      const usesNeededPort = (): boolean => listensOf(accepted?.text ?? '').some(({ port }) => neededPorts.has(port))
-      const untilMs = clock.nowMs() + portLimitMs
+    waitForPortsReleased: async (text) => {
+      const neededPorts = new Set(parseListenDirectives(text).map(({ protocolAndPort }) => protocolAndPort))
+      const usesNeededPort = (): boolean =>
+        parseListenDirectives(acceptedStreams?.text ?? '').some(({ protocolAndPort }) =>
+          neededPorts.has(protocolAndPort),
+        )
+      const untilMs = clock.nowMs() + portReleaseTimeoutMs
       while (usesNeededPort() && clock.nowMs() < untilMs) await clock.sleep(portPollMs)
     },
-    isSettled: () => accepted !== undefined && accepted === wanted() && isServed(accepted),
+    isUpToDate: () =>
+      acceptedStreams !== undefined && acceptedStreams === desiredStreams() && isServed(acceptedStreams),
     whyNotServing: async () => {
-      if (accepted === undefined) return 'the streams are not served yet'
+      if (acceptedStreams === undefined) return 'the streams are not served yet'
       // The check applies only if streams have been served and are still wanted. So a first stream that cannot be
       // served, for example because its port is in use, does not restart a running Pod and interrupt HTTP.
-      if (!accepted.hasStreams || !wanted().hasStreams) return undefined
+      if (!acceptedStreams.hasStreams || !desiredStreams().hasStreams) return undefined
       if (hasExited || nginx.pid === undefined) return 'the nginx for streams is not running'
       return (await nginx.isAnswering()) ? undefined : 'the nginx for streams does not answer'
     },

@@ -30,7 +30,7 @@ export interface SpanRow {
 }
 
 /** An exporter with a bounded queue. Spans that do not fit are dropped. */
-export interface SpanExport {
+export interface BatchingSpanExporter {
   add(rows: readonly SpanRow[]): void
   close(): Promise<void>
 }
@@ -39,12 +39,15 @@ type Span = Parameters<OTLPTraceExporter['export']>[0][number]
 
 /**
  * Creates an exporter that sends one batch at a time. `settings` holds the values of the controller's ConfigMap. Every
- * span is reported to `count` as exported or dropped.
+ * span is reported to `countSpans` as exported or dropped.
  */
-export function exportSpans(
+export function createSpanExporter(
   settings: Settings,
-  { count, log }: { readonly count: (result: 'exported' | 'dropped', spans: number) => void; readonly log: Log },
-): SpanExport {
+  {
+    countSpans,
+    log,
+  }: { readonly countSpans: (result: 'exported' | 'dropped', spans: number) => void; readonly log: Log },
+): BatchingSpanExporter {
   const host = settings['otlp-collector-host']
   const url = `http://${isIPv6(host) ? `[${host}]` : host}:${settings['otlp-collector-port']}`
   // Without a host, the exporter uses its own default or the `OTEL_EXPORTER_OTLP_*` variables.
@@ -66,14 +69,14 @@ export function exportSpans(
     // The reason why the export failed, or `undefined` if it succeeded.
     const error = await new Promise((resolve) =>
       exporter.export(
-        rows.map((row) => spanOf(row, resource)),
+        rows.map((row) => toOtelSpan(row, resource)),
         // Code 0 is `ExportResultCode.SUCCESS`.
         (result) => resolve(result.code === 0 ? undefined : (result.error ?? 'failed')),
       ),
     ).catch(String)
     const dropped = error === undefined ? rejected : rows.length
-    count('exported', rows.length - dropped)
-    count('dropped', dropped)
+    countSpans('exported', rows.length - dropped)
+    countSpans('dropped', dropped)
     if (error !== undefined && !isFailing) log.warn('failed to export spans, dropping them', { error: String(error) })
     isFailing = error !== undefined
   }
@@ -95,7 +98,7 @@ export function exportSpans(
   return {
     add: (rows) => {
       const kept = rows.slice(0, settings['otel-max-queuesize'] - queue.length)
-      count('dropped', rows.length - kept.length)
+      countSpans('dropped', rows.length - kept.length)
       for (const row of kept) queue.push(row)
       sendNextBatch()
     },
@@ -106,7 +109,7 @@ export function exportSpans(
         await exportInFlight
         sendNextBatch({ isDue: true })
       }
-      count('dropped', queue.splice(0).length)
+      countSpans('dropped', queue.splice(0).length)
       await exporter.shutdown().catch(() => {})
     },
   }
@@ -127,11 +130,11 @@ function onPartialSuccess(listener: (rejectedSpans: number) => void): void {
   diag.setLogger(logger, { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true })
 }
 
-function spanOf(
+function toOtelSpan(
   { traceId, spanId, parentId, name, startMs, endMs, attributes, ...row }: SpanRow,
   resource: Resource,
 ): Span {
-  const time = (ms: number): HrTime => [Math.floor(ms / 1000), (ms % 1000) * 1e6]
+  const toHrTime = (ms: number): HrTime => [Math.floor(ms / 1000), (ms % 1000) * 1e6]
   const context = { traceId, spanId, traceFlags: TraceFlags.SAMPLED, traceState: createTraceState(row.traceState) }
   return {
     name,
@@ -140,9 +143,9 @@ function spanOf(
     kind: SpanKind.SERVER,
     spanContext: () => context,
     ...(parentId !== '' && { parentSpanContext: { ...context, spanId: parentId, isRemote: true } }),
-    startTime: time(startMs),
-    endTime: time(endMs),
-    duration: time(endMs - startMs),
+    startTime: toHrTime(startMs),
+    endTime: toHrTime(endMs),
+    duration: toHrTime(endMs - startMs),
     ended: true,
     status: { code: Number(attributes['http.status_code']) >= 500 ? SpanStatusCode.ERROR : SpanStatusCode.UNSET },
     instrumentationScope: { name: 'nginx' },

@@ -31,8 +31,8 @@ export interface AwaitNodeOptions {
   readonly signal: AbortSignal
 }
 
-const addressLimitMs = 30_000
-const podCidrLimitMs = 5 * 60_000
+const addressTimeoutMs = 30_000
+const podCidrTimeoutMs = 5 * 60_000
 
 /**
  * Waits until the Node has an IP address and, if `usesPodCidrs` is set (`detectLocalMode: NodeCIDR`), pod CIDRs.
@@ -58,13 +58,13 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
     const hasAddresses = nodeAddresses(node).length > 0
     const awaitsPodCidrs = usesPodCidrs && (node?.spec?.podCIDRs ?? []).length === 0
     if (hasAddresses && !awaitsPodCidrs) return node
-    if (usesPodCidrs && waitedMs >= podCidrLimitMs)
+    if (usesPodCidrs && waitedMs >= podCidrTimeoutMs)
       throw new Error(
         node === undefined
           ? `timeout waiting for node "${nodeName}" to exist; if it has another name, set --hostname-override`
           : `timeout waiting for PodCIDR allocation on node "${nodeName}"`,
       )
-    if (!usesPodCidrs && waitedMs >= addressLimitMs) {
+    if (!usesPodCidrs && waitedMs >= addressTimeoutMs) {
       const err = node ? 'it has no address' : 'it does not exist; if it has another name, set --hostname-override'
       log.error('Failed to retrieve node IPs', { node: nodeName, err })
       return node

@@ -1,6 +1,6 @@
 import { WatchError } from '@kubewire/informer'
 import { expect, it } from 'vitest'
-import { serviceSource } from './service-source.ts'
+import { createServiceSource } from './service-source.ts'
 
 const selector = 'spec.clusterIP!=None'
 
@@ -10,7 +10,7 @@ it.each([
   ['keeps the clusterIP field selector after a 503', 503, [selector, selector]],
 ])('the Service source %s', async (_name, code, expected) => {
   const asked = []
-  const source = serviceSource({
+  const source = createServiceSource({
     source: (_resource, { fieldSelector, labelSelector }) => {
       expect(labelSelector).toBe('!service.kubernetes.io/service-proxy-name')
       const call = async () => {

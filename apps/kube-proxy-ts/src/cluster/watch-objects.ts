@@ -1,7 +1,7 @@
 // Creates the informers for the objects from which the proxy generates its iptables or nftables rules.
 
 import type { Log } from '@kubewire/daemon-kit'
-import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
+import { pagedListOptions, reportWatchFailures } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
   createInformer,
@@ -12,7 +12,7 @@ import {
 import { EndpointSlices, ServiceCidrs } from '@kubewire/informer/resources'
 import type { EndpointSlice, KubeObject, Service, ServiceCidr } from '@kubewire/kube-model'
 import type { ProxyServeOptions } from '../proxy-context.ts'
-import { serviceSource } from './service-source.ts'
+import { createServiceSource } from './service-source.ts'
 
 /** The informers from which the rules are generated. */
 export interface WatchedObjects {
@@ -26,9 +26,9 @@ export interface WatchedObjects {
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
  */
 export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ProxyServeOptions): WatchedObjects {
-  // `compressedList` loads the initial objects with a paged list, which the API server compresses, instead of a stream.
-  const options = { ...compressedList, resyncPeriodMs: configuration.configSyncPeriodMs }
-  const services = createLoggingInformer<Service>('Service', serviceSource(cluster), log, options)
+  // `pagedListOptions` loads the initial objects with a paged list, which the API server compresses, instead of a stream.
+  const options = { ...pagedListOptions, resyncPeriodMs: configuration.configSyncPeriodMs }
+  const services = createLoggingInformer<Service>('Service', createServiceSource(cluster), log, options)
   const slices = createLoggingInformer<EndpointSlice>(
     'EndpointSlice',
     // Headless Services get no rules, so their EndpointSlices are not needed.
@@ -49,11 +49,11 @@ export function watchObjects(cluster: Cluster, { configuration, log, shutdown }:
 /** Creates an informer that logs each distinct list or watch error once, and logs the recovery. */
 export function createLoggingInformer<T extends KubeObject>(
   kind: string,
-  unlogged: ResourceSource<T>,
+  rawSource: ResourceSource<T>,
   log: Log,
   options: InformerOptions<T, never> = {},
 ): Informer<T> {
-  const { source, onError } = reportWatchFailures(unlogged, {
+  const { source, onError } = reportWatchFailures(rawSource, {
     // `fix` is a suggested remedy for the operator.
     failed: ({ message }, fix) =>
       log.warn('Failed to list or watch; keeping the current rules and retrying', { kind, err: message, fix }),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { loadConfiguration } from '@kubewire/iptables-gen/config'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { readFlags } from '../flags.ts'
-import { restartObstacles } from '../startup/restart-obstacles.ts'
+import { findRestartObstacles } from '../startup/restart-obstacles.ts'
 import { readConfigFile, watchConfig } from './watch-config.ts'
 
 async function watched() {
@@ -19,18 +19,18 @@ async function watched() {
   }
   swap('first')
   symlinkSync('..data/config.conf', path)
-  const seen = { restart: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn(), onPending: vi.fn() }
-  const obstaclesTo = async (text) => {
+  const seen = { restart: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn(), onRestartPending: vi.fn() }
+  const findRestartBlockers = async (text) => {
     if (text === 'unusable') throw new Error('no kubeconfig')
     return text === 'good' ? [] : ['mistyped']
   }
-  const subscription = watchConfig({ ...seen, file: await readConfigFile(path), obstaclesTo, log: seen })
+  const subscription = watchConfig({ ...seen, file: await readConfigFile(path), findRestartBlockers, log: seen })
   onTestFinished(() => {
     subscription.unsubscribe()
     rmSync(directory, { recursive: true })
   })
   const called = (name) => vi.waitFor(() => expect(seen[name]).toHaveBeenCalled(), 60_000)
-  await called('onPending')
+  await called('onRestartPending')
   return { seen, called, swap, write: (text) => writeFileSync(path, text), remove: () => rmSync(path) }
 }
 
@@ -46,7 +46,7 @@ it.each([
   file[edit](text)
   await file.called(answer)
   expect(file.seen.restart.mock.calls.length).toBe(answer === 'restart' ? 1 : 0)
-  expect(file.seen.onPending).toHaveBeenLastCalledWith(true)
+  expect(file.seen.onRestartPending).toHaveBeenLastCalledWith(true)
 })
 
 it('clears the pending restart when the ConfigMap is reverted', async () => {
@@ -55,7 +55,7 @@ it('clears the pending restart when the ConfigMap is reverted', async () => {
   await called('warn')
   swap('first')
   await called('info')
-  expect(seen.onPending).toHaveBeenLastCalledWith(false)
+  expect(seen.onRestartPending).toHaveBeenLastCalledWith(false)
 })
 
 const head = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n'
@@ -67,9 +67,9 @@ it.each([
   ['bindAddressHardFail: true', /bindAddressHardFail/],
   ['clientConnection: { kubeconfig: /nonexistent }', /nonexistent/],
 ])('reports an obstacle to restarting with %s', async (line, obstacle) => {
-  const loadText = (text) => loadConfiguration(readFlags(['--config=file']), async () => text)
-  const running = { loadText, master: '', configuration: (await loadText(head)).configuration }
-  expect(String(await restartObstacles(head + line, running, undefined).catch(String))).toMatch(obstacle)
+  const loadConfigFromText = (text) => loadConfiguration(readFlags(['--config=file']), async () => text)
+  const running = { loadConfigFromText, master: '', configuration: (await loadConfigFromText(head)).configuration }
+  expect(String(await findRestartObstacles(head + line, running, undefined).catch(String))).toMatch(obstacle)
 })
 
 it('--proxy-mode-override replaces mode ipvs in the file, and applies the defaults of the new mode', async () => {

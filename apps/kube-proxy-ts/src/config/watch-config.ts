@@ -17,9 +17,9 @@ export interface ProxyConfigFile {
 export interface WatchConfigOptions {
   readonly file: ProxyConfigFile
   /** Returns the reasons why a restart with this text might fail, or an empty list if none is found. */
-  readonly obstaclesTo: (text: string) => Promise<readonly string[]>
+  readonly findRestartBlockers: (text: string) => Promise<readonly string[]>
   /** Called with whether the file differs from the running configuration. */
-  readonly onPending: (isPending: boolean) => void
+  readonly onRestartPending: (isRestartPending: boolean) => void
   readonly restart: (reason: string) => void
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
 }
@@ -31,24 +31,27 @@ export async function readConfigFile(path: string): Promise<ProxyConfigFile> {
 }
 
 /**
- * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `obstaclesTo` finds an obstacle.
- * Other changes are only logged and reported to `onPending`.
+ * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `findRestartBlockers` finds an obstacle.
+ * Other changes are only logged and reported to `onRestartPending`.
  */
 export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void } {
   const { file, log } = options
-  let isPending = false
+  let isRestartPending = false
   const onChange = async (state: FileState): Promise<void> => {
     const text = state.kind === 'content' ? state.bytes.toString('utf8') : undefined
-    if (isPending && text === file.text) log.info('The configuration file matches the running configuration again')
-    isPending = text !== file.text
-    options.onPending(isPending)
-    if (!isPending) return
-    const obstacles =
-      text === undefined ? ['it cannot be read'] : await options.obstaclesTo(text).catch((error) => [String(error)])
-    if (obstacles.length > 0) {
+    if (isRestartPending && text === file.text)
+      log.info('The configuration file matches the running configuration again')
+    isRestartPending = text !== file.text
+    options.onRestartPending(isRestartPending)
+    if (!isRestartPending) return
+    const blockers =
+      text === undefined
+        ? ['it cannot be read']
+        : await options.findRestartBlockers(text).catch((error) => [String(error)])
+    if (blockers.length > 0) {
       log.error('The configuration file changed, but a restart may fail; keeping the running configuration', {
         file: file.path,
-        err: obstacles.join('; '),
+        err: blockers.join('; '),
       })
       return
     }

@@ -5,7 +5,10 @@ import type { FlagDefinition, FlagTable } from '@kubewire/daemon-kit'
 import { printGoDuration } from '@kubewire/kube-model'
 
 /** Returns the formatted value of every flag in `table` by name, including flags that have their default value. */
-export function flagTexts(table: FlagTable, values: Readonly<Record<string, unknown>>): ReadonlyMap<string, string> {
+export function printFlagValues(
+  table: FlagTable,
+  values: Readonly<Record<string, unknown>>,
+): ReadonlyMap<string, string> {
   return new Map(Object.entries(table).map(([name, { kind }]) => [name, printValue(kind, values[name])]))
 }
 

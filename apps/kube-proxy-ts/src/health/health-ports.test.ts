@@ -19,13 +19,13 @@ onLinux('follows changes of the addresses, and serves the others if one cannot b
   onTestFinished(() => ports.close())
   const sync = async () => {
     await ports.setServices(new Map([['shop/web', { namespace: 'shop', name: 'web', port }]]))
-    ports.setCounts(new Map([['shop/web', 1]]))
+    ports.setLocalEndpointCounts(new Map([['shop/web', 1]]))
     const status = (host) =>
       fetch(`http://${host}:${port}/`).then(
         (response) => response.status,
         () => 'closed',
       )
-    return [await status('127.0.0.2'), await status('127.0.0.3'), ports.isComplete]
+    return [await status('127.0.0.2'), await status('127.0.0.3'), ports.areAllPortsOpen]
   }
   expect(await sync()).toEqual([200, 'closed', false])
   addresses.splice(0, 2, '127.0.0.3')
@@ -46,7 +46,7 @@ it("reflects a Service's local endpoints, port change and deletion, and the prox
     )
   const sync = async (port, count) => {
     await ports.setServices(new Map(port && [['shop/web', { namespace: 'shop', name: 'web', port }]]))
-    ports.setCounts(new Map(count && [['shop/web', count]]))
+    ports.setLocalEndpointCounts(new Map(count && [['shop/web', count]]))
     return [await status(first), await status(second)]
   }
   expect(await sync(first, 1)).toEqual([200, 'closed'])

@@ -31,11 +31,11 @@ export interface HealthPorts {
    * Sets the number of local endpoints of each Service, keyed by `namespace/name`. A Service that is not in the map
    * gets 0.
    */
-  setCounts(counts: ReadonlyMap<string, number>): void
+  setLocalEndpointCounts(counts: ReadonlyMap<string, number>): void
   /** The ports that are open on at least one address, in ascending order. */
   readonly ports: readonly number[]
   /** Whether the last `setServices` opened every port on every address. */
-  readonly isComplete: boolean
+  readonly areAllPortsOpen: boolean
   close(): Promise<void>
 }
 
@@ -77,14 +77,14 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
         if (!isRepeated) options.onListenFailure(service, failure)
       }
     },
-    setCounts(counts) {
+    setLocalEndpointCounts(counts) {
       for (const [key, entry] of openPorts) entry.localEndpoints = counts.get(key) ?? 0
     },
     get ports() {
       const listening = [...openPorts.values()].filter(({ servers }) => servers.size > 0)
       return listening.map(({ port }) => port).sort((a, b) => a - b)
     },
-    get isComplete() {
+    get areAllPortsOpen() {
       return isComplete
     },
     async close() {
@@ -130,7 +130,7 @@ async function syncListeners(
   return errors
 }
 
-/** Extracts the number of local endpoints from each health check, for `setCounts`. */
-export function countsOf(checks: ReadonlyMap<string, HealthCheck>): ReadonlyMap<string, number> {
+/** Extracts the number of local endpoints from each health check, for `setLocalEndpointCounts`. */
+export function localEndpointCountsOf(checks: ReadonlyMap<string, HealthCheck>): ReadonlyMap<string, number> {
   return new Map([...checks].map(([key, check]) => [key, check.localEndpoints]))
 }

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest'
-import { healthQueued, healthResponse, healthUpdated, initialHealth, isNodeEligible } from './proxy-health.ts'
+import {
+  buildHealthResponse,
+  initialHealth,
+  isNodeEligible,
+  withSyncQueued,
+  withSyncSucceeded,
+} from './proxy-health.ts'
 
 /**
  * Each step is `synced FAMILY SECOND` for a successful sync, or `asked FAMILY SECOND` for a sync request. The
@@ -9,10 +15,10 @@ function answerAfter(steps, second, isEligible) {
   const health = steps
     .map((step) => step.split(' '))
     .reduce(
-      (state, [what, family, at]) => (what === 'synced' ? healthUpdated : healthQueued)(state, family, at * 1000),
+      (state, [what, family, at]) => (what === 'synced' ? withSyncSucceeded : withSyncQueued)(state, family, at * 1000),
       initialHealth,
     )
-  return healthResponse(health, second * 1000, 10_000, isEligible)
+  return buildHealthResponse(health, second * 1000, 10_000, isEligible)
 }
 
 it.each([

@@ -12,7 +12,7 @@ export interface FamilyHealth {
   /** The time of the oldest pending sync request. Unset if none is pending. */
   readonly queuedAtMs?: number
   /** The family has no Services, so it counts as healthy even if its syncs fail. */
-  readonly isUnused?: boolean
+  readonly hasNoServices?: boolean
 }
 
 /** The sync state of each IP family, keyed by `IPv4` or `IPv6`. */
@@ -31,24 +31,24 @@ export interface HealthResponse {
 export const initialHealth: ProxyHealth = { families: {} }
 
 /** Records that a family has synced successfully or has just started, and clears its pending request. */
-export function healthUpdated(health: ProxyHealth, family: string, nowMs: number): ProxyHealth {
+export function withSyncSucceeded(health: ProxyHealth, family: string, nowMs: number): ProxyHealth {
   return { families: { ...health.families, [family]: { updatedAtMs: nowMs } } }
 }
 
 /**
- * Records a sync request. If one is already pending, its earlier time is kept. `isUnused` says that the family has no
+ * Records a sync request. If one is already pending, its earlier time is kept. `hasNoServices` says that the family has no
  * Services.
  */
-export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
+export function withSyncQueued(health: ProxyHealth, family: string, nowMs: number, hasNoServices = false): ProxyHealth {
   const current = health.families[family]
-  if (current?.queuedAtMs !== undefined && current.isUnused === isUnused) return health
+  if (current?.queuedAtMs !== undefined && current.hasNoServices === hasNoServices) return health
   const queuedAtMs = current?.queuedAtMs ?? nowMs
-  return { families: { ...health.families, [family]: { ...current, queuedAtMs, isUnused } } }
+  return { families: { ...health.families, [family]: { ...current, queuedAtMs, hasNoServices } } }
 }
 
 /** Reports whether the family is unused, or has no sync that has been pending for twice the sync period. */
 function isFamilyHealthy(family: FamilyHealth, nowMs: number, syncPeriodMs: number): boolean {
-  return family.isUnused || family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
+  return family.hasNoServices || family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
 }
 
 /** Reports whether every family that has started is healthy. */
@@ -76,7 +76,7 @@ export function isNodeEligible(node: Node | undefined): boolean {
  * @param wallClockOffsetMs - how far the wall clock is ahead of the monotonic clock of `nowMs` and `health`. It is
  * added to the printed times.
  */
-export function healthResponse(
+export function buildHealthResponse(
   health: ProxyHealth,
   nowMs: number,
   syncPeriodMs: number,

@@ -14,7 +14,7 @@ const options = (address: string) => ({
       ['metricsBindAddress', address],
     ]),
   ),
-  process: { flags: new Map([['v', '0']]), startMs: 0, version: '1.37.2', runtime: 'test' },
+  processInfo: { flags: new Map([['v', '0']]), startMs: 0, version: '1.37.2', runtime: 'test' },
   metrics: createProxyMetrics(['IPv4']),
   clock: fakeClock(),
   wallMs: () => Date.parse('2026-01-01T00:00:00Z'),

@@ -6,13 +6,13 @@ import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
 import { configurationData } from '@kubewire/iptables-gen/config'
 import { splitHostPort } from '@kubewire/iptables-gen/internal'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
-import { type HealthResponse, healthResponse, type ProxyHealth } from './proxy-health.ts'
+import { buildHealthResponse, type HealthResponse, type ProxyHealth } from './proxy-health.ts'
 import { flagzReply, type ProcessInfo, statuszReply } from './zpages.ts'
 
 /** The configuration and state that the servers report. */
 export interface ServersOptions {
   readonly configuration: ProxyConfiguration
-  readonly process: ProcessInfo
+  readonly processInfo: ProcessInfo
   readonly metrics: ProxyMetrics
   readonly clock: Clock
   /** Returns the wall-clock time in milliseconds since the epoch. */
@@ -28,10 +28,16 @@ export interface ServersOptions {
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
   // `/healthz` also fails while the node is not eligible for load balancer traffic, such as during its deletion.
-  // `/livez` ignores that, and passes `undefined`. `clock` is monotonic, so the last argument of `healthResponse` is
+  // `/livez` ignores that, and passes `undefined`. `clock` is monotonic, so the last argument of `buildHealthResponse` is
   // the offset that converts its times to wall-clock times for the response body.
   const currentResponse = (isEligible: boolean | undefined): HealthResponse =>
-    healthResponse(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
+    buildHealthResponse(
+      health(),
+      clock.nowMs(),
+      configuration.syncPeriodMs,
+      isEligible,
+      options.wallMs() - clock.nowMs(),
+    )
   const reply = ({ status, headers, body }: HealthResponse) => {
     const { 'Content-Type': contentType = '', ...rest } = headers
     return { status, contentType, headers: rest, body }
@@ -45,12 +51,12 @@ export function serveHealth(options: ServersOptions): Promise<Endpoints> {
         // require one. kube-proxy ignores that parameter.
         if (query.has('synced') && !options.hasSynced()) return { status: 503, body: 'no successful sync yet\n' }
         const response = currentResponse(options.isNodeEligible())
-        metrics.healthz.inc({ code: String(response.status) })
+        metrics.healthzResponses.inc({ code: String(response.status) })
         return reply(response)
       },
       '/livez': () => {
         const response = currentResponse(undefined)
-        metrics.livez.inc({ code: String(response.status) })
+        metrics.livezResponses.inc({ code: String(response.status) })
         return reply(response)
       },
     },
@@ -77,10 +83,10 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
       },
       '/healthz/ping': () => ({ body: 'ok' }),
       ...(isBetaGateOn(configuration, 'ComponentFlagz')
-        ? { '/flagz': (request) => flagzReply(request, options.process) }
+        ? { '/flagz': (request) => flagzReply(request, options.processInfo) }
         : {}),
       ...(isBetaGateOn(configuration, 'ComponentStatusz')
-        ? { '/statusz': (request) => statuszReply(request, options.process, options.clock.nowMs()) }
+        ? { '/statusz': (request) => statuszReply(request, options.processInfo, options.clock.nowMs()) }
         : {}),
       '/proxyMode': () => ({ body: configuration.mode, headers }),
       '/configz': () => ({
@@ -89,7 +95,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
         body: JSON.stringify({ 'kubeproxy.config.k8s.io': configurationData(configuration) }),
       }),
       '/metrics': scrape,
-      '/metrics/slis': () => ({ contentType, headers: startTimeHeader, body: sliText(pings, startSeconds) }),
+      '/metrics/slis': () => ({ contentType, headers: startTimeHeader, body: printSliMetrics(pings, startSeconds) }),
     },
   })
 }
@@ -102,7 +108,7 @@ function isBetaGateOn({ featureGates }: ProxyConfiguration, name: string): boole
 
 // Returns the body of `/metrics/slis`, as k8s.io/component-base/metrics/prometheus/slis prints it. The only check,
 // `ping`, appears after the first request to `/healthz`.
-function sliText(pings: number, startSeconds: number): string {
+function printSliMetrics(pings: number, startSeconds: number): string {
   const startTimeLines = [
     '# HELP process_start_time_seconds [ALPHA] Start time of the process since unix epoch in seconds.',
     '# TYPE process_start_time_seconds gauge',
@@ -123,7 +129,7 @@ function sliText(pings: number, startSeconds: number): string {
 
 /**
  * Calls `listen` every five seconds until it succeeds. With `isFatal`, throws the first error instead. Returns
- * `undefined` if the signal aborts first. `name` is `healthz` or `metrics`, and appears in the log.
+ * `undefined` if the signal aborts first. `name` is `healthzResponses` or `metrics`, and appears in the log.
  */
 export async function listenUntilBound(
   name: string,
@@ -137,9 +143,9 @@ export async function listenUntilBound(
     } catch (error) {
       if (options.isFatal) throw error
       const err = error instanceof Error ? error.message : String(error)
-      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-      const freePort = isTaken ? 'stop the process on this port, which may be another kube-proxy, or ' : ''
-      const fix = `${freePort}change ${name}BindAddress`
+      const isAddressInUse = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+      const freePortAdvice = isAddressInUse ? 'stop the process on this port, which may be another kube-proxy, or ' : ''
+      const fix = `${freePortAdvice}change ${name}BindAddress`
       if (err !== lastError) options.log.error(`${name} server failed to listen; retrying every 5s`, { err, fix })
       lastError = err
       await options.clock.sleep(5000, options.signal)

@@ -5,7 +5,7 @@ import { flagzReply, type ProcessInfo, statuszReply } from './zpages.ts'
 
 const startMs = Date.parse('2026-11-02T09:16:04.700Z')
 const facts: ProcessInfo = {
-  flags: readFlags(['--hostname-override', 'edge-1', '--iptables-sync-period=1h']).texts,
+  flags: readFlags(['--hostname-override', 'edge-1', '--iptables-sync-period=1h']).flagzValues,
   startMs,
   version: '1.37.2',
   runtime: 'node v20.20.2',

@@ -28,7 +28,7 @@ const textWarning =
 /** Returns the `/flagz` response in the format that the `Accept` header selects. */
 export function flagzReply({ headers }: Pick<EndpointRequest, 'headers'>, { flags }: ProcessInfo): EndpointReply {
   const sorted = [...flags].sort(([a], [b]) => (a < b ? -1 : 1))
-  return reply('Flagz', headers.accept, {
+  return buildPageReply('Flagz', headers.accept, {
     lines: sorted.map(([name, value]) => `${name}:${value}`),
     fields: { flags: Object.fromEntries(sorted) },
   })
@@ -56,7 +56,7 @@ export function statuszReply(
   ]
   const startTime = `${new Date(startMs).toISOString().slice(0, 19)}Z`
   const fields = { startTime, uptimeSeconds, goVersion: runtime, binaryVersion: version, emulationVersion, paths }
-  return reply('Statusz', headers.accept, { lines, fields })
+  return buildPageReply('Statusz', headers.accept, { lines, fields })
 }
 
 /** The content of a page in both forms: `lines` for plain text, and `fields` for JSON or YAML. */
@@ -65,7 +65,7 @@ interface Page {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-function reply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, fields }: Page): EndpointReply {
+function buildPageReply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, fields }: Page): EndpointReply {
   const format = negotiateFormat(kind, accept)
   const name = kind.toLowerCase()
   if (format === undefined) return notAcceptable(accept)
@@ -76,11 +76,16 @@ function reply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, f
   return {
     contentType: `${mediaType};g=config.k8s.io;v=${version};as=${kind}`,
     ...(version === 'v1alpha1' ? { headers: { Warning: deprecation } } : {}),
-    body: print(mediaType, { kind, apiVersion: `config.k8s.io/${version}`, metadata: { name: component }, ...fields }),
+    body: printJsonOrYaml(mediaType, {
+      kind,
+      apiVersion: `config.k8s.io/${version}`,
+      metadata: { name: component },
+      ...fields,
+    }),
   }
 }
 
-function print(mediaType: string, value: Readonly<Record<string, unknown>>): string {
+function printJsonOrYaml(mediaType: string, value: Readonly<Record<string, unknown>>): string {
   if (mediaType === 'application/yaml') return stringify(value, { sortMapEntries: true, indentSeq: false })
   return JSON.stringify(value, undefined, 2)
 }
@@ -94,7 +99,7 @@ type ResponseFormat =
 // `application/json;g=config.k8s.io;v=v1beta1;as=Flagz`.
 function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined {
   if (accept.trim() === '') return { kind: 'text' }
-  const clauses = accept.split(',').map(parseClause)
+  const clauses = accept.split(',').map(parseAcceptClause)
   clauses.sort((a, b) => b.quality - a.quality)
   for (const { mediaType, parameters } of clauses) {
     if (mediaType === 'text/plain' || mediaType === 'text/*' || mediaType === '*/*') return { kind: 'text' }
@@ -106,7 +111,7 @@ function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined 
   return undefined
 }
 
-function parseClause(clause: string) {
+function parseAcceptClause(clause: string) {
   const [mediaType = '', ...rest] = clause.split(';').map((part) => part.trim())
   const parameters = new Map<string, string>()
   for (const parameter of rest) {
@@ -120,7 +125,11 @@ function notAcceptable(accept = ''): EndpointReply {
   const contentType = accept.startsWith('application/yaml') ? 'application/yaml' : 'application/json'
   const message = 'only the following media types are accepted: application/json, application/yaml, text/plain'
   const status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message }
-  return { status: 406, contentType, body: print(contentType, { ...status, reason: 'NotAcceptable', code: 406 }) }
+  return {
+    status: 406,
+    contentType,
+    body: printJsonOrYaml(contentType, { ...status, reason: 'NotAcceptable', code: 406 }),
+  }
 }
 
 /** Formats a time like Go's `time.UnixDate` in UTC: `Mon Jan  2 15:04:05 UTC 2006`. */

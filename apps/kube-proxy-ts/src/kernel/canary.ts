@@ -35,7 +35,7 @@ export async function watchCanary(options: CanaryOptions): Promise<void> {
     // Sleep before the first check, to avoid a busy loop if a broken iptables always exits with status 1. That status
     // means "already exists" when a chain is created, but "does not exist" when it is checked.
     do await clock.sleep(periodMs, signal)
-    while (!signal.aborted && !(await isGone(options, 'mangle')))
+    while (!signal.aborted && !(await isCanaryGone(options, 'mangle')))
     if (signal.aborted) return
     await waitForFlush(options)
     await options.onFlush()
@@ -52,7 +52,7 @@ async function createCanaries({ iptables, onProblem }: CanaryOptions): Promise<b
   }
 }
 
-async function isGone({ iptables, onProblem }: CanaryOptions, table: string): Promise<boolean> {
+async function isCanaryGone({ iptables, onProblem }: CanaryOptions, table: string): Promise<boolean> {
   try {
     return !(await iptables.hasChain(table, chainNames.canary))
   } catch (error) {
@@ -64,9 +64,9 @@ async function isGone({ iptables, onProblem }: CanaryOptions, table: string): Pr
 
 async function waitForFlush(options: CanaryOptions): Promise<void> {
   const { clock, signal } = options
-  const limitAtMs = clock.nowMs() + flushLimitMs
-  while (!signal.aborted && clock.nowMs() < limitAtMs) {
-    if ((await isGone(options, 'nat')) && (await isGone(options, 'filter'))) return
+  const deadlineMs = clock.nowMs() + flushLimitMs
+  while (!signal.aborted && clock.nowMs() < deadlineMs) {
+    if ((await isCanaryGone(options, 'nat')) && (await isCanaryGone(options, 'filter'))) return
     await clock.sleep(flushPollMs, signal)
   }
 }

@@ -8,7 +8,7 @@ import { createConntrackProgram } from './conntrack-program.ts'
 import { loadNetlink } from './netlink.ts'
 
 /** Returns a client that makes the choice on first use, so that a node without UDP Services never loads koffi. */
-export function chooseConntrack(log: Log): Conntrack {
+export function createLazyConntrack(log: Log): Conntrack {
   let chosen: Conntrack | undefined
   const choose = (): Conntrack => {
     try {

@@ -2,19 +2,19 @@
 // such as when it contains native nft rules, the chains and jumps that have fixed names are removed by name.
 
 import { planCleanup } from '@kubewire/iptables-gen'
-import { type CleanupScope, knownChains, knownJumps } from '@kubewire/iptables-gen/internal'
+import { type CleanupScope, listCleanupChains, listCleanupJumps } from '@kubewire/iptables-gen/internal'
 import type { Iptables, IptablesVariant } from './iptables.ts'
 import { isMissingLegacyTable, readTable } from './read-table.ts'
 
 /** Rules or other state that a cleanup failed to remove. */
-export interface Leftover {
+export interface CleanupFailure {
   readonly reason: string
   /** True if only chains remain and the jumps to them are gone, so that they match no packets. */
   readonly isUnreferenced?: boolean
 }
 
 /** Receives the listing of rules that are about to be removed. */
-export type OnListed = (listing: string) => void
+export type RuleListingListener = (listing: string) => void
 
 interface TableCleanup {
   readonly iptables: Iptables
@@ -25,30 +25,33 @@ interface TableCleanup {
 }
 
 /** Converts an error thrown by a cleanup into a list with one leftover. */
-export function failedRemoval(error: unknown): readonly Leftover[] {
+export function toCleanupFailures(error: unknown): readonly CleanupFailure[] {
   return [{ reason: error instanceof Error ? error.message : String(error) }]
 }
 
 /** Reports whether packets may still reach any of the leftover rules. */
-export function mayBeActive(leftovers: readonly Leftover[]): boolean {
-  return leftovers.some(({ isUnreferenced }) => !isUnreferenced)
+export function mayLeaveActiveRules(failures: readonly CleanupFailure[]): boolean {
+  return failures.some(({ isUnreferenced }) => !isUnreferenced)
 }
 
 /**
  * Removes the rules in `scope`, and resolves to what could not be removed. Never rejects, and never creates a missing
  * table.
  */
-export async function cleanUpTable(cleanup: TableCleanup, onListed?: OnListed): Promise<readonly Leftover[]> {
+export async function cleanUpTable(
+  cleanup: TableCleanup,
+  onRulesListed?: RuleListingListener,
+): Promise<readonly CleanupFailure[]> {
   const { iptables, variant, table, scope } = cleanup
   try {
     if (await isMissingLegacyTable(iptables.family, variant, table)) return []
-    const reading = await readTable(iptables, table)
-    if (reading.kind === 'absent') return []
-    if (reading.kind === 'unreadable') return await cleanUpUnreadable(cleanup, reading.reason, onListed)
+    const readResult = await readTable(iptables, table)
+    if (readResult.kind === 'absent') return []
+    if (readResult.kind === 'unreadable') return await cleanUpUnreadable(cleanup, readResult.reason, onRulesListed)
     // The plan is input for iptables-restore, and is empty if there is nothing to remove.
-    const plan = planCleanup(reading.saved, scope)
+    const plan = planCleanup(readResult.listing, scope)
     if (plan === '') return []
-    onListed?.(reading.saved)
+    onRulesListed?.(readResult.listing)
     await iptables.restore([plan]).catch(async (error: unknown) => {
       // If a chain cannot be deleted, at least delete the jumps, so that the old rules become inactive.
       await deleteJumps(cleanup)
@@ -56,46 +59,47 @@ export async function cleanUpTable(cleanup: TableCleanup, onListed?: OnListed): 
     })
     return []
   } catch (error) {
-    return failedRemoval(error)
+    return toCleanupFailures(error)
   }
 }
 
 async function cleanUpUnreadable(
   cleanup: TableCleanup,
   reason: string,
-  onListed?: OnListed,
-): Promise<readonly Leftover[]> {
+  onRulesListed?: RuleListingListener,
+): Promise<readonly CleanupFailure[]> {
   const { iptables, variant, table, scope } = cleanup
   const chains: string[] = []
-  for (const chain of knownChains(table, scope)) {
+  for (const chain of listCleanupChains(table, scope)) {
     const listing = await iptables.listChain(table, chain)
     if (listing === undefined) continue
     chains.push(chain)
     // A chain with native nft rules exists, but has no printable listing.
-    if (typeof listing === 'string') onListed?.(listing)
+    if (typeof listing === 'string') onRulesListed?.(listing)
   }
   if (chains.length === 0) return []
   await deleteJumps(cleanup)
-  const where = `table ${table} of iptables-${variant} (IPv${iptables.family})`
-  const unreferenced = [{ reason: `${where} cannot be read: ${reason}`, isUnreferenced: true }]
+  const tableDescription = `table ${table} of iptables-${variant} (IPv${iptables.family})`
+  const unreferencedFailure = [{ reason: `${tableDescription} cannot be read: ${reason}`, isUnreferenced: true }]
   // The nat table has per-Service chains, whose names are unknown without a listing. The chains of other tables have
   // fixed names and can be deleted.
-  if (table === 'nat') return unreferenced
+  if (table === 'nat') return unreferencedFailure
   // Build a minimal listing that declares these chains, and plan their removal from it.
   const declarations = chains.map((chain) => `:${chain} - [0:0]\n`).join('')
   return iptables.restore([planCleanup(`*${table}\n${declarations}`, scope)]).then(
     () => [],
-    () => unreferenced,
+    () => unreferencedFailure,
   )
 }
 
 // A jump rule may have duplicates, and each `iptables -D` deletes only one. This bounds the loop.
-const maxCopies = 100
+const maxDuplicateJumps = 100
 
 async function deleteJumps({ iptables, table, scope }: TableCleanup): Promise<void> {
-  for (const { from, args } of knownJumps(table, iptables.family, scope))
-    for (let deleted = 0; await iptables.hasRule(table, from, args); deleted++) {
-      if (deleted === maxCopies) throw new Error(`the jump from ${table} ${from} to ${args.at(-1)} was not deleted`)
-      await iptables.deleteRule(table, from, args)
+  for (const { fromChain, args } of listCleanupJumps(table, iptables.family, scope))
+    for (let deleted = 0; await iptables.hasRule(table, fromChain, args); deleted++) {
+      if (deleted === maxDuplicateJumps)
+        throw new Error(`the jump from ${table} ${fromChain} to ${args.at(-1)} was not deleted`)
+      await iptables.deleteRule(table, fromChain, args)
     }
 }

@@ -2,14 +2,14 @@
 // shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other proxy
 // modes. IPVS and userspace mode are not supported by this proxy, so their chains are called "obsolete".
 //
-// The cleanup functions resolve to a `Leftover` for each removal that failed, so an empty list means success.
-// `failedRemoval` converts an error to such a result.
+// The cleanup functions resolve to a `CleanupFailure` for each removal that failed, so an empty list means success.
+// `toCleanupFailures` converts an error to such a result.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
 
 import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
 import type { CleanupScope } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
-import { cleanUpTable, failedRemoval, type Leftover, type OnListed } from './cleanup-table.ts'
+import { type CleanupFailure, cleanUpTable, type RuleListingListener, toCleanupFailures } from './cleanup-table.ts'
 import { createIptables, type Iptables, type IptablesVariant, isVariantInstalled } from './iptables.ts'
 import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
@@ -26,9 +26,9 @@ export async function cleanUpIptables(
   iptables: Iptables,
   variant: IptablesVariant,
   scope: CleanupScope,
-  onListed?: OnListed,
-): Promise<readonly Leftover[]> {
-  const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onListed)
+  onRulesListed?: RuleListingListener,
+): Promise<readonly CleanupFailure[]> {
+  const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onRulesListed)
   const [filter, mangle] = await Promise.all([cleanUp('filter'), cleanUp('mangle')])
   // Clean up nat last. Its chains show that IPVS or userspace mode has run, so while they remain, the next start
   // repeats an interrupted cleanup.
@@ -44,38 +44,46 @@ export function listsObsoleteChains(natListing: string): boolean {
  * Removes the chains of IPVS and userspace mode and keeps those of iptables mode. Does nothing unless the nat table has
  * a marker, which is a chain whose name shows that one of those two modes has run.
  */
-async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVariant): Promise<readonly Leftover[]> {
+async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVariant): Promise<readonly CleanupFailure[]> {
   for (const marker of obsoleteModeMarkers)
     if (await iptables.hasChain('nat', marker)) return cleanUpIptables(iptables, variant, 'obsolete')
   return []
 }
 
 /** Removes the table of nftables mode. Does nothing if nft is not installed. */
-export async function cleanUpNftables(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
+export async function cleanUpNftables(
+  family: IpFamily,
+  onRulesListed?: RuleListingListener,
+): Promise<readonly CleanupFailure[]> {
   const nft = createNft()
   if (!(await nft.hasTable(family))) return []
   // Delete the table even if this version of nft cannot list it.
-  onListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
-  return nft.deleteTable(family).then(() => [], failedRemoval)
+  onRulesListed?.((await nft.listTable(family).catch(() => undefined)) ?? '')
+  return nft.deleteTable(family).then(() => [], toCleanupFailures)
 }
 
 /** Removes the proxy's rules from both iptables-nft and iptables-legacy. */
-async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promise<readonly Leftover[]> {
-  const leftovers: Leftover[] = []
+async function cleanUpBothVariants(
+  family: IpFamily,
+  onRulesListed?: RuleListingListener,
+): Promise<readonly CleanupFailure[]> {
+  const failures: CleanupFailure[] = []
   for (const variant of ['nft', 'legacy'] as const)
-    leftovers.push(...(await cleanUpIptables(await findVariant(family, variant), variant, 'all', onListed)))
-  return leftovers
+    failures.push(
+      ...(await cleanUpIptables(await findIptablesForVariant(family, variant), variant, 'all', onRulesListed)),
+    )
+  return failures
 }
 
 /** Returns a wrapper that runs a variant's programs, such as `iptables-nft`. Some nodes name them just `iptables`. */
-async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<Iptables> {
-  const named = createIptables(family, variant)
-  if (isVariantInstalled(family, variant)) return named
-  const plain = createIptables(family)
+async function findIptablesForVariant(family: IpFamily, variant: IptablesVariant): Promise<Iptables> {
+  const suffixedIptables = createIptables(family, variant)
+  if (isVariantInstalled(family, variant)) return suffixedIptables
+  const defaultIptables = createIptables(family)
   // `throwIfInconclusive` rethrows a temporary failure, and turns any other, such as a missing program, into
   // `undefined`.
-  const plainVersion = await plain.version().catch(throwIfInconclusive)
-  return plainVersion?.backend === variant ? plain : named
+  const defaultVersion = await defaultIptables.version().catch(throwIfInconclusive)
+  return defaultVersion?.variant === variant ? defaultIptables : suffixedIptables
 }
 
 /**
@@ -88,25 +96,25 @@ async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<
  */
 export async function cleanUpOtherModes(
   activeFamily: UsableFamily,
-  onListed: OnListed,
+  onRulesListed: RuleListingListener,
   mayHaveObsoleteChains = true,
-): Promise<readonly Leftover[]> {
+): Promise<readonly CleanupFailure[]> {
   const { family } = activeFamily
-  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, onListed)
+  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, onRulesListed)
   const otherVariant = activeFamily.variant === 'nft' ? 'legacy' : 'nft'
   return [
-    ...(await cleanUpNftables(family, onListed)),
-    ...(await cleanUpIptables(createIptables(family, otherVariant), otherVariant, 'all', onListed)),
+    ...(await cleanUpNftables(family, onRulesListed)),
+    ...(await cleanUpIptables(createIptables(family, otherVariant), otherVariant, 'all', onRulesListed)),
     ...(mayHaveObsoleteChains
-      ? await cleanUpObsoleteChains(activeFamily.iptables, activeFamily.variant).catch(failedRemoval)
+      ? await cleanUpObsoleteChains(activeFamily.iptables, activeFamily.variant).catch(toCleanupFailures)
       : []),
   ]
 }
 
 /** Removes the iptables and nftables rules of every mode, variant and IP family, for `--cleanup`. */
-export async function cleanUpEverything(): Promise<readonly Leftover[]> {
-  const leftovers: Leftover[] = []
+export async function cleanUpEverything(): Promise<readonly CleanupFailure[]> {
+  const failures: CleanupFailure[] = []
   for (const family of [4, 6] as const)
-    leftovers.push(...(await cleanUpBothVariants(family)), ...(await cleanUpNftables(family)))
-  return leftovers
+    failures.push(...(await cleanUpBothVariants(family)), ...(await cleanUpNftables(family)))
+  return failures
 }

@@ -31,7 +31,7 @@ const attributeTypeOffset = 2
 const notFound = -1
 
 /**
- * A UDP entry of a conntrack dump. `identity` reads the receive buffer, so it must be called before the next datagram
+ * A UDP entry of a conntrack dump. `identifyingAttributes` reads the receive buffer, so it must be called before the next datagram
  * is received.
  */
 export interface DumpedEntry {
@@ -40,23 +40,26 @@ export interface DumpedEntry {
    * Returns the raw netlink attributes that uniquely identify this entry, as a latin1 string with one character per
    * byte.
    */
-  identity(): string
+  identifyingAttributes(): string
 }
 
 /**
  * Encodes a request to dump the UDP entries of an IP family. Kernels before 5.8 ignore the filter and return all
  * protocols.
  */
-export function encodeDump(family: IpFamily): Buffer {
-  const protocol = nested(CTA_TUPLE.PROTO, attribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
+export function encodeDumpRequest(family: IpFamily): Buffer {
+  const protocol = encodeNestedAttribute(CTA_TUPLE.PROTO, encodeAttribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
   // The flags, a 32-bit integer, select the fields of the tuple that the kernel compares: here only the protocol.
-  const flags = attribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
-  const filter = Buffer.concat([nested(CTA.TUPLE_ORIG, protocol), nested(CTA.FILTER, flags)])
+  const flags = encodeAttribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
+  const filter = Buffer.concat([
+    encodeNestedAttribute(CTA.TUPLE_ORIG, protocol),
+    encodeNestedAttribute(CTA.FILTER, flags),
+  ])
   return encodeRequests(CT.GET, NLM_F.DUMP, family, [filter.toString('latin1')])
 }
 
 /**
- * Encodes one delete request for each result of `DumpedEntry.identity`. The kernel replies only to requests that fail.
+ * Encodes one delete request for each result of `DumpedEntry.identifyingAttributes`. The kernel replies only to requests that fail.
  */
 export function encodeDeletions(family: IpFamily, identities: readonly string[]): Buffer {
   if (identities.includes('')) throw new Error('a deletion without a tuple would flush the table')
@@ -117,7 +120,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       replySourcePort: port(childOffset(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
     // Including the ID prevents the deletion of a newer entry with the same tuple.
-    identity: () =>
+    identifyingAttributes: () =>
       [original, findAttribute(data, start, end, CTA.ZONE), findAttribute(data, start, end, CTA.ID)]
         .map(rawAttribute)
         .join(''),
@@ -170,7 +173,7 @@ function encodeRequests(type: number, flags: number, family: IpFamily, payloads:
   return data
 }
 
-function attribute(type: number, value: Buffer): Buffer {
+function encodeAttribute(type: number, value: Buffer): Buffer {
   const length = attributeHeaderBytes + value.length
   const data = Buffer.alloc(aligned(length))
   data.writeUInt16LE(length, 0)
@@ -179,8 +182,8 @@ function attribute(type: number, value: Buffer): Buffer {
   return data
 }
 
-function nested(type: number, value: Buffer): Buffer {
-  return attribute(type | NLA_F_NESTED, value)
+function encodeNestedAttribute(type: number, value: Buffer): Buffer {
+  return encodeAttribute(type | NLA_F_NESTED, value)
 }
 
 /** Rounds up to a multiple of four bytes, like NLA_ALIGN. */

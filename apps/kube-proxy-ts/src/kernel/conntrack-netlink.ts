@@ -3,7 +3,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
-import { type DumpedEntry, decodeDatagram, encodeDeletions, encodeDump } from './conntrack-messages.ts'
+import { type DumpedEntry, decodeDatagram, encodeDeletions, encodeDumpRequest } from './conntrack-messages.ts'
 import type { NetlinkSocket } from './netlink.ts'
 
 /** The `count` entries that share a destination (Service address and port) and a reply source (endpoint). */
@@ -15,7 +15,7 @@ interface DumpedGroup extends FlowGroup {
 
 // The number of deletions per send. If all of them fail with ENOENT, the error replies must still fit in the socket's
 // default receive buffer.
-const batchEntries = 64
+const deletionsPerBatch = 64
 
 /**
  * Creates the client. It yields to the event loop after each datagram or batch, so that syncs and health probes are not
@@ -30,15 +30,15 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
     list: (family, isStale) =>
       withSocket(async (socket) => {
         const groups = new Map<string, DumpedGroup>()
-        const collect = ({ flow, identity }: DumpedEntry): void => {
+        const collect = ({ flow, identifyingAttributes }: DumpedEntry): void => {
           if (!isStale(flow)) return
           const key = `${flow.destination} ${flow.destinationPort} ${flow.replySource} ${flow.replySourcePort}`
           const group: DumpedGroup = groups.get(key) ?? { ...flow, count: 0, identities: [] }
-          group.identities.push(identity())
+          group.identities.push(identifyingAttributes())
           group.count += 1
           groups.set(key, group)
         }
-        socket.send(encodeDump(family))
+        socket.send(encodeDumpRequest(family))
         // The kernel produces the dump during `receive`, so `undefined` means that no more data will come.
         // `decodeDatagram` passes each UDP entry to `collect`, and returns true at the end-of-dump message.
         for (let data = socket.receive(); data !== undefined; data = socket.receive()) {
@@ -51,8 +51,8 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
       withSocket(async (socket) => {
         // Delete the smallest groups first, so that a Service with many flows does not delay the others.
         const identities = groups.toSorted((a, b) => a.count - b.count).flatMap((group) => group.identities)
-        for (let start = 0; start < identities.length; start += batchEntries) {
-          socket.send(encodeDeletions(family, identities.slice(start, start + batchEntries)))
+        for (let start = 0; start < identities.length; start += deletionsPerBatch) {
+          socket.send(encodeDeletions(family, identities.slice(start, start + deletionsPerBatch)))
           // The kernel replies only to failed deletions. Decoding throws for any error except ENOENT (already gone).
           for (let data = socket.receive(); data !== undefined; data = socket.receive())
             decodeDatagram(data, family, () => {})

@@ -21,30 +21,31 @@ const dumpAttempts = 5
 // `remove` returns the groups that it deleted, and its caller lists and removes again if any are left.
 const maxCallsPerDestination = 4
 /** Captures what the flows of a group share: the original destination and port, and the reply source and port. */
-const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
+const groupKeyPattern = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/
 // Discard the output, because conntrack prints every flow that it deletes.
-const quiet: CommandOptions = { timeoutMs, onOutputLine: () => {} }
+const discardOutputOptions: CommandOptions = { timeoutMs, onOutputLine: () => {} }
 
-type Run = (args: readonly string[], options: CommandOptions) => Promise<CommandResult>
+type RunConntrack = (args: readonly string[], options: CommandOptions) => Promise<CommandResult>
 
-const runConntrack: Run = (args, options) => runCommand('conntrack', args, options)
+const runConntrack: RunConntrack = (args, options) => runCommand('conntrack', args, options)
 
 /** Creates the client. Tests pass `run` to replace the real program. */
-export function createConntrackProgram(run: Run = runConntrack): Conntrack<ListedGroup> {
-  const runDeletion = async (args: readonly string[]): Promise<void> => throwIfFailed(args, await run(args, quiet))
+export function createConntrackProgram(run: RunConntrack = runConntrack): Conntrack<ListedGroup> {
+  const runDeletion = async (args: readonly string[]): Promise<void> =>
+    throwIfFailed(args, await run(args, discardOutputOptions))
   return {
     async list(family, isStale) {
       const groups = await listGroups(run, family)
-      const groupsByDestination = byDestination(groups)
+      const groupsByDestination = groupByDestination(groups)
       return groups.filter(isStale).map((group) => ({
         ...group,
-        groupsAtDestination: groupsByDestination.get(destinationOf(group))?.length ?? 0,
+        groupsAtDestination: groupsByDestination.get(destinationKeyOf(group))?.length ?? 0,
       }))
     },
     async remove(family, stale) {
       const deleted: ListedGroup[] = []
       // Start with the destinations that need the fewest calls.
-      for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
+      for (const groups of [...groupByDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
         const areAllStale = first !== undefined && first.groupsAtDestination === groups.length
         if (areAllStale && groups.length > maxCallsPerDestination) {
@@ -65,13 +66,13 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
 }
 
 /** Lists the UDP flows. Each group is represented by its first flow, with the `count` of its flows. */
-async function listGroups(run: Run, family: IpFamily): Promise<FlowGroup[]> {
+async function listGroups(run: RunConntrack, family: IpFamily): Promise<FlowGroup[]> {
   const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
   for (let attempt = 1; ; attempt++) {
     // Keyed by the fields that the flows of a group share. Only the first line of each group is kept and parsed.
     const groups = new Map<string, { readonly line: string; count: number }>()
     const onOutputLine = (line: string): void => {
-      const key = groupFields.exec(line)?.slice(1).join() ?? ''
+      const key = groupKeyPattern.exec(line)?.slice(1).join() ?? ''
       const group = groups.get(key) ?? { line, count: 0 }
       group.count += 1
       groups.set(key, group)
@@ -85,16 +86,16 @@ async function listGroups(run: Run, family: IpFamily): Promise<FlowGroup[]> {
   }
 }
 
-function destinationOf({ destination, destinationPort }: TrackedFlow): string {
+function destinationKeyOf({ destination, destinationPort }: TrackedFlow): string {
   return `${destination} ${destinationPort}`
 }
 
-function byDestination<F extends TrackedFlow>(flows: readonly F[]): ReadonlyMap<string, readonly F[]> {
+function groupByDestination<F extends TrackedFlow>(flows: readonly F[]): ReadonlyMap<string, readonly F[]> {
   const lists = new Map<string, F[]>()
   for (const flow of flows) {
-    const list = lists.get(destinationOf(flow)) ?? []
+    const list = lists.get(destinationKeyOf(flow)) ?? []
     list.push(flow)
-    lists.set(destinationOf(flow), list)
+    lists.set(destinationKeyOf(flow), list)
   }
   return lists
 }
@@ -126,18 +127,18 @@ export function parseConntrack(text: string): readonly TrackedFlow[] {
     return [
       {
         protocol,
-        source: canonical(originalTuple[1]),
+        source: canonicalIp(originalTuple[1]),
         sourcePort: Number(originalTuple[3]),
-        destination: canonical(originalTuple[2]),
+        destination: canonicalIp(originalTuple[2]),
         destinationPort: Number(originalTuple[4]),
-        replySource: canonical(replyTuple[1]),
+        replySource: canonicalIp(replyTuple[1]),
         replySourcePort: Number(replyTuple[3]),
       },
     ]
   })
 }
 
-function canonical(text: string | undefined): string {
+function canonicalIp(text: string | undefined): string {
   return parseIp(text ?? '')?.text ?? text ?? ''
 }
 

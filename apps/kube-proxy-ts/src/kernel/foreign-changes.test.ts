@@ -16,7 +16,7 @@ it('audits once per period, reports differences, and continues after an audit fa
     periodMs: 30_000,
     clock,
     signal: stop.signal,
-    onFound: (what) => told.push(what),
+    onDifference: (what) => told.push(what),
     onProblem: (message) => told.push(message),
   })
   await clock.advance(29_999)

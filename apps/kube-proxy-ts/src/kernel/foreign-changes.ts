@@ -12,19 +12,19 @@ export interface ForeignChangesOptions {
   readonly clock: Clock
   readonly signal: AbortSignal
   /** Called with the description when the kernel's rules differ from the installed ones. */
-  readonly onFound: (what: string) => void
+  readonly onDifference: (difference: string) => void
   readonly onProblem: (message: string) => void
 }
 
 /** Runs the audit once per period until the signal aborts. */
 export async function watchForeignChanges(options: ForeignChangesOptions): Promise<void> {
-  const { audit, periodMs, clock, signal, onFound, onProblem } = options
+  const { audit, periodMs, clock, signal, onDifference, onProblem } = options
   for (;;) {
     await clock.sleep(periodMs, signal)
     if (signal.aborted) return
     try {
       const difference = await audit()
-      if (difference !== undefined && !signal.aborted) onFound(difference)
+      if (difference !== undefined && !signal.aborted) onDifference(difference)
     } catch (error) {
       onProblem(
         `Failed to audit the installed rules; retrying later: ${error instanceof Error ? error.message : String(error)}`,

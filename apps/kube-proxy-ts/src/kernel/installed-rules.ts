@@ -8,9 +8,9 @@ import type { Clock, Log } from '@kubewire/daemon-kit'
 import { type Chain, jumpHooks, parseSave, printRestoreRule, type Ruleset, splitWords } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Iptables } from './iptables.ts'
-import { readTable, type TableReading } from './read-table.ts'
+import { readTable, type TableReadResult } from './read-table.ts'
 
-export interface InstalledReaderOptions {
+export interface InstalledRulesReaderOptions {
   readonly family: IpFamily
   readonly iptables: Pick<Iptables, 'save' | 'hasRule'>
   readonly log: Log
@@ -18,9 +18,9 @@ export interface InstalledReaderOptions {
 }
 
 /** Reads the installed rules. An unreadable table is logged once, and again only if it was readable in between. */
-export interface InstalledReader {
+export interface InstalledRulesReader {
   /** @param onListed - receives the output of iptables-save for the nat table */
-  read(onListed?: (listing: string) => void): Promise<Ruleset>
+  read(onNatListing?: (listing: string) => void): Promise<Ruleset>
   /**
    * Tries to read a nat table that was unreadable, and reports whether that works now. Returns false without trying if
    * the table was not unreadable, or if the last attempt is too recent: attempts may take at most 1% of the time.
@@ -31,34 +31,34 @@ export interface InstalledReader {
 type TableName = 'filter' | 'nat'
 
 /** Creates a reader for one IP family. It runs no command until `read` is called. */
-export function createInstalledReader(options: InstalledReaderOptions): InstalledReader {
+export function createInstalledRulesReader(options: InstalledRulesReaderOptions): InstalledRulesReader {
   const { family, iptables, log, clock } = options
   // Maps each unreadable table to the earliest time for another attempt.
   const retryAtMs = new Map<TableName, number>()
-  const tryToRead = async (table: TableName): Promise<TableReading> => {
+  const tryToRead = async (table: TableName): Promise<TableReadResult> => {
     const startMs = clock.nowMs()
-    const reading = await readTable(iptables, table)
-    if (reading.kind !== 'unreadable') retryAtMs.delete(table)
+    const readResult = await readTable(iptables, table)
+    if (readResult.kind !== 'unreadable') retryAtMs.delete(table)
     else {
-      if (!retryAtMs.has(table)) logUnreadable(table, reading.reason, options)
+      if (!retryAtMs.has(table)) logUnreadable(table, readResult.reason, options)
       // Keep attempts to 1% of the time: if this one took 2 s, the next may start 200 s after its start.
       retryAtMs.set(table, startMs + 100 * (clock.nowMs() - startMs))
     }
-    return reading
+    return readResult
   }
-  const chainsOf = async (table: TableName, reading: TableReading) => {
-    if (reading.kind === 'unreadable') return presentJumps(table, options)
+  const loadChains = async (table: TableName, readResult: TableReadResult) => {
+    if (readResult.kind === 'unreadable') return findInstalledJumps(table, options)
     // A table that does not exist is treated as empty.
-    const { value, problems } = parseSave(reading.kind === 'read' ? reading.saved : '', { family })
+    const { value, problems } = parseSave(readResult.kind === 'read' ? readResult.listing : '', { family })
     for (const { message } of problems)
       log.warn('Ignoring a line of iptables-save output that cannot be parsed', { message })
     return value.tables[table] ?? new Map<string, Chain>()
   }
   return {
-    async read(onListed) {
+    async read(onNatListing) {
       const [nat, filter] = await Promise.all([tryToRead('nat'), tryToRead('filter')])
-      if (nat.kind === 'read') onListed?.(nat.saved)
-      return { family, tables: { filter: await chainsOf('filter', filter), nat: await chainsOf('nat', nat) } }
+      if (nat.kind === 'read') onNatListing?.(nat.listing)
+      return { family, tables: { filter: await loadChains('filter', filter), nat: await loadChains('nat', nat) } }
     },
     async hasNatBecomeReadable() {
       const dueMs = retryAtMs.get('nat')
@@ -68,7 +68,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
   }
 }
 
-function logUnreadable(table: TableName, err: string, { family, log }: InstalledReaderOptions): void {
+function logUnreadable(table: TableName, err: string, { family, log }: InstalledRulesReaderOptions): void {
   const fields = { family: `IPv${family}`, table, err }
   // Only nat deserves a warning, because its per-Service chains cannot be found and deleted without a listing.
   if (table === 'nat')
@@ -79,7 +79,7 @@ function logUnreadable(table: TableName, err: string, { family, log }: Installed
 /**
  * Uses `iptables -C` to find which of the proxy's jumps from built-in chains exist in a table that cannot be listed.
  */
-async function presentJumps(table: TableName, { iptables, family }: InstalledReaderOptions) {
+async function findInstalledJumps(table: TableName, { iptables, family }: InstalledRulesReaderOptions) {
   const chains = new Map<string, Chain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table)) {
     if (!(await iptables.hasRule(table, from, splitWords(printRestoreRule(rule, family))))) continue

@@ -2,7 +2,7 @@ import { buildRuleset, proxyOptions } from '@kubewire/iptables-gen'
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it, vi } from 'vitest'
-import { unprintable } from './iptables.ts'
+import { unprintableChain } from './iptables.ts'
 import { createIptablesBackend } from './iptables-backend.ts'
 
 const stale = '*nat\n:KUBE-SVC-STALE - [0:0]\nCOMMIT\n'
@@ -35,7 +35,7 @@ function start(more = {}) {
     const addresses = Array.from({ length: endpoints }, (_, at) => `10.244.${1 + (at >> 8)}.${at & 255}`)
     const objects = [service('shop/tea', { clusterIP: '10.96.4.4' }), endpointSlice('shop/tea', addresses)]
     written = ''
-    backend.prepare(isFull)
+    backend.prefetchInstalledRules(isFull)
     await backend.apply(
       buildRuleset(snapshotOf(objects), proxyOptions({ family: 4, nodeName: 'edge' })),
       undefined,
@@ -129,7 +129,7 @@ it('reports a missing chain in an audit, unless a sync ran during the listing', 
 it('audits an unprintable chain by checking its rules individually', async () => {
   const { iptables, backend, sync } = start()
   await sync(1)
-  iptables.listChain.mockResolvedValue(unprintable)
+  iptables.listChain.mockResolvedValue(unprintableChain)
   expect(await backend.audit()).toBeUndefined()
   iptables.hasRule.mockResolvedValue(false)
   expect(await backend.audit()).toContain('a rule is missing')

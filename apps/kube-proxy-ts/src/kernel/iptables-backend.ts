@@ -1,7 +1,7 @@
 // Installs the generated rules of one IP family in iptables mode. The backend remembers the installed ruleset, and
-// sends only the difference to iptables-restore. A full sync (`isFull`) first reads the rules back from the kernel.
+// sends only the difference to iptables-restore. A full sync (`isFullSync`) first reads the rules back from the kernel.
 //
-// Each sync calls `prepare`, which starts that read while the new rules are being generated, and then `apply`. Between
+// Each sync calls `prefetchInstalledRules`, which starts that read while the new rules are being generated, and then `apply`. Between
 // syncs, `audit` checks whether another program has changed the rules, and describes the first difference it finds.
 
 import {
@@ -14,11 +14,11 @@ import {
   type Ruleset,
   splitWords,
 } from '@kubewire/iptables-gen'
-import { createInstalledReader, type InstalledReaderOptions } from './installed-rules.ts'
-import { type Iptables, unprintable } from './iptables.ts'
-import type { RuleBackend, WrittenRules } from './rule-backend.ts'
+import { createInstalledRulesReader, type InstalledRulesReaderOptions } from './installed-rules.ts'
+import { type Iptables, unprintableChain } from './iptables.ts'
+import type { RuleBackend, WrittenRuleCounts } from './rule-backend.ts'
 
-export interface IptablesBackendOptions extends InstalledReaderOptions {
+export interface IptablesBackendOptions extends InstalledRulesReaderOptions {
   readonly iptables: Pick<Iptables, 'save' | 'restore' | 'restoreInLongLivedProcess' | 'hasRule' | 'listChain'>
   readonly variant: 'nft' | 'legacy'
   /** Whether small transactions are sent to a long-lived iptables-restore process. */
@@ -36,14 +36,14 @@ export interface IptablesBackendOptions extends InstalledReaderOptions {
 }
 
 // The approximate number of rules per chunk of text when a transaction is printed.
-const chunkRules = 500
+const rulesPerChunk = 500
 
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
-const maxSmallText = 65_536
+const maxSmallTransactionLength = 65_536
 
 // The approximate number of per-Service chains that one audit checks. It is lower for iptables-legacy, which copies the
 // whole table on every call.
-const auditedChains = { nft: 32, legacy: 4 } as const
+const chainsPerAudit = { nft: 32, legacy: 4 } as const
 
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
@@ -51,43 +51,48 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
   let installed: Ruleset | undefined
   let prefetchedRules: Promise<Ruleset> | undefined
   let auditPosition = 0
-  const reader = createInstalledReader(options)
+  const reader = createInstalledRulesReader(options)
   // Cleared after the first successful sync.
-  let onListed = options.onFirstListing
-  const currentRules = (isFull: boolean): Promise<Ruleset> => {
-    const started = isFull || installed === undefined ? reader.read(onListed) : Promise.resolve(installed)
+  let onFirstListing = options.onFirstListing
+  const loadInstalledRules = (isFullSync: boolean): Promise<Ruleset> => {
+    const started = isFullSync || installed === undefined ? reader.read(onFirstListing) : Promise.resolve(installed)
     // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
     started.catch(() => {})
     return started
   }
   return {
-    prepare(isFull) {
-      prefetchedRules = currentRules(isFull)
+    prefetchInstalledRules(isFullSync) {
+      prefetchedRules = loadInstalledRules(isFullSync)
     },
-    async apply(built, _options, isFull) {
-      const before = await (prefetchedRules ?? currentRules(isFull))
+    async apply(built, _options, isFullSync) {
+      const before = await (prefetchedRules ?? loadInstalledRules(isFullSync))
       prefetchedRules = undefined
       // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
       installed = undefined
       // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
-      const written = await applySteps(planRestore(before, built.ruleset, { backend: options.variant }), options)
+      const writtenRuleCounts = await applySteps(
+        planRestore(before, built.ruleset, { backend: options.variant }),
+        options,
+      )
       installed = built.ruleset
-      onListed = undefined
-      return written
+      onFirstListing = undefined
+      return writtenRuleCounts
     },
     async audit() {
       const audited = installed
       if (audited === undefined) return undefined
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
       // `due` has the next few chains to check, and `next` is the position at which the following audit continues.
-      const { due, next } = auditTurn(audited, auditPosition, auditedChains[options.variant])
+      const { due, next } = auditTurn(audited, auditPosition, chainsPerAudit[options.variant])
       auditPosition = next
       for (const target of due) {
         const listing = await options.iptables.listChain(target.table, target.chain.name)
         // A sync ran in the meantime, so the listing may be from before or after it.
         if (installed !== audited) return undefined
         const difference =
-          listing === unprintable ? await auditRuleByRule(target, options) : auditChain(target, listing, options.family)
+          listing === unprintableChain
+            ? await auditRuleByRule(target, options)
+            : auditChain(target, listing, options.family)
         if (difference !== undefined) return `${target.table} ${target.chain.name}: ${difference}`
       }
       return undefined
@@ -114,28 +119,28 @@ async function auditRuleByRule(
 async function applySteps(
   steps: readonly RestoreStep[],
   { iptables, reusesRestoreProcess }: IptablesBackendOptions,
-): Promise<WrittenRules> {
-  const written: Record<string, number> = { filter: 0, nat: 0 }
+): Promise<WrittenRuleCounts> {
+  const writtenRuleCounts: Record<string, number> = { filter: 0, nat: 0 }
   let pendingRestore: Promise<void> = Promise.resolve()
   for (const step of steps) {
     // Print this step while the kernel applies the previous one. The text must be complete before iptables-restore
     // starts, because it blocks other programs for as long as it holds the xtables lock.
-    const input = [...countedChunks(step, written)]
+    const input = [...printAndCountChunks(step, writtenRuleCounts)]
     await pendingRestore
-    const isSmall = input.reduce((sum, chunk) => sum + chunk.length, 0) <= maxSmallText
+    const isSmall = input.reduce((sum, chunk) => sum + chunk.length, 0) <= maxSmallTransactionLength
     pendingRestore =
       reusesRestoreProcess && isSmall ? iptables.restoreInLongLivedProcess(input.join('')) : iptables.restore(input)
     // Avoid an unhandled rejection. The error is thrown where `pendingRestore` is awaited.
     pendingRestore.catch(() => {})
   }
   await pendingRestore
-  return written
+  return writtenRuleCounts
 }
 
-/** Yields the text of a step in chunks, and adds the number of its rules to `written`. */
-function* countedChunks(step: RestoreStep, written: Record<string, number>): Generator<string> {
-  for (const { text, table, rules } of printStepParts(step, chunkRules)) {
-    written[table] = (written[table] ?? 0) + rules
+/** Yields the text of a step in chunks, and adds the number of its rules to `writtenRuleCounts`. */
+function* printAndCountChunks(step: RestoreStep, writtenRuleCounts: Record<string, number>): Generator<string> {
+  for (const { text, table, rules } of printStepParts(step, rulesPerChunk)) {
+    writtenRuleCounts[table] = (writtenRuleCounts[table] ?? 0) + rules
     yield text
   }
 }

@@ -13,7 +13,7 @@ const hintChains = ['KUBE-IPTABLES-HINT', 'KUBE-KUBELET-CANARY']
  * Returns the variant that has the kubelet's hint chain, or `undefined` if neither does. If both do, nft wins, as in
  * kube-proxy's image. May reject on a temporary failure, such as a held xtables lock.
  */
-export async function hintedVariant(families: readonly IpFamily[]): Promise<IptablesVariant | undefined> {
+export async function detectKubeletVariant(families: readonly IpFamily[]): Promise<IptablesVariant | undefined> {
   for (const variant of ['nft', 'legacy'] as const) {
     const hints = await Promise.all(families.map((family) => hasHint(family, variant)))
     if (hints.includes(true)) return variant
@@ -34,6 +34,6 @@ async function hasHint(family: IpFamily, variant: IptablesVariant): Promise<bool
     const mangle = await readTable(iptables, 'mangle')
     // If that fails too, rethrow a temporary error. Any other error counts as "no hint".
     if (mangle.kind === 'unreadable') throwIfInconclusive(error)
-    return mangle.kind === 'read' && hintChains.some((chain) => mangle.saved.includes(`\n:${chain} `))
+    return mangle.kind === 'read' && hintChains.some((chain) => mangle.listing.includes(`\n:${chain} `))
   }
 }

@@ -40,11 +40,11 @@ export type IptablesVariant = 'nft' | 'legacy'
 /** The version and variant that `iptables --version` reports. */
 export interface IptablesVersion {
   readonly version: string
-  readonly backend: IptablesVariant
+  readonly variant: IptablesVariant
 }
 
 /** Returned by `listChain` for a chain that contains native nft rules, which iptables cannot print. */
-export const unprintable: unique symbol = Symbol('unprintable')
+export const unprintableChain: unique symbol = Symbol('unprintable')
 
 /** The iptables commands of one IP family. */
 export interface Iptables {
@@ -59,10 +59,10 @@ export interface Iptables {
    */
   save(table: string): Promise<string>
   /**
-   * Runs `iptables-restore --noflush --counters`. The input is taken from `pieces` as the pipe has room for it. After a
-   * failure, `pieces` is iterated again to quote the rejected line.
+   * Runs `iptables-restore --noflush --counters`. The input is taken from `chunks` as the pipe has room for it. After a
+   * failure, `chunks` is iterated again to quote the rejected line.
    */
-  restore(pieces: Iterable<string>): Promise<void>
+  restore(chunks: Iterable<string>): Promise<void>
   /**
    * Like `restore`, but reuses a long-lived iptables-restore process. Only safe with iptables-nft 1.8.9 or later, which
    * holds no lock and drops its cache after every COMMIT. The first call tests whether the process acknowledges input
@@ -77,10 +77,10 @@ export interface Iptables {
    */
   hasChain(table: string, chain: string): Promise<boolean>
   /**
-   * Returns the output of `-S CHAIN`, `unprintable` if the chain has native nft rules, or `undefined` if it does not
+   * Returns the output of `-S CHAIN`, `unprintableChain` if the chain has native nft rules, or `undefined` if it does not
    * exist. Throws on any other failure.
    */
-  listChain(table: string, chain: string): Promise<string | typeof unprintable | undefined>
+  listChain(table: string, chain: string): Promise<string | typeof unprintableChain | undefined>
   /** Reports whether a rule exists, using `-C`. If native nft rules make that fail, only the `-j` target is matched. */
   hasRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<boolean>
   /** Deletes a rule with `-D`, with the same fallback as `hasRule`. A missing rule or chain is not an error. */
@@ -90,7 +90,7 @@ export interface Iptables {
 /** The exit statuses of iptables (xtables.h). `otherProblem` includes a missing or already existing chain or rule. */
 const exitStatus = { otherProblem: 1, parameterProblem: 2, resourceProblem: 4 } as const
 
-const commandLimitMs = 5 * 60_000
+const commandTimeoutMs = 5 * 60_000
 const maxOutputBytes = 512 * 1024 * 1024
 const lockArgs = ['-w', '5']
 const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
@@ -100,7 +100,7 @@ const restoreArgs = [...lockArgs, '--noflush', '--counters', '--verbose']
 const doneLine = '# installed'
 // `restoreInLongLivedProcess` tests once whether this build of iptables-restore echoes `doneLine` before it exits, and
 // waits this long for the echo.
-const echoLimitMs = 2000
+const echoTimeoutMs = 2000
 
 /**
  * Creates a wrapper for `iptables` or `ip6tables`. With `variant` it runs the programs of that variant, such as
@@ -110,7 +110,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   const name = programName(family, variant)
   // Resolves when the last queued command has finished. It is `undefined` while no command runs.
   let queueTail: Promise<unknown> | undefined
-  const serialized = <T>(start: () => Promise<T>): Promise<T> => {
+  const enqueue = <T>(start: () => Promise<T>): Promise<T> => {
     // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
     // command.
     const next = queueTail === undefined ? start() : queueTail.then(start)
@@ -122,36 +122,39 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     queueTail = end
     return next
   }
-  const run: typeof runNow = (program, args, extraOptions) => serialized(() => runNow(program, args, extraOptions))
+  const runQueued: typeof runNow = (program, args, extraOptions) => enqueue(() => runNow(program, args, extraOptions))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
-    timeoutMs: commandLimitMs,
+    timeoutMs: commandTimeoutMs,
   })
   let canReuseProcess: Promise<boolean> | undefined
-  const restore = async (pieces: Iterable<string>): Promise<void> => {
-    const result = await run(`${name}-restore`, restoreArgs, { input: followedBy(pieces, `${doneLine}\n`), doneLine })
+  const restore = async (chunks: Iterable<string>): Promise<void> => {
+    const result = await runQueued(`${name}-restore`, restoreArgs, {
+      input: followedBy(chunks, `${doneLine}\n`),
+      doneLine,
+    })
     // `isDone` means that `doneLine` was echoed.
-    if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
+    if (result.isDone !== true && result.exitCode !== 0) throw restoreError(`${name}-restore`, result, chunks)
   }
   // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or SIGKILL), and leaves other statuses to the
   // caller.
   const runIptables = async (args: readonly string[]): Promise<CommandResult> => {
-    const result = await run(name, [...lockArgs, ...args])
+    const result = await runQueued(name, [...lockArgs, ...args])
     if (result.exitCode === exitStatus.resourceProblem)
-      throw failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
-    if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
+      throw commandError(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
+    if (result.signal === 'SIGKILL') throw commandError('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     return result
   }
   // Runs `nft -a COMMAND FAMILY TABLE OPERANDS`, where `-a` prints the handle of each rule. `iptables -C` and `-D` fail
   // at the first native nft rule in a chain, so `hasRule` and `deleteRule` then use nft instead.
   const runNft = async (command: readonly string[], table: string, operands: readonly string[]): Promise<string> => {
     const args = ['-a', ...command, family === 4 ? 'ip' : 'ip6', table, ...operands]
-    const result = await run('nft', args)
-    if (result.exitCode !== 0) throw failure('IPT_COMMAND', `nft ${args.join(' ')}`, result)
+    const result = await runQueued('nft', args)
+    if (result.exitCode !== 0) throw commandError('IPT_COMMAND', `nft ${args.join(' ')}`, result)
     return result.stdout
   }
   // Returns the nft handle of the rule that jumps to the same chain as `ruleArgs`, which ends with `-j CHAIN`.
-  const handleOfJump = async (
+  const findJumpHandle = async (
     table: string,
     chain: string,
     ruleArgs: readonly string[],
@@ -164,17 +167,17 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   return {
     family,
     async version() {
-      const result = await run(name, ['--version'])
-      if (result.signal !== undefined) throw failure('IPT_COMMAND', `${name} --version`, result)
+      const result = await runQueued(name, ['--version'])
+      if (result.signal !== undefined) throw commandError('IPT_COMMAND', `${name} --version`, result)
       const { stdout } = result
       const version = /v([0-9]+(?:\.[0-9]+)+)/.exec(stdout)?.[1] ?? '0'
-      return { version, backend: stdout.includes('nf_tables') ? 'nft' : 'legacy' }
+      return { version, variant: stdout.includes('nf_tables') ? 'nft' : 'legacy' }
     },
     async assertUsable() {
       const result = await runIptables(['-t', 'nat', '-S', 'POSTROUTING'])
       // "Incompatible" means that the table exists and contains native nft rules.
       if (result.exitCode !== 0 && !isIncompatible(result))
-        throw failure('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
+        throw commandError('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
     },
     async save(table) {
       // A save must see the writes that were queued before it. It takes no lock, so several tables can be read
@@ -182,21 +185,21 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (queueTail !== undefined) await queueTail
       const result = await runNow(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
-      throw failure(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
+      throw commandError(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
     },
     restore,
     async restoreInLongLivedProcess(text) {
-      canReuseProcess ??= serialized(() => persistentRestore.printsDoneLine(echoLimitMs))
+      canReuseProcess ??= enqueue(() => persistentRestore.printsDoneLine(echoTimeoutMs))
       if (!(await canReuseProcess)) return restore([text])
-      const result = await serialized(() => withIptablesErrors(persistentRestore.feed(text)))
+      const result = await enqueue(() => withIptablesErrors(persistentRestore.feed(text)))
       // The process should keep waiting for input, so an exit is a failure whatever its status.
-      if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
+      if (result.isDone !== true) throw restoreError(`${name}-restore`, result, [text], result.linesBefore)
     },
     async ensureChain(table, chain) {
       const result = await runIptables(['-t', table, '-N', chain])
       if (result.exitCode === 0) return true
       if (result.exitCode === exitStatus.otherProblem) return false
-      throw failure('IPT_COMMAND', `${name} -N ${chain}`, result)
+      throw commandError('IPT_COMMAND', `${name} -N ${chain}`, result)
     },
     async hasChain(table, chain) {
       return (await runIptables(['-t', table, '-S', chain])).exitCode === 0
@@ -204,33 +207,33 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     async listChain(table, chain) {
       const result = await runIptables(['-t', table, '-S', chain])
       if (result.exitCode === 0) return result.stdout
-      if (failedOnNativeRule(result)) return unprintable
+      if (failedOnNativeRule(result)) return unprintableChain
       if (result.exitCode === exitStatus.otherProblem) {
         const exists = isIncompatible(result) && isBuiltIn(chain)
-        return exists ? unprintable : undefined
+        return exists ? unprintableChain : undefined
       }
-      throw failure('IPT_COMMAND', `${name} -S ${chain}`, result)
+      throw commandError('IPT_COMMAND', `${name} -S ${chain}`, result)
     },
     async hasRule(table, chain, ruleArgs) {
       const result = await runIptables(['-t', table, '-C', chain, ...ruleArgs])
       if (result.exitCode === 0) return true
       if (result.exitCode === exitStatus.otherProblem) return false
-      if (failedOnNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
+      if (failedOnNativeRule(result)) return (await findJumpHandle(table, chain, ruleArgs)) !== undefined
       // The rule cannot exist, because the chain that it jumps to is missing.
       if (result.exitCode === exitStatus.parameterProblem && /does not exist|Couldn't load target/.test(result.stderr))
         return false
-      throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
+      throw commandError('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
     async deleteRule(table, chain, ruleArgs) {
       const result = await runIptables(['-t', table, '-D', chain, ...ruleArgs])
       if (failedOnNativeRule(result)) {
-        const handle = await handleOfJump(table, chain, ruleArgs)
+        const handle = await findJumpHandle(table, chain, ruleArgs)
         if (handle !== undefined) await runNft(['delete', 'rule'], table, [chain, 'handle', handle])
         return
       }
       const isAlreadyGone =
         result.exitCode === exitStatus.otherProblem || result.exitCode === exitStatus.parameterProblem
-      if (result.exitCode !== 0 && !isAlreadyGone) throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
+      if (result.exitCode !== 0 && !isAlreadyGone) throw commandError('IPT_COMMAND', `${name} -D ${chain}`, result)
     },
   }
 }
@@ -242,8 +245,8 @@ export function isVariantInstalled(family: IpFamily, variant: IptablesVariant): 
 }
 
 function programName(family: IpFamily, variant: IptablesVariant | undefined): string {
-  const plainName = family === 4 ? 'iptables' : 'ip6tables'
-  return variant === undefined ? plainName : `${plainName}-${variant}`
+  const baseName = family === 4 ? 'iptables' : 'ip6tables'
+  return variant === undefined ? baseName : `${baseName}-${variant}`
 }
 
 // Exit status 4 alone does not prove a held lock, because iptables-nft also uses it when the kernel rejects a request.
@@ -273,14 +276,14 @@ function isBuiltIn(chain: string): boolean {
   return /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/.test(chain)
 }
 
-function* followedBy(pieces: Iterable<string>, end: string): Generator<string> {
-  yield* pieces
+function* followedBy(chunks: Iterable<string>, end: string): Generator<string> {
+  yield* chunks
   yield end
 }
 
 /** Runs a program at once, without waiting for the queued commands. */
 function runNow(program: string, args: readonly string[], extraOptions: CommandOptions = {}): Promise<CommandResult> {
-  return withIptablesErrors(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...extraOptions }))
+  return withIptablesErrors(runCommand(program, args, { timeoutMs: commandTimeoutMs, maxOutputBytes, ...extraOptions }))
 }
 
 async function withIptablesErrors<T extends CommandResult>(command: Promise<T>): Promise<T> {
@@ -293,7 +296,7 @@ async function withIptablesErrors<T extends CommandResult>(command: Promise<T>):
   }
 }
 
-function failure(code: IptablesError['code'], commandLine: string, result: CommandResult): IptablesError {
+function commandError(code: IptablesError['code'], commandLine: string, result: CommandResult): IptablesError {
   const text = result.stderr.trim().slice(0, 2000)
   return new IptablesError(
     code,
@@ -305,16 +308,16 @@ function failure(code: IptablesError['code'], commandLine: string, result: Comma
 
 // Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding
 // input lines are added. A long-lived process also counts the lines of its earlier inputs, `linesBefore`.
-function restoreFailure(
+function restoreError(
   commandLine: string,
   result: CommandResult,
-  pieces: Iterable<string>,
+  chunks: Iterable<string>,
   linesBefore = 0,
 ): IptablesError {
-  const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', commandLine, result)
+  const error = commandError(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', commandLine, result)
   const lineNumber = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
   if (lineNumber <= 0) return error
-  const inputLines = [...pieces].join('').split('\n')
+  const inputLines = [...chunks].join('').split('\n')
   // The rejected line, with the one before and the one after it. Line numbers start at 1.
   const around = inputLines.slice(Math.max(0, lineNumber - 2), lineNumber + 1)
   return new IptablesError(

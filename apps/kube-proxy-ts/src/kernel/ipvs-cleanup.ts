@@ -6,29 +6,29 @@ import { existsSync, readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
 import { planIpSetCleanup, planIpvsCleanup } from '@kubewire/iptables-gen'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
-import type { Leftover } from './cleanup-table.ts'
+import type { CleanupFailure } from './cleanup-table.ts'
 
-const device = 'kube-ipvs0'
+const ipvsInterface = 'kube-ipvs0'
 
 /** Reports whether `kube-ipvs0` exists, which shows that IPVS mode has run on this node and was not cleaned up. */
 export function hasIpvsInterface(): boolean {
-  return readFileSync('/proc/net/dev', 'utf8').includes(`\n${device}:`)
+  return readFileSync('/proc/net/dev', 'utf8').includes(`\n${ipvsInterface}:`)
 }
 
 /**
  * Removes the IPVS state, and resolves to what could not be removed. Does nothing without `kube-ipvs0`, because any
  * virtual servers then belong to another program.
  */
-export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<readonly Leftover[]> {
+export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<readonly CleanupFailure[]> {
   // Virtual servers in these CIDRs are kept.
-  const excluded = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
+  const excludedCidrs = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   try {
     if (!hasIpvsInterface()) return []
     if (existsSync('/proc/net/ip_vs')) {
       const virtualServers = await run('ipvsadm', ['--save', '-n'])
-      await run('ipvsadm', ['--restore'], planIpvsCleanup(virtualServers, excluded))
+      await run('ipvsadm', ['--restore'], planIpvsCleanup(virtualServers, excludedCidrs))
     }
-    await run('ip', ['link', 'delete', device])
+    await run('ip', ['link', 'delete', ipvsInterface])
     const setNames = await run('ipset', ['list', '-name'])
     await run('ipset', ['restore'], planIpSetCleanup(setNames))
     return []

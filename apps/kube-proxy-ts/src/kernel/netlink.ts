@@ -42,19 +42,19 @@ export function loadNetlink(): () => NetlinkSocket {
   const send = libc.func('long send(int, void *, size_t, int)')
   const recv = libc.func('long recv(int, void *, size_t, int)')
   const close = libc.func('int close(int)')
-  const checked = (call: string, result: number): number => {
+  const throwOnErrno = (call: string, result: number): number => {
     // `getSystemErrorName` expects a negative error number.
     if (result < 0) throw new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
     return result
   }
   return () => {
-    const fd = checked('socket', socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER))
+    const fd = throwOnErrno('socket', socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER))
     const buffer = Buffer.allocUnsafeSlow(datagramBytes)
     return {
-      send: (messages) => void checked('send', send(fd, messages, messages.length, 0)),
+      send: (messages) => void throwOnErrno('send', send(fd, messages, messages.length, 0)),
       receive() {
         const length = recv(fd, buffer, buffer.length, 0)
-        return length < 0 && koffi.errno() === EAGAIN ? undefined : buffer.subarray(0, checked('recv', length))
+        return length < 0 && koffi.errno() === EAGAIN ? undefined : buffer.subarray(0, throwOnErrno('recv', length))
       },
       close: () => void close(fd),
     }

@@ -10,11 +10,11 @@ import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 /** Access to the kernel's nfacct counters. */
 export interface Nfacct {
   /** Creates the counters that the rules refer to. Resolves to false if that is not possible. */
-  ensure(): Promise<boolean>
+  ensureCounters(): Promise<boolean>
   /**
    * Returns a counter's packet count, or `undefined` if it cannot be read. Concurrent calls share one `nfacct list`.
    */
-  packets(name: string): Promise<number | undefined>
+  readPacketCount(name: string): Promise<number | undefined>
 }
 
 /** Creates a client that runs the `nfacct` program. */
@@ -27,16 +27,16 @@ export function createNfacct(): Nfacct {
     return listing
   }
   return {
-    async ensure() {
+    async ensureCounters() {
       const existing = await list()
       for (const name of [invalidCounter, localhostCounter]) {
-        if (packetsIn(existing, name) !== undefined) continue
+        if (parsePacketCount(existing, name) !== undefined) continue
         const isAdded = (await runNfacct(['add', name])) !== undefined
         if (!isAdded) return false
       }
       return true
     },
-    packets: async (name) => packetsIn(await list(), name),
+    readPacketCount: async (name) => parsePacketCount(await list(), name),
   }
 }
 
@@ -69,7 +69,7 @@ export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Pro
 /**
  * Extracts a packet count from a line such as `{ pkts = 00000000000000000012, bytes = 00000000000000000840 } = NAME;`.
  */
-function packetsIn(listing: string | undefined, name: string): number | undefined {
+function parsePacketCount(listing: string | undefined, name: string): number | undefined {
   const line = listing?.split('\n').find((candidate) => candidate.endsWith(`} = ${name};`))
   const digits = /pkts = ([0-9]+)/.exec(line ?? '')?.[1]
   return digits === undefined ? undefined : Number(digits)

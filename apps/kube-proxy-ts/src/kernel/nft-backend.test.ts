@@ -36,12 +36,12 @@ describe('the nftables backend', () => {
   let backend: RuleBackend
   let cleanupFailures: number
   let apply: (isFull: boolean, ...objects: readonly KubeObject[]) => Promise<unknown>
-  const start = (deletesChainsAtOnce: boolean): void => {
+  const start = (canDeleteChainsImmediately: boolean): void => {
     nft = new NotedNft()
     clock = fakeClock()
-    const common = { family: 4, nft, clock, takesRulesInChains: true, serviceCidrs: () => [] } as const
+    const common = { family: 4, nft, clock, supportsInlineRules: true, serviceCidrs: () => [] } as const
     cleanupFailures = 0
-    backend = createNftBackend({ ...common, deletesChainsAtOnce, onCleanupFailure: () => cleanupFailures++ })
+    backend = createNftBackend({ ...common, canDeleteChainsImmediately, onCleanupFailure: () => cleanupFailures++ })
     const builder = createRulesetBuilder()
     apply = (isFull, ...objects) => backend.apply(builder.build(snapshotOf(objects), options), options, isFull)
   }

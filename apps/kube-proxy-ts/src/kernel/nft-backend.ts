@@ -1,5 +1,5 @@
 // Installs the generated rules of one IP family in nftables mode. A partial sync loads only the difference from the
-// table that was loaded last. A full sync (`isFull`) computes the difference from the output of `nft list table`, the
+// table that was loaded last. A full sync (`isFullSync`) computes the difference from the output of `nft list table`, the
 // "listing", instead. After a failed sync, the next one replaces the whole table.
 //
 // Each sync calls `prepare`, which starts the listing while the new rules are being generated, and then `apply`. On a
@@ -34,12 +34,12 @@ export interface NftBackendOptions {
   /** `kube-proxy`, the default, has chains for each Service port. `flat` has a fixed number of chains. */
   readonly layout?: NftLayout
   /** Whether this nft version accepts rules inside `add chain { … }`. */
-  readonly takesRulesInChains: boolean
+  readonly supportsInlineRules: boolean
   /**
    * Whether the kernel can delete a chain in the same transaction that removes the last reference to it (Linux 6.2 and
    * later).
    */
-  readonly deletesChainsAtOnce: boolean
+  readonly canDeleteChainsImmediately: boolean
   /** Returns the current Service CIDRs of this IP family. */
   readonly serviceCidrs: () => readonly Cidr[]
   readonly clock: Pick<Clock, 'nowMs'>
@@ -50,13 +50,13 @@ export interface NftBackendOptions {
 }
 
 /** What the backend remembers between syncs and audits. */
-interface State {
+interface NftBackendState {
   /** The table in the kernel. It is unknown before the first sync, during a load, and after a failed one. */
   installed?: BuiltNftTable | undefined
   /** Whether the last sync failed, in which case the next one replaces the table. */
   hasFailed: boolean
   /**
-   * The chains that await deletion, with the time at which each was flushed. Empty if `deletesChainsAtOnce` is true.
+   * The chains that await deletion, with the time at which each was flushed. Empty if `canDeleteChainsImmediately` is true.
    */
   flushedAtMs: Map<string, number>
   nextAuditMs: number
@@ -74,9 +74,9 @@ const removalDelayMs = 1000
 
 /** Creates the backend. Its first `apply` lists the table in the kernel. */
 export function createNftBackend(options: NftBackendOptions): RuleBackend {
-  const { family, nft, clock, deletesChainsAtOnce, layout = 'kube-proxy' } = options
+  const { family, nft, clock, canDeleteChainsImmediately, layout = 'kube-proxy' } = options
   const builder = createNftTableBuilder()
-  const state: State = {
+  const state: NftBackendState = {
     hasFailed: false,
     flushedAtMs: new Map(),
     nextAuditMs: 0,
@@ -88,16 +88,16 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
   // Cleared after the first listing.
   let onFirstListing = options.onFirstListing
   return {
-    prepare(isFull) {
-      const needsListing = isFull || state.installed === undefined
+    prefetchInstalledRules(isFullSync) {
+      const needsListing = isFullSync || state.installed === undefined
       prefetchedListing = needsListing && !state.hasFailed ? nft.listTable(family) : undefined
       // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
       prefetchedListing?.catch(() => {})
     },
-    async apply(built, generatorOptions, isFull) {
+    async apply(built, generatorOptions, isFullSync) {
       // `built` is the generated ruleset in iptables form. The builder derives the nftables table from it.
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
-      const before = isFull ? undefined : state.installed
+      const before = isFullSync ? undefined : state.installed
       const pendingListing = prefetchedListing
       prefetchedListing = undefined
       let counterRemoval = ''
@@ -117,12 +117,12 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
         }
         const plan: NftPlanOptions = {
           family,
-          takesRulesInChains: options.takesRulesInChains,
-          keepsChains: !deletesChainsAtOnce,
+          takesRulesInChains: options.supportsInlineRules,
+          keepsChains: !canDeleteChainsImmediately,
           replaces: changes === undefined,
         }
         await loadSteps(planNft(changes ?? diffFromNothing(wanted), plan), nft, builder)
-        if (!deletesChainsAtOnce) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
+        if (!canDeleteChainsImmediately) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
       } catch (error) {
         state.hasFailed = true
         throw error
@@ -142,7 +142,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       // A sync ran in the meantime, so the listing may be from before or after it.
       if (state.installed !== audited) return undefined
       const listed = listing === undefined ? undefined : withoutFlushedChains(listing, state)
-      return reportableDifferences(auditNftListing(listed, audited), state)
+      return triageDifferences(auditNftListing(listed, audited), state)
     },
   }
 }
@@ -188,7 +188,7 @@ async function loadSteps(
 async function deleteFlushedChains(
   flushedChains: readonly string[],
   wanted: BuiltNftTable,
-  { flushedAtMs }: State,
+  { flushedAtMs }: NftBackendState,
   { nft, family, clock, onCleanupFailure }: NftBackendOptions,
 ): Promise<void> {
   const nowMs = clock.nowMs()
@@ -206,7 +206,7 @@ async function deleteFlushedChains(
 }
 
 /** Parses a listing, and omits the flushed chains that await deletion, so that the audit does not report them. */
-function withoutFlushedChains(listing: string, { flushedAtMs }: State) {
+function withoutFlushedChains(listing: string, { flushedAtMs }: NftBackendState) {
   const listed = parseNftListing(listing)
   return {
     ...listed,
@@ -223,16 +223,16 @@ function withoutFlushedChains(listing: string, { flushedAtMs }: State) {
  *
  * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
  */
-function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
-  const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
-  const recurring = found.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
-  state.lastDifferences = new Set(found.map(({ what }) => what))
+function triageDifferences(differences: readonly NftFault[], state: NftBackendState): string | undefined {
+  const unignored = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
+  const recurring = unignored.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
+  state.lastDifferences = new Set(unignored.map(({ what }) => what))
   for (const { what } of recurring) state.ignoredDifferences.add(what)
-  if (found.length > 0 && recurring.length === found.length)
+  if (unignored.length > 0 && recurring.length === unignored.length)
     throw new Error(
       `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
     )
-  const reportable = found.filter((candidate) => !recurring.includes(candidate))
+  const reportable = unignored.filter((candidate) => !recurring.includes(candidate))
   return reportable.length === 0 ? undefined : describeDifferences(reportable)
 }
 

@@ -17,16 +17,16 @@ const probeLine = 'describe tcp dport'
 const doneLine = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
 // A transaction and the probe must fit in one atomic pipe write (PIPE_BUF, 4096 bytes), so that nft never reads half a
 // transaction if this process dies.
-const maxLength = 4000
+const maxTransactionLength = 4000
 
 /** Reports whether a transaction is short enough for the session, and changes only sets and maps. */
-export function fitsSession(text: string): boolean {
-  return text.length <= maxLength && /^(?:(?:add (?:set|map|element)|delete element) .*\n)+$/.test(text)
+export function canLoadInSession(text: string): boolean {
+  return text.length <= maxTransactionLength && /^(?:(?:add (?:set|map|element)|delete element) .*\n)+$/.test(text)
 }
 
 /**
  * Starts nft. The session resolves to false until nft has answered an initial `probeLine`, which a build without
- * interactive mode never does. Pass it only transactions that `fitsSession` accepts, one at a time.
+ * interactive mode never does. Pass it only transactions that `canLoadInSession` accepts, one at a time.
  */
 export function startNftSession(program: string): NftSession {
   // Merge stderr into stdout, so that errors arrive before `doneLine`. Without a home directory, nft writes no history

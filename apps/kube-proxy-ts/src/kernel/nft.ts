@@ -4,7 +4,7 @@
 import { CommandError, type CommandOptions, type CommandResult, type Log, runCommand } from '@kubewire/daemon-kit'
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
-import { fitsSession, startNftSession } from './nft-session.ts'
+import { canLoadInSession, startNftSession } from './nft-session.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
 /** Thrown when an nft command fails or cannot be started. */
@@ -22,10 +22,10 @@ class NftError extends Error {
 /** The nft commands that the proxy uses. */
 export interface Nft {
   /**
-   * Loads `text` as one transaction once `after` has resolved. The nft process starts immediately, but its input is
-   * held back until then. If `after` rejects, the returned promise rejects and nothing is loaded.
+   * Loads `text` as one transaction once `previousLoad` has resolved. The nft process starts immediately, but its input is
+   * held back until then. If `previousLoad` rejects, the returned promise rejects and nothing is loaded.
    */
-  load(text: string, after?: Promise<void>): Promise<void>
+  load(text: string, previousLoad?: Promise<void>): Promise<void>
   /** Reports whether the proxy's table exists. Also false if nft is not installed or not supported. */
   hasTable(family: IpFamily): Promise<boolean>
   /** Deletes the proxy's table. A missing table is not an error. */
@@ -38,24 +38,24 @@ export interface Nft {
   /** Returns the major, minor and patch version. Throws `IPT_NFT_MISSING` if nft is not installed. */
   version(): Promise<readonly [number, number, number]>
   /** Reports whether nft accepts rules inside `add chain { … }`. Upstream versions up to 1.0.6 silently drop them. */
-  takesRulesInChains(family: IpFamily): Promise<boolean>
+  supportsInlineRules(family: IpFamily): Promise<boolean>
 }
 
-/** A newer nft, which takes over if `nft` crashes. `nftWithFallback` explains why. */
+/** A newer nft, which takes over if `nft` crashes. `createFallbackRunner` explains why. */
 const fallbackProgram = 'nft-fallback'
 
 /**
- * Creates a wrapper that runs one command at a time. With `hasSession`, small transactions that change only sets and
+ * Creates a wrapper that runs one command at a time. With `usesSession`, small transactions that change only sets and
  * maps go to a "session", a long-lived `nft --interactive` process.
  */
-export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
-  let loadInSession = hasSession ? startNftSession('nft') : undefined
-  const runNft = nftWithFallback((crashMessage) => {
+export function createNft(log?: Log, { usesSession = false }: { readonly usesSession?: boolean } = {}): Nft {
+  let loadInSession = usesSession ? startNftSession('nft') : undefined
+  const runNft = createFallbackRunner((crashMessage) => {
     log?.warn(`${crashMessage}; using ${fallbackProgram} from now on`)
     if (loadInSession !== undefined) loadInSession = startNftSession(fallbackProgram)
   })
   const loadAfter = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
-    if (loadInSession !== undefined && fitsSession(text)) {
+    if (loadInSession !== undefined && canLoadInSession(text)) {
       await inputAfter
       // The long-lived process resolves to false if it did not load the transaction. `nft -f` then tries it and reports
       // any error.
@@ -73,9 +73,9 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   }
   const tableArgs = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
   return {
-    load(text, after) {
-      const next = loadAfter(text, Promise.all([queueTail, after]))
-      // Wait for both, because `after` may reject while an earlier command is still running.
+    load(text, previousLoad) {
+      const next = loadAfter(text, Promise.all([queueTail, previousLoad]))
+      // Wait for both, because `previousLoad` may reject while an earlier command is still running.
       queueTail = Promise.allSettled([queueTail, next]).then(() => undefined)
       return next
     },
@@ -100,7 +100,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       const [, major = '0', minor = '0', patch = '0'] = /v([0-9]+)\.([0-9]+)(?:\.([0-9]+))?/.exec(stdout) ?? []
       return [Number(major), Number(minor), Number(patch)]
     },
-    async takesRulesInChains(family) {
+    async supportsInlineRules(family) {
       // Dry-run a chain with a jump to a missing chain. An nft that processes the rule rejects this, and one that drops
       // the rule accepts it.
       const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}-probe`
@@ -130,26 +130,26 @@ function isTableMissing(stderr: string): boolean {
  * a new one, for nodes on which another program has already written such sets. The crash happens before anything is
  * written, so the command can safely be repeated.
  */
-function nftWithFallback(
+function createFallbackRunner(
   onFallback: (crashMessage: string) => void,
 ): (args: readonly string[], options: CommandOptions) => Promise<CommandResult> {
   let program = 'nft'
   return async (args, options) => {
-    const tried = program
-    const result = await runProgram(tried, args, options)
+    const triedProgram = program
+    const result = await runProgram(triedProgram, args, options)
     if (result.signal === undefined) return result
-    const killedMessage = `${tried} ${args.join(' ')} was killed by ${result.signal}`
-    if (result.signal !== 'SIGSEGV' || tried === fallbackProgram)
+    const killedMessage = `${triedProgram} ${args.join(' ')} was killed by ${result.signal}`
+    if (result.signal !== 'SIGSEGV' || triedProgram === fallbackProgram)
       throw new NftError('IPT_NFT', killedMessage, undefined, result.signal)
     const crashMessage = `${killedMessage}, probably on a set written by a newer nft`
-    const repeated = await runProgram(fallbackProgram, args, options).catch((error: NftError) => {
+    const fallbackResult = await runProgram(fallbackProgram, args, options).catch((error: NftError) => {
       throw error.code === 'IPT_NFT_MISSING'
         ? new NftError('IPT_NFT', `${crashMessage}; upgrade nft to 1.1.2 or later`)
         : error
     })
     if (program !== fallbackProgram) onFallback(crashMessage)
     program = fallbackProgram
-    return repeated
+    return fallbackResult
   }
 }
 

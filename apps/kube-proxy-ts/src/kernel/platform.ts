@@ -6,12 +6,17 @@ import { availableParallelism, release } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { NodeIps, ProxyConfiguration } from '@kubewire/iptables-gen/config'
-import { conntrackSettings, countCpus, planSysctls, wantedHashSize } from '@kubewire/iptables-gen/internal'
+import {
+  buildConntrackSysctls,
+  countCpus,
+  desiredConntrackHashSize,
+  planSysctls,
+} from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import { createIptables, type Iptables, isLockError } from './iptables.ts'
-import { hintedVariant } from './iptables-variant.ts'
+import { detectKubeletVariant } from './iptables-variant.ts'
 import { createNft, type Nft } from './nft.ts'
-import { iptablesSupport, nftablesSupport } from './supported-versions.ts'
+import { checkIptablesVersion, checkNftablesVersions } from './supported-versions.ts'
 import { readSysctl, writeSysctl } from './sysctls.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
@@ -30,9 +35,9 @@ export type UsableFamily =
       readonly family: IpFamily
       readonly nft: Nft
       /** Whether this nft version accepts rules inside `add chain { … }`. */
-      readonly takesRulesInChains: boolean
+      readonly supportsInlineRules: boolean
       /** Whether the kernel can delete a chain in the transaction that removes its last reference. */
-      readonly deletesChainsAtOnce: boolean
+      readonly canDeleteChainsImmediately: boolean
     }
 
 /** Returns `IPv4` or `IPv6`, the name of a family in metrics and logs. */
@@ -45,7 +50,7 @@ export function familyName(family: IpFamily): 'IPv4' | 'IPv6' {
  * never lowered. Rejects if the kernel does not accept a value.
  */
 export async function writeSysctls(configuration: ProxyConfiguration, log: Log): Promise<void> {
-  const settings = conntrackSettings(configuration.conntrack, await cpuCount())
+  const settings = buildConntrackSysctls(configuration.conntrack, await cpuCount())
   for (const [entry, value] of planSysctls(settings, await readSysctl('net/netfilter/nf_conntrack_max'))) {
     log.info('Set sysctl', { entry, value })
     await writeSysctl(entry, value)
@@ -71,7 +76,7 @@ const hashSizeFile = '/sys/module/nf_conntrack/parameters/hashsize'
 
 /** Grows the conntrack hash table to a quarter of `maximum`, the value of `nf_conntrack_max`, if it is smaller. */
 async function raiseHashSize(maximum: number): Promise<void> {
-  const wanted = wantedHashSize(maximum, Number((await readFile(hashSizeFile, 'utf8')).trim()))
+  const wanted = desiredConntrackHashSize(maximum, Number((await readFile(hashSizeFile, 'utf8')).trim()))
   if (wanted !== undefined) await writeFile(hashSizeFile, String(wanted))
 }
 
@@ -82,13 +87,13 @@ async function raiseHashSize(maximum: number): Promise<void> {
  * @param layout - how nftables mode arranges its rules: `kube-proxy` has chains for each Service port, and `flat` has a
  * fixed number of chains
  */
-export async function usableFamilies(
+export async function detectUsableFamilies(
   mode: string,
   nodeIps: NodeIps,
   log: Log,
   layout: NftLayout,
 ): Promise<readonly UsableFamily[]> {
-  const usable = mode === 'nftables' ? await nftablesFamilies(log, layout) : await iptablesFamilies(log)
+  const usable = mode === 'nftables' ? await detectNftablesFamilies(log, layout) : await detectIptablesFamilies(log)
   const primary = nodeIps.primaryFamily
   if (!usable.some((candidate) => candidate.family === primary))
     throw new Error(`no support for ${familyName(primary)}, the node's primary IP family, in mode ${mode}`)
@@ -96,18 +101,18 @@ export async function usableFamilies(
   return usable
 }
 
-async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
+async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
   const usable: UsableFamily[] = []
   const reasons: string[] = []
-  const families = await kernelFamilies()
+  const families = await detectKernelFamilies()
   // The iptables variant, nft or legacy, that the kubelet uses, if it can be detected.
-  const hinted = await hintedVariant(families)
+  const kubeletVariant = await detectKubeletVariant(families)
   for (const family of families) {
-    const iptables = createIptables(family, hinted)
+    const iptables = createIptables(family, kubeletVariant)
     try {
-      const { version, backend } = await iptables.version()
+      const { version, variant } = await iptables.version()
       // This throws if iptables is too old.
-      const { reusesRestoreProcess } = iptablesSupport({ version, backend })
+      const { reusesRestoreProcess } = checkIptablesVersion({ version, variant })
       // A held xtables lock does not mean that the family is unsupported. Its syncs are retried until the lock is
       // released.
       await iptables.assertUsable().catch((error: unknown) => {
@@ -117,8 +122,13 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
           err: messageOf(error),
         })
       })
-      log.info('Using iptables', { family: familyName(family), version, backend, kubeletHint: hinted ?? 'none' })
-      usable.push({ kind: 'iptables', family, iptables, variant: backend, reusesRestoreProcess })
+      log.info('Using iptables', {
+        family: familyName(family),
+        version,
+        backend: variant,
+        kubeletHint: kubeletVariant ?? 'none',
+      })
+      usable.push({ kind: 'iptables', family, iptables, variant, reusesRestoreProcess })
     } catch (error) {
       // A temporary failure does not show that the family is unsupported, so it is rethrown.
       throwIfInconclusive(error)
@@ -131,21 +141,26 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
   return usable
 }
 
-async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
+async function detectNftablesFamilies(log: Log, layout: NftLayout): Promise<readonly UsableFamily[]> {
   // The `flat` layout keeps endpoints in sets and maps, so its small updates can go to a long-lived nft process.
-  const nft = createNft(log, { hasSession: layout === 'flat' })
-  const version = (await nft.version()).join('.')
+  const nft = createNft(log, { usesSession: layout === 'flat' })
+  const nftVersion = (await nft.version()).join('.')
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
   // This throws if nft is too old, or if the kernel is and its check is not skipped.
-  const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
-  log.info('Using nftables', { version, layout })
+  const { canDeleteChainsImmediately } = checkNftablesVersions({
+    nftVersion,
+    kernelVersion: release(),
+    layout,
+    skipsKernelCheck,
+  })
+  log.info('Using nftables', { version: nftVersion, layout })
   // The result depends only on the nft program, so probing with IPv4 is enough.
-  const takesRulesInChains = await nft.takesRulesInChains(4)
-  const families = await kernelFamilies()
-  return families.map((family) => ({ kind: 'nftables', family, nft, takesRulesInChains, deletesChainsAtOnce }))
+  const supportsInlineRules = await nft.supportsInlineRules(4)
+  const families = await detectKernelFamilies()
+  return families.map((family) => ({ kind: 'nftables', family, nft, supportsInlineRules, canDeleteChainsImmediately }))
 }
 
-async function kernelFamilies(): Promise<readonly IpFamily[]> {
+async function detectKernelFamilies(): Promise<readonly IpFamily[]> {
   return (await hasIpv6()) ? [4, 6] : [4]
 }
 

@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { invalidCounter } from '@kubewire/iptables-gen'
 import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { restartObstacles } from '../startup/restart-obstacles.ts'
+import { findRestartObstacles } from '../startup/restart-obstacles.ts'
 import { cleanUpEverything, cleanUpNftables, cleanUpOtherModes, listsObsoleteChains } from './cleanup.ts'
 import { createConntrackProgram } from './conntrack-program.ts'
-import { createIptables, unprintable } from './iptables.ts'
-import { hintedVariant } from './iptables-variant.ts'
+import { createIptables, unprintableChain } from './iptables.ts'
+import { detectKubeletVariant } from './iptables-variant.ts'
 import { createNfacct, lacksNfacctMatch } from './nfacct.ts'
 import { createNft } from './nft.ts'
-import { usableFamilies } from './platform.ts'
+import { detectUsableFamilies } from './platform.ts'
 
 /**
  * Installs stub scripts as the only programs on PATH. Returns a function that gives their command lines so far, with
@@ -50,8 +50,8 @@ it.each([
   ['ensureChain', failing(3), 'IPT_COMMAND'],
   ['listChain', 'echo rules', 'rules\n'],
   ['listChain', failing(1), undefined],
-  ['listChain', failing(1, 'chain is incompatible'), unprintable],
-  ['listChain', failing(3, 'Parsing nftables rule failed'), unprintable],
+  ['listChain', failing(1, 'chain is incompatible'), unprintableChain],
+  ['listChain', failing(3, 'Parsing nftables rule failed'), unprintableChain],
   ['listChain', failing(2), 'IPT_COMMAND'],
   ['hasRule', '', true],
   ['hasRule', failing(1), false],
@@ -108,13 +108,13 @@ it.each([
   ['KUBE-PROXY-CANARY', undefined],
 ])('while the lock is held, the chain %s in one IP family gives the variant %s', async (chain, expected) => {
   const calls = install({ 'ip6tables-nft': failing(4), 'ip6tables-nft-save': saving(chain) })
-  expect(await hintedVariant([4, 6])).toBe(expected)
+  expect(await detectKubeletVariant([4, 6])).toBe(expected)
   expect(calls()).toContain('-t mangle')
 })
 
 it("finds the kubelet's hint in a mangle table that iptables-save cannot print", async () => {
   install({ 'iptables-nft-save': failing(3, 'Parsing nftables rule failed'), 'iptables-nft': '' })
-  expect(await hintedVariant([4])).toBe('nft')
+  expect(await detectKubeletVariant([4])).toBe('nft')
 })
 
 it.each([
@@ -123,7 +123,7 @@ it.each([
   ['Table does not exist', 3, 'rejected'],
 ])('when iptables prints "%s" and exits with %i at startup, the family check is %s', async (text, exitCode, status) => {
   install({ iptables: `[ $1 = --version ] && ${working.iptables} && exit; ${failing(exitCode, text)}` })
-  const families = usableFamilies('iptables', detectNodeIps([], '192.0.2.1'), log)
+  const families = detectUsableFamilies('iptables', detectNodeIps([], '192.0.2.1'), log)
   expect(await Promise.allSettled([families])).toMatchObject([{ status }])
 })
 
@@ -139,7 +139,7 @@ it.each([
 
 it("uses the variant that the kubelet hints at, and rejects if the node's primary IP family is unsupported", async () => {
   install({ 'iptables-nft-save': saving('KUBE-IPTABLES-HINT'), 'iptables-nft': working.iptables })
-  const families = (address) => usableFamilies('iptables', detectNodeIps([], address), log)
+  const families = (address) => detectUsableFamilies('iptables', detectNodeIps([], address), log)
   expect(await families('192.0.2.1')).toMatchObject([
     { kind: 'iptables', family: 4, variant: 'nft', reusesRestoreProcess: true },
   ])
@@ -259,9 +259,12 @@ it.each([
 ])('the obstacles to a restart with %j on the Node %j match %s', async (values, node, expected) => {
   install(working)
   const problems = [{ severity: 'error', object: { kind: 'File', name: 'config' }, path: '', message: 'not YAML' }]
-  const loadText = async () => ({ configuration: values && withDefaults(new Map(Object.entries(values))), problems })
-  const running = { configuration: withDefaults(new Map()), loadText, master: 'http://api.invalid' }
-  expect(String(await restartObstacles('', running, node).catch((error) => error))).toMatch(expected)
+  const loadConfigFromText = async () => ({
+    configuration: values && withDefaults(new Map(Object.entries(values))),
+    problems,
+  })
+  const running = { configuration: withDefaults(new Map()), loadConfigFromText, master: 'http://api.invalid' }
+  expect(String(await findRestartObstacles('', running, node).catch((error) => error))).toMatch(expected)
 })
 
 describe('nft', () => {
@@ -275,9 +278,9 @@ describe('nft', () => {
     ['listTable', missing, undefined],
     ['listTable', failing(1, 'Operation not permitted'), 'IPT_NFT'],
     ['deleteTable', missing, undefined],
-    ['takesRulesInChains', '', false],
-    ['takesRulesInChains', failing(1), false],
-    ['takesRulesInChains', 'read a; read b; case "$1 $b" in -c*accept*) ;; *) exit 1;; esac', true],
+    ['supportsInlineRules', '', false],
+    ['supportsInlineRules', failing(1), false],
+    ['supportsInlineRules', 'read a; read b; case "$1 $b" in -c*accept*) ;; *) exit 1;; esac', true],
   ])('%s, when nft runs the script %j, gives %j', async (method, nft, expected) => {
     install({ nft, 'nft-fallback': '' })
     expect(
@@ -314,7 +317,7 @@ describe('nft', () => {
           describe*) echo '${described}';; *bad*) echo Error >&2;; *quit*) exit;; *) echo "$line" >> $calls;;
         esac; done`,
     })
-    const nft = createNft(undefined, { hasSession: true })
+    const nft = createNft(undefined, { usesSession: true })
     await vi.waitFor(() => nft.load('add element a\ndelete element b\n'), 60_000)
     await expect(nft.load('add element c\n', Promise.reject(new Error('refused')))).rejects.toThrow()
     for (const text of [
@@ -335,7 +338,7 @@ it.each([
 ])('with the stub programs %j, nfacct counters are available: %s', async (scripts, isUsable, packets) => {
   install(scripts)
   const nfacct = createNfacct()
-  expect([await nfacct.ensure(), await nfacct.packets(invalidCounter)]).toEqual([isUsable, packets])
+  expect([await nfacct.ensureCounters(), await nfacct.readPacketCount(invalidCounter)]).toEqual([isUsable, packets])
 })
 
 it.each([

@@ -2,14 +2,14 @@
 // another program's native nft rules in one table do not make the others unreadable.
 
 import { readFile } from 'node:fs/promises'
-import { isShortage } from '@kubewire/daemon-kit/internal'
+import { isResourceExhaustion } from '@kubewire/daemon-kit/internal'
 import { unprintedTables } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Iptables, IptablesError, type IptablesVariant } from './iptables.ts'
 
 /** The result of reading a table. An unreadable table may contain any rule, so it must never be treated as empty. */
-export type TableReading =
-  | { readonly kind: 'read'; readonly saved: string }
+export type TableReadResult =
+  | { readonly kind: 'read'; readonly listing: string }
   | { readonly kind: 'absent' }
   | { readonly kind: 'unreadable'; readonly reason: string }
 
@@ -17,10 +17,10 @@ export type TableReading =
  * Reads a table with iptables-save, and never rejects. iptables-legacy creates a missing table as a side effect. To
  * avoid that, check `isMissingLegacyTable` first.
  */
-export async function readTable(iptables: Pick<Iptables, 'save'>, table: string): Promise<TableReading> {
+export async function readTable(iptables: Pick<Iptables, 'save'>, table: string): Promise<TableReadResult> {
   try {
-    const saved = await iptables.save(table)
-    if (!unprintedTables(saved).includes(table)) return { kind: 'read', saved }
+    const listing = await iptables.save(table)
+    if (!unprintedTables(listing).includes(table)) return { kind: 'read', listing }
     return { kind: 'unreadable', reason: 'it contains native nft rules, which iptables-save cannot print' }
   } catch (error) {
     // The table counts as absent if iptables is not installed, or if the kernel lacks the variant, IP family or table.
@@ -44,7 +44,7 @@ export async function isMissingLegacyTable(
   const file = `/proc/net/${family === 4 ? 'ip' : 'ip6'}_tables_names`
   const names = await readFile(file, 'utf8').catch((error) => {
     // Running out of memory or file descriptors does not show that the file is missing.
-    if (isShortage(error)) throw error
+    if (isResourceExhaustion(error)) throw error
     return ''
   })
   return !names.split('\n').includes(table)

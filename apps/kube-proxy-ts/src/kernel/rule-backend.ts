@@ -4,23 +4,23 @@
 import type { BuiltRuleset, ProxyOptions } from '@kubewire/iptables-gen'
 
 /** The number of rules written, by table name. */
-export type WrittenRules = Readonly<Record<string, number>>
+export type WrittenRuleCounts = Readonly<Record<string, number>>
 
 /** Installs the rules of one IP family in the kernel, and remembers what it installed. */
 export interface RuleBackend {
   /**
    * Starts reading the kernel state that the next `apply` needs, so that the caller can generate the rules in the
-   * meantime. `isFull` has the same meaning as in `apply`.
+   * meantime. `isFullSync` has the same meaning as in `apply`.
    */
-  prepare(isFull: boolean): void
+  prefetchInstalledRules(isFullSync: boolean): void
   /**
    * Installs the rules in `built`, which were generated with `options`. Normally only the changes since the last call
-   * are written. With `isFull` (a full sync), and after a failed call, the remembered state is not trusted: the
+   * are written. With `isFullSync` (a full sync), and after a failed call, the remembered state is not trusted: the
    * kernel's rules are read back, or everything is rewritten.
    *
    * Resolves to the rule counts for iptables, and to `undefined` for nftables.
    */
-  apply(built: BuiltRuleset, options: ProxyOptions, isFull: boolean): Promise<WrittenRules | undefined>
+  apply(built: BuiltRuleset, options: ProxyOptions, isFullSync: boolean): Promise<WrittenRuleCounts | undefined>
   /**
    * Checks whether another program has changed the installed rules. Resolves to a description of a difference, or to
    * `undefined` if none was found. A call may skip the check, or check only a few chains. The next call then continues

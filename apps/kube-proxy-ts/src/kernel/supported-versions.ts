@@ -12,29 +12,32 @@ const minIptablesVersion = '1.6.2'
 const minReusableRestoreVersion = '1.8.9'
 
 /** Returns whether an iptables-restore process can be reused, which needs iptables-nft. Throws below 1.6.2. */
-export function iptablesSupport({ version, backend }: IptablesVersion): { readonly reusesRestoreProcess: boolean } {
+export function checkIptablesVersion({ version, variant }: IptablesVersion): {
+  readonly reusesRestoreProcess: boolean
+} {
   if (isOlder(version, minIptablesVersion))
     throw new Error(`${version} is too old, ${minIptablesVersion} or newer is needed`)
-  return { reusesRestoreProcess: backend === 'nft' && !isOlder(version, minReusableRestoreVersion) }
+  return { reusesRestoreProcess: variant === 'nft' && !isOlder(version, minReusableRestoreVersion) }
 }
 
 /**
  * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft is
  * too old. Also throws if the kernel is too old, unless `skipsKernelCheck` is set.
  */
-export function nftablesSupport(host: {
-  readonly version: string
-  readonly kernel: string
+export function checkNftablesVersions(host: {
+  readonly nftVersion: string
+  readonly kernelVersion: string
   readonly layout: NftLayout
   readonly skipsKernelCheck: boolean
-}): { readonly deletesChainsAtOnce: boolean } {
-  const { version, kernel, layout, skipsKernelCheck } = host
+}): { readonly canDeleteChainsImmediately: boolean } {
+  const { nftVersion, kernelVersion, layout, skipsKernelCheck } = host
   // The `flat` layout stores Services as map elements instead of in chains of their own, and needs a newer nft.
-  const needed = layout === 'flat' ? '1.0.6' : '1.0.1'
-  if (isOlder(version, needed)) throw new Error(`nft version must be ${needed} or later, found ${version}`)
-  if (isOlder(kernel, '5.13') && !skipsKernelCheck)
-    throw new Error(`kernel version must be 5.13 or later, found ${kernel}`)
-  return { deletesChainsAtOnce: !isOlder(kernel, '6.2') }
+  const minNftVersion = layout === 'flat' ? '1.0.6' : '1.0.1'
+  if (isOlder(nftVersion, minNftVersion))
+    throw new Error(`nft version must be ${minNftVersion} or later, found ${nftVersion}`)
+  if (isOlder(kernelVersion, '5.13') && !skipsKernelCheck)
+    throw new Error(`kernel version must be 5.13 or later, found ${kernelVersion}`)
+  return { canDeleteChainsImmediately: !isOlder(kernelVersion, '6.2') }
 }
 
 /** Compares the first three numbers of two versions, so a suffix as in `5.15.0-91-generic` is ignored. */

@@ -3,7 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 
 /** The sysctl that allows routing to and from 127.0.0.0/8, which NodePorts on localhost need. */
-export const routeLocalnet = 'net/ipv4/conf/all/route_localnet'
+export const routeLocalnetSysctl = 'net/ipv4/conf/all/route_localnet'
 
 /** Returns the value of a sysctl such as `net/netfilter/nf_conntrack_max`, or `undefined` if it cannot be read. */
 export async function readSysctl(path: string): Promise<number | undefined> {

@@ -25,30 +25,30 @@ export interface ProxyMetrics {
   readonly syncSeconds: Histogram
   readonly fullSyncSeconds: Histogram
   readonly partialSyncSeconds: Histogram
-  readonly lastSync: Gauge
-  readonly lastQueued: Gauge
-  readonly programmingSeconds: Histogram
+  readonly lastSyncTimestamp: Gauge
+  readonly lastQueuedTimestamp: Gauge
+  readonly networkProgrammingSeconds: Histogram
   readonly endpointChangesPending: Gauge
   readonly endpointChanges: Counter
   readonly serviceChangesPending: Gauge
   readonly serviceChanges: Counter
   readonly rulesTotal: Gauge
-  readonly rulesLast: Gauge
+  readonly rulesLastSync: Gauge
   readonly restoreFailures: Counter
   readonly partialRestoreFailures: Counter
   readonly nftSyncFailures: Counter
   readonly nftCleanupFailures: Counter
   readonly noLocalEndpoints: Gauge
   readonly conntrackSeconds: Histogram
-  readonly conntrackDeleted: Counter
-  readonly healthz: Counter
-  readonly livez: Counter
-  readonly invalidDropped: Counter
-  readonly localhostAccepted: Counter
+  readonly conntrackEntriesDeleted: Counter
+  readonly healthzResponses: Counter
+  readonly livezResponses: Counter
+  readonly invalidPacketsDropped: Counter
+  readonly localhostPacketsAccepted: Counter
   /** This metric and the following ones do not exist in kube-proxy. */
   readonly foreignChanges: Counter
   readonly restartPending: Gauge
-  readonly leftoverFailures: Counter
+  readonly leftoverRemovalFailures: Counter
 }
 
 /**
@@ -60,21 +60,26 @@ export function createProxyMetrics(
   mode = 'iptables',
   registry: Metrics = createMetrics(),
 ): ProxyMetrics {
-  const metrics = { registry, ...syncMetrics(registry), ...changeMetrics(registry), ...otherMetrics(registry) }
+  const metrics = {
+    registry,
+    ...registerSyncMetrics(registry),
+    ...registerChangeMetrics(registry),
+    ...registerOtherMetrics(registry),
+  }
   registerBuildInfo(registry)
   for (const ip_family of families) {
     metrics.restoreFailures.inc({ ip_family }, 0)
     metrics.partialRestoreFailures.inc({ ip_family }, 0)
     metrics.nftSyncFailures.inc({ ip_family }, 0)
     metrics.nftCleanupFailures.inc({ ip_family }, 0)
-    metrics.conntrackDeleted.inc({ ip_family }, 0)
+    metrics.conntrackEntriesDeleted.inc({ ip_family }, 0)
     // `found_by` says how another process's change was detected: `canary` if an empty marker chain vanished in a flush,
     // or `audit` if the periodic comparison of the kernel's rules with the installed ones found it.
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
-  // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
+  // Unregister the metrics of the other proxy mode, and the packet counters until `registerPacketCounters` enables them.
   const otherModeInfix = mode === 'nftables' ? '_iptables_' : '_nftables_'
-  const isOmitted = (name: string): boolean => packetCounters.includes(name) || name.includes(otherModeInfix)
+  const isOmitted = (name: string): boolean => packetCounterNames.includes(name) || name.includes(otherModeInfix)
   const promClientRegistry = registry.registry
   for (const { name } of promClientRegistry.getMetricsAsArray())
     if (isOmitted(name)) promClientRegistry.removeSingleMetric(name)
@@ -100,20 +105,20 @@ function registerBuildInfo(registry: Metrics): void {
 }
 
 // These metrics need nfacct, the kernel's named packet counters, which a node may lack. They are therefore unregistered
-// until `collectCounters` is called.
-const packetCounters = [
+// until `registerPacketCounters` is called.
+const packetCounterNames = [
   'kubeproxy_iptables_ct_state_invalid_dropped_packets_total',
   'kubeproxy_iptables_localhost_nodeports_accepted_packets_total',
 ]
 
 /** Registers the two packet counters, and makes them read the kernel's nfacct counters on every scrape. */
-export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
+export function registerPacketCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
   const readOnScrape = (counter: Counter, name: string): void => {
     metrics.registry.registry.registerMetric(counter)
     // prom-client calls `collect` before it prints a metric.
     Object.assign(counter, {
       async collect() {
-        const packets = await nfacct.packets(name)
+        const packets = await nfacct.readPacketCount(name)
         if (packets === undefined) return
         // A counter cannot be set, so reset it and add the kernel's total.
         counter.reset()
@@ -121,19 +126,24 @@ export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
       },
     })
   }
-  readOnScrape(metrics.invalidDropped, invalidCounter)
-  readOnScrape(metrics.localhostAccepted, localhostCounter)
+  readOnScrape(metrics.invalidPacketsDropped, invalidCounter)
+  readOnScrape(metrics.localhostPacketsAccepted, localhostCounter)
 }
 
 function alpha(help: string): string {
   return `[ALPHA] ${help}`
 }
 
-function syncMetrics(
+function registerSyncMetrics(
   metrics: Metrics,
 ): Pick<
   ProxyMetrics,
-  'syncSeconds' | 'fullSyncSeconds' | 'partialSyncSeconds' | 'lastSync' | 'lastQueued' | 'programmingSeconds'
+  | 'syncSeconds'
+  | 'fullSyncSeconds'
+  | 'partialSyncSeconds'
+  | 'lastSyncTimestamp'
+  | 'lastQueuedTimestamp'
+  | 'networkProgrammingSeconds'
 > {
   return {
     syncSeconds: metrics.histogram({
@@ -154,17 +164,17 @@ function syncMetrics(
       labelNames: familyLabel,
       buckets: syncBuckets,
     }),
-    lastSync: metrics.gauge({
+    lastSyncTimestamp: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_last_timestamp_seconds',
       help: alpha('The last time proxy rules were successfully synced'),
       labelNames: familyLabel,
     }),
-    lastQueued: metrics.gauge({
+    lastQueuedTimestamp: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_last_queued_timestamp_seconds',
       help: alpha('The last time a sync of proxy rules was queued'),
       labelNames: familyLabel,
     }),
-    programmingSeconds: metrics.histogram({
+    networkProgrammingSeconds: metrics.histogram({
       name: 'kubeproxy_network_programming_duration_seconds',
       help: alpha('In Cluster Network Programming Latency in seconds'),
       labelNames: familyLabel,
@@ -173,7 +183,7 @@ function syncMetrics(
   }
 }
 
-function changeMetrics(
+function registerChangeMetrics(
   metrics: Metrics,
 ): Pick<
   ProxyMetrics,
@@ -182,7 +192,7 @@ function changeMetrics(
   | 'serviceChangesPending'
   | 'serviceChanges'
   | 'rulesTotal'
-  | 'rulesLast'
+  | 'rulesLastSync'
   | 'restoreFailures'
   | 'partialRestoreFailures'
   | 'nftSyncFailures'
@@ -211,7 +221,7 @@ function changeMetrics(
       help: alpha('Total number of iptables rules owned by kube-proxy'),
       labelNames: ['table', 'ip_family'],
     }),
-    rulesLast: metrics.gauge({
+    rulesLastSync: metrics.gauge({
       name: 'kubeproxy_sync_proxy_rules_iptables_last',
       help: alpha('Number of iptables rules written by kube-proxy in last sync'),
       labelNames: ['table', 'ip_family'],
@@ -244,19 +254,19 @@ function changeMetrics(
   }
 }
 
-function otherMetrics(
+function registerOtherMetrics(
   metrics: Metrics,
 ): Pick<
   ProxyMetrics,
   | 'conntrackSeconds'
-  | 'conntrackDeleted'
-  | 'healthz'
-  | 'livez'
-  | 'invalidDropped'
-  | 'localhostAccepted'
+  | 'conntrackEntriesDeleted'
+  | 'healthzResponses'
+  | 'livezResponses'
+  | 'invalidPacketsDropped'
+  | 'localhostPacketsAccepted'
   | 'foreignChanges'
   | 'restartPending'
-  | 'leftoverFailures'
+  | 'leftoverRemovalFailures'
 > {
   return {
     conntrackSeconds: metrics.histogram({
@@ -265,22 +275,22 @@ function otherMetrics(
       labelNames: familyLabel,
       buckets: syncBuckets,
     }),
-    conntrackDeleted: metrics.counter({
+    conntrackEntriesDeleted: metrics.counter({
       name: 'kubeproxy_conntrack_reconciler_deleted_entries_total',
       help: alpha('Cumulative conntrack flows deleted by conntrack reconciler'),
       labelNames: familyLabel,
     }),
-    healthz: metrics.counter({
+    healthzResponses: metrics.counter({
       name: 'kubeproxy_proxy_healthz_total',
       help: alpha('Cumulative proxy healthz HTTP status'),
       labelNames: ['code'],
     }),
-    livez: metrics.counter({
+    livezResponses: metrics.counter({
       name: 'kubeproxy_proxy_livez_total',
       help: alpha('Cumulative proxy livez HTTP status'),
       labelNames: ['code'],
     }),
-    invalidDropped: metrics.counter({
+    invalidPacketsDropped: metrics.counter({
       name: 'kubeproxy_iptables_ct_state_invalid_dropped_packets_total',
       help: alpha('packets dropped by iptables to work around conntrack problems'),
     }),
@@ -293,11 +303,11 @@ function otherMetrics(
       name: 'kubewire_proxy_config_restart_pending',
       help: '1 while the configuration file differs from the running configuration',
     }),
-    leftoverFailures: metrics.counter({
+    leftoverRemovalFailures: metrics.counter({
       name: 'kubewire_proxy_leftover_removal_failures_total',
       help: 'Number of failed attempts to remove the rules of another proxy mode or iptables variant',
     }),
-    localhostAccepted: metrics.counter({
+    localhostPacketsAccepted: metrics.counter({
       name: 'kubeproxy_iptables_localhost_nodeports_accepted_packets_total',
       help: alpha('Number of packets accepted on nodeports of loopback interface'),
     }),

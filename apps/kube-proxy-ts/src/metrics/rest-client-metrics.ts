@@ -8,10 +8,10 @@ import { type Cluster, WatchError } from '@kubewire/informer'
  * Wraps an API client so that its lists, watches and requests are counted and timed. `host` is the API server's
  * `host:port`.
  */
-export type CountRequests = (cluster: Cluster, host: string) => Cluster
+export type WithRequestMetrics = (cluster: Cluster, host: string) => Cluster
 
 /** Registers the metrics and returns the wrapper. A watch is timed until its response headers arrive. */
-export function createRestClientMetrics(metrics: Metrics): CountRequests {
+export function createRestClientMetrics(metrics: Metrics): WithRequestMetrics {
   const requests = metrics.counter({
     name: 'rest_client_requests_total',
     help: '[ALPHA] Number of HTTP requests, partitioned by status code, method, and host.',
@@ -23,7 +23,7 @@ export function createRestClientMetrics(metrics: Metrics): CountRequests {
     labelNames: ['host', 'verb'],
     buckets: [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60],
   })
-  const count = async <T>(host: string, method: string, send: () => Promise<T>): Promise<T> => {
+  const recordRequest = async <T>(host: string, method: string, send: () => Promise<T>): Promise<T> => {
     const endTimer = seconds.startTimer({ host, verb: method })
     // The client does not expose the status of a successful response, so infer it. The proxy's only POST creates an
     // Event.
@@ -45,11 +45,11 @@ export function createRestClientMetrics(metrics: Metrics): CountRequests {
       const source = cluster.source(resource, scope)
       return {
         ...source,
-        list: (options, signal) => count(host, 'GET', () => source.list(options, signal)),
-        watch: (options, signal) => count(host, 'GET', () => source.watch(options, signal)),
+        list: (options, signal) => recordRequest(host, 'GET', () => source.list(options, signal)),
+        watch: (options, signal) => recordRequest(host, 'GET', () => source.watch(options, signal)),
       }
     },
-    request: (request) => count(host, request.method, () => cluster.request(request)),
+    request: (request) => recordRequest(host, request.method, () => cluster.request(request)),
     close: () => cluster.close(),
   })
 }

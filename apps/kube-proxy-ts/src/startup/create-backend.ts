@@ -6,22 +6,22 @@ import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { parseCidrSloppy, type ServiceCidr } from '@kubewire/kube-model'
 import { cleanUpOtherModes, listsObsoleteChains } from '../kernel/cleanup.ts'
-import { type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
+import { type CleanupFailure, mayLeaveActiveRules } from '../kernel/cleanup-table.ts'
 import { createIptablesBackend } from '../kernel/iptables-backend.ts'
 import { createNftBackend } from '../kernel/nft-backend.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyContext } from '../proxy-context.ts'
-import { createLeftoverRemoval, type LeftoverRemoval, removingAfterApply } from '../sync/leftover-removal.ts'
+import { createLeftoverRemoval, type LeftoverRemoval, withLeftoverRemoval } from '../sync/leftover-removal.ts'
 
-export interface BackendParts {
+export interface BackendDependencies {
   /** Only set in nftables mode. */
-  readonly serviceCidrs: Informer<ServiceCidr> | undefined
+  readonly serviceCidrInformer: Informer<ServiceCidr> | undefined
   /**
    * Determines which UDP conntrack entries are stale. `flows.inherit(listing)` records the UDP Service addresses in an
    * earlier proxy's rules, so that entries for those that no longer exist are deleted too.
    */
-  readonly flows: UdpFlowTracker
+  readonly flowTracker: UdpFlowTracker
   /** Called when conntrack may have UDP flows that were created by the removed rules of another proxy mode. */
   readonly onStaleFlows: () => void
   /** Called when a nat table that was unreadable can be read, so that a full sync can delete its stale chains. */
@@ -31,41 +31,47 @@ export interface BackendParts {
 /** Returns the backend, and a handle on the removal of the old rules, which the backend starts by itself. */
 export function createBackend(
   context: ProxyContext,
-  usable: UsableFamily,
-  parts: BackendParts,
-): { readonly backend: RuleBackend; readonly removal: LeftoverRemoval } {
-  const { flows, onStaleFlows } = parts
+  usableFamily: UsableFamily,
+  dependencies: BackendDependencies,
+): { readonly backend: RuleBackend; readonly leftoverRemoval: LeftoverRemoval } {
+  const { flowTracker, onStaleFlows } = dependencies
   const { log } = context.options
   // Whether packets could still reach the other modes' rules before the current attempt to remove them.
   let areOldRulesActive = true
   // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
   // otherwise.
   let mayHaveObsoleteChains = true
-  const removeOldRules = async (): Promise<readonly Leftover[]> => {
+  const removeOldRules = async (): Promise<readonly CleanupFailure[]> => {
     const oldRuleListings: string[] = []
-    const leftovers = await cleanUpOtherModes(usable, (listing) => oldRuleListings.push(listing), mayHaveObsoleteChains)
+    const leftovers = await cleanUpOtherModes(
+      usableFamily,
+      (listing) => oldRuleListings.push(listing),
+      mayHaveObsoleteChains,
+    )
     if (oldRuleListings.some(hasServiceRules)) {
       if (leftovers.length === 0)
-        log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
+        log.info('Removed the rules of another proxy mode or iptables variant', {
+          family: familyName(usableFamily.family),
+        })
       // If the old rules were active until this attempt, they may have sent new UDP flows to endpoints that no longer
       // exist, so request a conntrack cleanup.
       if (areOldRulesActive) {
-        for (const listing of oldRuleListings) flows.inherit(listing)
+        for (const listing of oldRuleListings) flowTracker.recordPreviousRules(listing)
         onStaleFlows()
       }
     }
     // Leftover chains are inactive once the jumps to them are gone.
-    areOldRulesActive = mayBeActive(leftovers)
+    areOldRulesActive = mayLeaveActiveRules(leftovers)
     return leftovers
   }
-  const removal = createLeftoverRemoval(removeOldRules, context)
+  const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
   // The first listing of the kernel's rules shows what the previous proxy left.
   const onFirstListing = (listing: string): void => {
-    flows.inherit(listing)
+    flowTracker.recordPreviousRules(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)
   }
-  const backend = backendOf(context, usable, parts, onFirstListing)
-  return { backend: removingAfterApply(backend, removal), removal }
+  const backend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
+  return { backend: withLeftoverRemoval(backend, leftoverRemoval), leftoverRemoval }
 }
 
 /**
@@ -75,26 +81,26 @@ function hasServiceRules(listing: string): boolean {
   return /KUBE-SERVICES|^table /m.test(listing)
 }
 
-function backendOf(
+function createModeBackend(
   { options, clock, metrics }: ProxyContext,
-  usable: UsableFamily,
-  { serviceCidrs, onNatReadable }: BackendParts,
+  usableFamily: UsableFamily,
+  { serviceCidrInformer, onNatReadable }: BackendDependencies,
   onFirstListing: (listing: string) => void,
 ): RuleBackend {
-  const { family } = usable
-  if (usable.kind === 'iptables')
-    return createIptablesBackend({ ...usable, log: options.log, clock, onFirstListing, onNatReadable })
+  const { family } = usableFamily
+  if (usableFamily.kind === 'iptables')
+    return createIptablesBackend({ ...usableFamily, log: options.log, clock, onFirstListing, onNatReadable })
   const cidrs = () =>
-    [...(serviceCidrs?.store ?? [])]
+    [...(serviceCidrInformer?.store ?? [])]
       .flatMap((object) => object.spec?.cidrs ?? [])
       .flatMap((text) => parseCidrSloppy(text) ?? [])
       .filter((cidr) => cidr.family === family)
-  const { nft, takesRulesInChains, deletesChainsAtOnce } = usable
+  const { nft, supportsInlineRules, canDeleteChainsImmediately } = usableFamily
   return createNftBackend({
     family,
     nft,
-    takesRulesInChains,
-    deletesChainsAtOnce,
+    supportsInlineRules,
+    canDeleteChainsImmediately,
     serviceCidrs: cidrs,
     clock,
     layout: options.nftablesLayout,

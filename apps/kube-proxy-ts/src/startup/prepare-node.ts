@@ -2,11 +2,11 @@
 // is installed.
 
 import { detectNodeIps, type NodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
-import { checkStart, ipvsChanges, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'
+import { checkStartupConfig, listIpvsMigrationNotes, needsRouteLocalnet } from '@kubewire/iptables-gen/internal'
 import type { Node } from '@kubewire/kube-model'
 import { hasIpvsInterface } from '../kernel/ipvs-cleanup.ts'
-import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platform.ts'
-import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
+import { detectUsableFamilies, type UsableFamily, writeSysctls } from '../kernel/platform.ts'
+import { readSysctl, routeLocalnetSysctl, writeSysctl } from '../kernel/sysctls.ts'
 import type { ProxyServeOptions } from '../proxy-context.ts'
 
 /** The properties of the node that the rules depend on. */
@@ -26,7 +26,7 @@ export async function prepareNode(node: Node | undefined, options: ProxyServeOpt
   const { configuration, log } = options
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
   await writeSysctls(configuration, log)
-  const families = await usableFamilies(configuration.mode, nodeIps, log, options.nftablesLayout)
+  const families = await detectUsableFamilies(configuration.mode, nodeIps, log, options.nftablesLayout)
   const podCidrs = node?.spec?.podCIDRs ?? []
   const startInput = {
     configuration,
@@ -35,15 +35,15 @@ export async function prepareNode(node: Node | undefined, options: ProxyServeOpt
     primaryFamily: nodeIps.primaryFamily,
   }
   // Check that the configured CIDRs and addresses match the node's IP families.
-  const { warnings, fatal } = checkStart(startInput)
+  const { warnings, fatalErrors } = checkStartupConfig(startInput)
   for (const warning of warnings) log.warn(warning)
   // If kube-proxy ran here in IPVS mode, which this proxy lacks, warn about each setting whose effect changes.
   if (hasIpvsInterface())
-    for (const { field, change, action } of ipvsChanges(configuration))
+    for (const { field, change, action } of listIpvsMigrationNotes(configuration))
       log.warn(`Leaving IPVS mode: ${change} ${action}`, { field })
-  if (fatal.length > 0) throw new Error(fatal.join('; '))
+  if (fatalErrors.length > 0) throw new Error(fatalErrors.join('; '))
   // NodePorts on 127.0.0.1 work only with `route_localnet`.
-  if (needsRouteLocalnet(configuration, nodeIps, startInput.families)) await writeSysctl(routeLocalnet, 1)
+  if (needsRouteLocalnet(configuration, nodeIps, startInput.families)) await writeSysctl(routeLocalnetSysctl, 1)
   const isTcpLiberal = ((await readSysctl('net/netfilter/nf_conntrack_tcp_be_liberal')) ?? 0) !== 0
   return { nodeIps, families, isTcpLiberal }
 }

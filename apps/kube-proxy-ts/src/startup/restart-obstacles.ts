@@ -3,39 +3,41 @@
 
 import { connectCluster, createLog } from '@kubewire/daemon-kit'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
-import { checkStart, untestableChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
+import { checkStartupConfig, findRiskyConfigChanges, unsupportedModeError } from '@kubewire/iptables-gen/internal'
 import { type Node, printProblem } from '@kubewire/kube-model'
-import { usableFamilies } from '../kernel/platform.ts'
+import { detectUsableFamilies } from '../kernel/platform.ts'
 import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
 
-/** The settings of the running proxy. `loadText` loads a configuration from file content and the current flags. */
-type Running = Pick<ProxyServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
+/** The settings of the running proxy. `loadConfigFromText` loads a configuration from file content and the current flags. */
+type RunningProxyOptions = Pick<ProxyServeOptions, 'configuration' | 'loadConfigFromText' | 'master' | 'nftablesLayout'>
 
 /**
  * Returns the reasons why a restart with `text` as the configuration file might fail, or an empty list if none is
  * found. Rejects if the kubeconfig does not load, or the node cannot run the proxy mode.
  */
-export async function restartObstacles(
+export async function findRestartObstacles(
   text: string,
-  running: Running,
+  runningOptions: RunningProxyOptions,
   node: Node | undefined,
 ): Promise<readonly string[]> {
-  const { configuration, problems } = await running.loadText(text)
+  const { configuration, problems } = await runningOptions.loadConfigFromText(text)
   if (configuration === undefined) return problems.map(printProblem)
-  const unsupported = whyUnsupported(configuration)
-  if (unsupported !== undefined) return [unsupported]
+  const unsupportedReason = unsupportedModeError(configuration)
+  if (unsupportedReason !== undefined) return [unsupportedReason]
   // The conntrack settings, and the server addresses with `bindAddressHardFail`, can be tested only by applying them,
   // so a change to one of them is an obstacle.
-  const untried = untestableChanges(running.configuration, configuration)
-  if (untried.length > 0) return untried.map((field) => `only a restart can show whether the new ${field} works`)
+  const untestableFields = findRiskyConfigChanges(runningOptions.configuration, configuration)
+  if (untestableFields.length > 0)
+    return untestableFields.map((field) => `only a restart can show whether the new ${field} works`)
   // Check that the kubeconfig loads. This sends no request.
-  await (await connectCluster(clusterOptions(configuration, running.master))).close()
+  await (await connectCluster(clusterOptions(configuration, runningOptions.master))).close()
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
-  const silent = createLog({ format: 'json', write() {} })
-  const families = await usableFamilies(configuration.mode, nodeIps, silent, running.nftablesLayout)
+  const silentLog = createLog({ format: 'json', write() {} })
+  const families = await detectUsableFamilies(configuration.mode, nodeIps, silentLog, runningOptions.nftablesLayout)
   const podCidrs = node?.spec?.podCIDRs ?? []
   if (configuration.detectLocalMode === 'NodeCIDR' && podCidrs.length === 0) return ['the Node has no Pod CIDR']
   const { primaryFamily } = nodeIps
   // Repeat the startup check that the configured CIDRs and addresses match the node's IP families.
-  return checkStart({ configuration, podCidrs, primaryFamily, families: families.map(({ family }) => family) }).fatal
+  return checkStartupConfig({ configuration, podCidrs, primaryFamily, families: families.map(({ family }) => family) })
+    .fatalErrors
 }

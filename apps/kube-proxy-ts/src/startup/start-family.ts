@@ -3,27 +3,27 @@
 // check node ports of the family are also served from here. `startProxying` calls this once per family.
 
 import { hash } from 'node:crypto'
-import { wallMs } from '@kubewire/daemon-kit/internal'
+import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import { familyOptions } from '@kubewire/iptables-gen/config'
 import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { deepEqual, type IpFamily, objectKey } from '@kubewire/kube-model'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
-import { healthQueued, healthUpdated } from '../health/proxy-health.ts'
-import { chooseConntrack } from '../kernel/choose-conntrack.ts'
-import { interfaceAddresses } from '../kernel/interface-addresses.ts'
+import { withSyncQueued, withSyncSucceeded } from '../health/proxy-health.ts'
+import { createLazyConntrack } from '../kernel/choose-conntrack.ts'
+import { readInterfaceAddresses } from '../kernel/interface-addresses.ts'
 import { lacksNfacctMatch } from '../kernel/nfacct.ts'
 import { familyName, type UsableFamily } from '../kernel/platform.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyContext } from '../proxy-context.ts'
 import { createFamilyProxier, type FamilyProxier } from '../sync/family-proxier.ts'
-import { createRunner, type SyncRunner } from '../sync/runner.ts'
+import { createSyncRunner, type SyncRunner } from '../sync/runner.ts'
 import { createBackend } from './create-backend.ts'
 import { startHealthPorts } from './start-health-ports.ts'
 
 /** The longest time between two syncs, even if nothing changes. */
 const maxSyncIntervalMs = 3_600_000
 /** The hash from which chain names are derived. Node.js's native SHA-256 is faster than the rule generator's own. */
-const digest = (text: string): string => hash('sha256', text, 'binary')
+const chainNameDigest = (text: string): string => hash('sha256', text, 'binary')
 
 /** The informers, plus the kernel features that affect the rules. */
 export interface FamilyInputs extends WatchedObjects {
@@ -46,9 +46,9 @@ export interface RunningFamily {
    * Resolves when the rules of other proxy modes and iptables variants are inactive, or after a failed sync if the
    * family has no Services.
    */
-  readonly leftoversRemoved: Promise<void>
+  readonly oldRulesInactive: Promise<void>
   /** Requests a sync, subject to the runner's rate limit. */
-  readonly request: () => void
+  readonly requestSync: () => void
   /** Reports whether the NodePort addresses have changed since the last sync. */
   readonly haveAddressesChanged: () => boolean
   /** Checks that the kernel still has the rules that the backend installed. Absent if the backend cannot check that. */
@@ -56,13 +56,13 @@ export interface RunningFamily {
 }
 
 /** Creates the components of one IP family. The caller starts the first sync with `syncNow` or `request`. */
-export function startFamily(context: ProxyContext, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
-  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = context
+export function startFamily(context: ProxyContext, usableFamily: UsableFamily, inputs: FamilyInputs): RunningFamily {
+  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, healthState } = context
   const { configuration, log, shutdown } = options
-  const { family } = usable
-  const name = familyName(family)
+  const { family } = usableFamily
+  const familyLabel = familyName(family)
   // `syncRules` turns this off if the kernel has the counters but not the iptables match for them.
-  let { hasNfacct } = watched
+  let { hasNfacct } = inputs
   const generatorOptions = () =>
     familyOptions(
       configuration,
@@ -70,27 +70,30 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
         nodeName,
         node: nodeInformer.store.getByKey(objectKey(undefined, nodeName)),
         nodeIps,
-        interfaceAddresses: interfaceAddresses(configuration.nodePortAddresses, family === 4 ? nodeIps.v4 : nodeIps.v6),
-        isTcpLiberal: watched.isTcpLiberal,
+        interfaceAddresses: readInterfaceAddresses(
+          configuration.nodePortAddresses,
+          family === 4 ? nodeIps.v4 : nodeIps.v6,
+        ),
+        isTcpLiberal: inputs.isTcpLiberal,
         hasNfacct,
-        digest,
+        digest: chainNameDigest,
       },
       family,
     )
   // The addresses that serve NodePorts, as of the latest sync.
   let nodePortAddresses = generatorOptions().nodePortAddresses
   const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
-  // Tracks which UDP conntrack entries the rule changes make stale. `proxier.cleaner` deletes those entries.
-  const flows = createUdpFlowTracker()
-  // `removal` removes the rules that other proxy modes and iptables variants left behind.
-  const { backend, removal } = createBackend(context, usable, {
-    serviceCidrs: watched.serviceCidrs,
-    flows,
-    onStaleFlows: () => proxier.cleaner.markDirty(),
+  // Tracks which UDP conntrack entries the rule changes make stale. `proxier.flowCleaner` deletes those entries.
+  const flowTracker = createUdpFlowTracker()
+  // `leftoverRemoval` removes the rules that other proxy modes and iptables variants left behind.
+  const { backend, leftoverRemoval } = createBackend(context, usableFamily, {
+    serviceCidrInformer: inputs.serviceCidrs,
+    flowTracker,
+    onStaleFlows: () => proxier.flowCleaner.markDirty(),
     // While iptables-save cannot print the nat table, stale chains stay in it. Once it can, force a full sync, which
     // reads the table back from the kernel and deletes them.
     onNatReadable: () => {
-      proxier.forceFull()
+      proxier.forceFullSync()
       runner.request()
     },
   })
@@ -100,46 +103,48 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   const proxier: FamilyProxier = createFamilyProxier({
     family,
     backend,
-    isNftables: usable.kind === 'nftables',
-    conntrack: chooseConntrack(log),
-    flows,
+    isNftables: usableFamily.kind === 'nftables',
+    conntrack: createLazyConntrack(log),
+    flowTracker,
     healthPorts,
     metrics,
     clock,
     log,
-    snapshot: () => ({ services: watched.services.store, endpointSlices: watched.slices.store }),
-    options: () => {
+    snapshot: () => ({ services: inputs.services.store, endpointSlices: inputs.slices.store }),
+    getGeneratorOptions: () => {
       const current = generatorOptions()
       nodePortAddresses = current.nodePortAddresses
       return current
     },
-    onSuccess: () => {
+    onSyncSuccess: () => {
       firstSuccess.open()
-      state.health = healthUpdated(state.health, name, clock.nowMs())
+      healthState.health = withSyncSucceeded(healthState.health, familyLabel, clock.nowMs())
     },
   })
-  shutdown.defer(`conntrack clean-up ${name}`, () => proxier.cleaner.close())
+  shutdown.defer(`conntrack clean-up ${familyLabel}`, () => proxier.flowCleaner.close())
   // Resolves to whether the rules were installed. If the kernel lacks the nfacct match, retries once without counters.
   const syncRules = async (): Promise<boolean> => {
     if (await proxier.sync()) return true
     // Probe for the nfacct match only after a failure, so that nodes that have it do not pay for the probe.
-    if (!hasNfacct || usable.kind !== 'iptables') return false
-    if (!(await lacksNfacctMatch(usable.iptables))) return false
-    log.warn('The kernel lacks the nfacct match (xt_nfacct); installing the rules without counters', { family: name })
+    if (!hasNfacct || usableFamily.kind !== 'iptables') return false
+    if (!(await lacksNfacctMatch(usableFamily.iptables))) return false
+    log.warn('The kernel lacks the nfacct match (xt_nfacct); installing the rules without counters', {
+      family: familyLabel,
+    })
     hasNfacct = false
     return proxier.sync()
   }
   // `/healthz` fails once a sync has been pending for too long, unless the family has no Services.
   const markSyncPending = (): void => {
     const isUnused = !proxier.hasServices()
-    state.health = healthQueued(state.health, name, clock.nowMs(), isUnused)
+    healthState.health = withSyncQueued(healthState.health, familyLabel, clock.nowMs(), isUnused)
   }
   // Each sync is chained to the previous one, so that they never overlap. Resolves to false if it must be retried.
   let lastSync: Promise<boolean> = Promise.resolve(true)
   const sync = (): Promise<boolean> => {
     lastSync = lastSync.then(async () => {
       // A health check node port that could not be opened counts as a failure, so that the runner retries.
-      if (await syncRules()) return healthPorts.isComplete
+      if (await syncRules()) return healthPorts.areAllPortsOpen
       // Count the failed sync as pending. A periodic sync or `syncNow` did not go through `request`, which does that.
       markSyncPending()
       if (!proxier.hasServices()) failureWithoutServices.open()
@@ -148,15 +153,15 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     return lastSync
   }
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
-  const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
-  shutdown.defer(`sync loop ${name}`, () => runner.close())
+  const runner = createSyncRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
+  shutdown.defer(`sync loop ${familyLabel}`, () => runner.close())
   // The family counts as healthy when it starts, before its first sync.
-  state.health = healthUpdated(state.health, name, clock.nowMs())
+  healthState.health = withSyncSucceeded(healthState.health, familyLabel, clock.nowMs())
   // Initialize the metric for the time of the last sync request, because the first sync does not use `request`.
-  metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
-  const request = (): void => {
+  metrics.lastQueuedTimestamp.set({ ip_family: familyLabel }, wallClockMs(clock) / 1000)
+  const requestSync = (): void => {
     markSyncPending()
-    metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
+    metrics.lastQueuedTimestamp.set({ ip_family: familyLabel }, wallClockMs(clock) / 1000)
     runner.request()
   }
   return {
@@ -164,13 +169,13 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     proxier,
     runner,
     ready: Promise.race([firstSuccess.opened, failureWithoutServices.opened]),
-    request,
+    requestSync,
     audit: backend.audit,
     async syncNow() {
       if (!(await sync())) runner.request()
     },
     haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, nodePortAddresses),
-    leftoversRemoved: Promise.race([removal.done, failureWithoutServices.opened]),
+    oldRulesInactive: Promise.race([leftoverRemoval.oldRulesInactive, failureWithoutServices.opened]),
   }
 }
 

@@ -14,7 +14,7 @@ import { recordEvent } from '../report/events.ts'
  * serve NodePorts at that time, and are closed at shutdown.
  */
 export function startHealthPorts(
-  { options, cluster, clock, nodeName, state }: ProxyContext,
+  { options, cluster, clock, nodeName, healthState }: ProxyContext,
   family: IpFamily,
   nodePortAddresses: () => ProxyOptions['nodePortAddresses'],
 ): HealthPorts {
@@ -25,7 +25,7 @@ export function startHealthPorts(
       const current = nodePortAddresses()
       return current.kind === 'all' ? [anyAddress] : current.addresses.map((ip) => ip.text)
     },
-    isProxyHealthy: () => isHealthy(state.health, clock.nowMs(), configuration.syncPeriodMs),
+    isProxyHealthy: () => isHealthy(healthState.health, clock.nowMs(), configuration.syncPeriodMs),
     log,
     onListenFailure: (service, message) => {
       log.error('Failed to listen on the healthCheckNodePort; retrying', {

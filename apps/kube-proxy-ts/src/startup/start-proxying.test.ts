@@ -8,7 +8,7 @@ import { detectNodeIps, withDefaults } from '@kubewire/iptables-gen/config'
 import { endpointSlice, node, service } from '@kubewire/kube-model/testing'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { initialHealth, isHealthy } from '../health/proxy-health.ts'
-import { IptablesError, unprintable } from '../kernel/iptables.ts'
+import { IptablesError, unprintableChain } from '../kernel/iptables.ts'
 import { createProxyMetrics } from '../metrics/metrics.ts'
 import { startProxying } from './start-proxying.ts'
 
@@ -31,7 +31,7 @@ function fakeKernel(family) {
     },
     ensureChain: async () => Object.assign(kernel, { hasCanary: true }),
     hasChain: async (_table, chain) => chain.endsWith('CANARY') && kernel.hasCanary,
-    listChain: async () => unprintable,
+    listChain: async () => unprintableChain,
     hasRule: async () => kernel.hasRules,
   }
   return Object.assign(kernel, { usable: { kind: 'iptables', family, iptables, variant: 'nft' } })
@@ -51,13 +51,13 @@ function start({ late, brokenFamily } = {}) {
   const kernels = [4, 6].map((family) => Object.assign(fakeKernel(family), { isBroken: family === brokenFamily }))
   const log = { debug() {}, info() {}, warn() {}, error: vi.fn() }
   const shutdown = { signal: stop.signal, defer: (_name, close) => closers.push(close) }
-  const state = { health: initialHealth, hasSynced: false }
+  const healthState = { health: initialHealth, hasSynced: false }
   const metrics = createProxyMetrics(['IPv4', 'IPv6'])
   const events = []
   const shared = {
     ...{
       clock,
-      state,
+      healthState,
       metrics,
       nodeName: 'edge',
       nodeIps: detectNodeIps([], '192.0.2.1'),
@@ -82,13 +82,13 @@ function start({ late, brokenFamily } = {}) {
     informers,
     kernels,
     clock,
-    state,
+    healthState,
     started,
     log,
     events,
     metric,
     closers,
-    isHealthy: () => isHealthy(state.health, clock.nowMs(), periodMs),
+    isHealthy: () => isHealthy(healthState.health, clock.nowMs(), periodMs),
   }
 }
 
@@ -100,7 +100,7 @@ async function running(options) {
 }
 
 it.each(['services', 'slices'])('writes no rules, and is not ready, until the %s are listed', async (late) => {
-  const { informers, kernels, clock, state, started, events, closers } = start({ late })
+  const { informers, kernels, clock, healthState: state, started, events, closers } = start({ late })
   await vi.waitUntil(() => closers.length > 0, { timeout: 60_000, interval: 2 })
   await clock.advance(periodMs)
   expect([kernels[0].written, state.hasSynced]).toEqual(['', false])
@@ -111,7 +111,7 @@ it.each(['services', 'slices'])('writes no rules, and is not ready, until the %s
 })
 
 it('is ready only when every IP family with Services has synced, and retries a failed first sync', async () => {
-  const { kernels, clock, state, isHealthy } = await running({ brokenFamily: 4 })
+  const { kernels, clock, healthState: state, isHealthy } = await running({ brokenFamily: 4 })
   await clock.advance(2 * periodMs)
   expect([state.hasSynced, isHealthy()]).toEqual([false, false])
   kernels[0].isBroken = false
@@ -122,7 +122,7 @@ it('is ready only when every IP family with Services has synced, and retries a f
 })
 
 it('logs the sync failures of an IP family, but is unhealthy only while that family has a Service', async () => {
-  const { services, clock, state, isHealthy, log } = await running({ brokenFamily: 6 })
+  const { services, clock, healthState: state, isHealthy, log } = await running({ brokenFamily: 6 })
   services.add(service('shop/headless', { clusterIP: 'None', ipFamilies: ['IPv6'] }))
   await clock.advance(3 * periodMs)
   expect([state.hasSynced, isHealthy(), log.error.mock.lastCall[1].family]).toEqual([true, true, 'IPv6'])

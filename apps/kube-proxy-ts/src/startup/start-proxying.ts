@@ -7,7 +7,7 @@ import { cleanUpNftables } from '../kernel/cleanup.ts'
 import { cleanUpIpvs } from '../kernel/ipvs-cleanup.ts'
 import { createNfacct } from '../kernel/nfacct.ts'
 import type { UsableFamily } from '../kernel/platform.ts'
-import { collectCounters } from '../metrics/metrics.ts'
+import { registerPacketCounters } from '../metrics/metrics.ts'
 import type { ProxyContext } from '../proxy-context.ts'
 import { recordEvent } from '../report/events.ts'
 import { createLeftoverRemoval } from '../sync/leftover-removal.ts'
@@ -29,47 +29,47 @@ export async function startProxying(
   const { options, cluster } = context
   const { configuration, shutdown } = options
   // nfacct provides the kernel's named packet counters, which back two metrics in iptables mode.
-  // `ensure` reports whether they are available.
+  // `ensureCounters` reports whether they are available.
   const nfacct = createNfacct()
-  const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
-  if (hasNfacct) collectCounters(context.metrics, nfacct)
-  const running = families.map((family) =>
+  const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensureCounters())
+  if (hasNfacct) registerPacketCounters(context.metrics, nfacct)
+  const runningFamilies = families.map((family) =>
     startFamily(context, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
   )
   let hasInitialLists = false
   // `events$` also replays the objects that were listed before this subscription.
   services.events$.subscribe((event) => {
-    for (const { proxier, request } of running) {
-      const needsSync = proxier.serviceChanged(event.object, event.type === 'deleted')
-      if (needsSync && hasInitialLists) request()
+    for (const { proxier, requestSync } of runningFamilies) {
+      const needsSync = proxier.recordServiceChange(event.object, event.type === 'deleted')
+      if (needsSync && hasInitialLists) requestSync()
     }
   })
   slices.events$.subscribe((event) => {
-    for (const { proxier, request } of running) {
-      const needsSync = proxier.sliceChanged(event.object, event.type === 'deleted')
-      if (needsSync && hasInitialLists) request()
+    for (const { proxier, requestSync } of runningFamilies) {
+      const needsSync = proxier.recordSliceChange(event.object, event.type === 'deleted')
+      if (needsSync && hasInitialLists) requestSync()
     }
   })
   serviceCidrs?.changes$.subscribe(() => {
-    if (hasInitialLists) for (const { request } of running) request()
+    if (hasInitialLists) for (const { requestSync } of runningFamilies) requestSync()
   })
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
   hasInitialLists = true
   // A family is ready after its first successful sync, or after a failed one if it has no Services. Setting `hasSynced`
   // makes `/healthz?synced` stop failing for lack of a sync.
-  void Promise.all(running.map(({ ready }) => ready)).then(() => {
-    context.state.hasSynced = true
+  void Promise.all(runningFamilies.map(({ ready }) => ready)).then(() => {
+    context.healthState.hasSynced = true
     options.log.info('Synced the rules with the cluster', {
       mode: configuration.mode,
       services: services.store.size,
       endpointSlices: slices.store.size,
     })
   })
-  scheduleNodeCleanup(context, running)
-  await Promise.all(running.map(({ syncNow }) => syncNow()))
+  scheduleNodeCleanup(context, runningFamilies)
+  await Promise.all(runningFamilies.map(({ syncNow }) => syncNow()))
   // Resync when another program changes the rules, or the node's addresses change.
-  watchKernel(context, families, running)
-  syncOnZoneChange(context, running)
+  watchKernel(context, families, runningFamilies)
+  syncOnZoneChange(context, runningFamilies)
   if (configuration.isModeDefaulted)
     void recordEvent(cluster, context.nodeName, defaultModeEvent(context.nodeName), Date.now(), options.log)
   void recordEvent(cluster, context.nodeName, startingEvent(context.nodeName), Date.now(), options.log)
@@ -79,22 +79,22 @@ export async function startProxying(
  * Removes the leftovers (the state of an earlier proxy in another mode) that no running IP family removes itself. It
  * waits until each family has removed its own, because the iptables rules of IPVS mode reference that mode's ipsets.
  */
-function scheduleNodeCleanup(context: ProxyContext, running: readonly RunningFamily[]): void {
-  const servesIpv6 = running.some(({ family }) => family === 6)
+function scheduleNodeCleanup(context: ProxyContext, runningFamilies: readonly RunningFamily[]): void {
+  const servesIpv6 = runningFamilies.some(({ family }) => family === 6)
   const removal = createLeftoverRemoval(async () => {
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     const nftablesLeftovers = servesIpv6 ? [] : await cleanUpNftables(6)
     return [...nftablesLeftovers, ...(await cleanUpIpvs(context.options.configuration))]
   }, context)
-  void Promise.all(running.map(({ leftoversRemoved }) => leftoversRemoved)).then(removal.start)
+  void Promise.all(runningFamilies.map(({ oldRulesInactive }) => oldRulesInactive)).then(removal.start)
 }
 
 /** Requests a sync when the Node's zone label changes, because topology-aware routing depends on it. */
-function syncOnZoneChange(context: ProxyContext, running: readonly RunningFamily[]): void {
+function syncOnZoneChange(context: ProxyContext, runningFamilies: readonly RunningFamily[]): void {
   context.nodeInformer.changes$.subscribe((event) => {
     const before = event.type === 'updated' ? event.previous : undefined
     if (event.type === 'deleted' || zoneOf(before) === zoneOf(event.object)) return
-    for (const { request } of running) request()
+    for (const { requestSync } of runningFamilies) requestSync()
   })
 }
 

@@ -11,18 +11,18 @@ import { recordEvent } from '../report/events.ts'
  * rejects. Without that setting, it keeps retrying in the background.
  */
 export async function startServers(context: ProxyContext): Promise<void> {
-  const { options, cluster, metrics, clock, nodeInformer, nodeName, state } = context
+  const { options, cluster, metrics, clock, nodeInformer, nodeName, healthState } = context
   const { configuration, log, shutdown } = options
   const node = (): Node | undefined => nodeInformer.store.getByKey(objectKey(undefined, nodeName))
   const serverOptions = {
     configuration,
-    process: options.process,
+    processInfo: options.processInfo,
     metrics,
     clock,
     wallMs: Date.now,
     log,
-    health: () => state.health,
-    hasSynced: () => state.hasSynced,
+    health: () => healthState.health,
+    hasSynced: () => healthState.hasSynced,
     isNodeEligible: () => isNodeEligible(node()),
   }
   const listenOptions = { clock, log, isFatal: configuration.bindAddressHardFail, signal: shutdown.signal }
@@ -32,7 +32,7 @@ export async function startServers(context: ProxyContext): Promise<void> {
       if (server !== undefined) shutdown.defer(name, () => server.close())
     } catch (error) {
       const note = `${name} server failed: ${error instanceof Error ? error.message : String(error)}`
-      await recordEvent(cluster, nodeName, serverEvent(nodeName, name, note), Date.now(), log)
+      await recordEvent(cluster, nodeName, serverFailureEvent(nodeName, name, note), Date.now(), log)
       throw new Error(note)
     }
   }
@@ -45,7 +45,7 @@ export async function startServers(context: ProxyContext): Promise<void> {
   if (configuration.bindAddressHardFail) await Promise.all(servers)
 }
 
-function serverEvent(nodeName: string, server: 'healthz' | 'metrics', note: string) {
+function serverFailureEvent(nodeName: string, server: 'healthz' | 'metrics', note: string) {
   return {
     type: 'Warning',
     reason: server === 'healthz' ? 'FailedToStartProxierHealthcheck' : 'FailedToStartMetricServer',

@@ -26,7 +26,7 @@ it.each([
     shutdown: new AbortController(),
   }
   const iptables = { ensureChain: (table) => chains.add(table), hasChain: (table) => chains.has(table) }
-  const syncs = { proxier: { forceFull: note('full') }, syncNow: note('now'), request: note('soon') }
+  const syncs = { proxier: { forceFullSync: note('full') }, syncNow: note('now'), requestSync: note('soon') }
   watchKernel(
     { options, clock, metrics: createProxyMetrics([]) },
     [{ kind: 'iptables', family: 4, iptables }],

@@ -12,12 +12,12 @@ import type { RunningFamily } from './start-family.ts'
 export function watchKernel(
   context: ProxyContext,
   families: readonly UsableFamily[],
-  running: readonly RunningFamily[],
+  runningFamilies: readonly RunningFamily[],
 ): void {
-  for (const usable of families) {
-    const runningFamily = running.find(({ family }) => family === usable.family)
+  for (const usableFamily of families) {
+    const runningFamily = runningFamilies.find(({ family }) => family === usableFamily.family)
     if (runningFamily === undefined) continue
-    if (usable.kind === 'iptables') watchFlush(context, usable, runningFamily)
+    if (usableFamily.kind === 'iptables') watchFlush(context, usableFamily, runningFamily)
     watchRules(context, runningFamily)
     void watchAddresses(context, runningFamily)
   }
@@ -29,7 +29,7 @@ const maxAddressPeriodMs = 5000
 
 async function watchAddresses(
   context: ProxyContext,
-  { family, haveAddressesChanged, request }: RunningFamily,
+  { family, haveAddressesChanged, requestSync }: RunningFamily,
 ): Promise<void> {
   const { periodMs, clock, signal, onProblem } = pollOptions(context)
   for (;;) {
@@ -38,7 +38,7 @@ async function watchAddresses(
     try {
       if (!haveAddressesChanged()) continue
       context.options.log.info('The addresses that serve NodePorts changed; resyncing', { family: familyName(family) })
-      request()
+      requestSync()
     } catch (error) {
       onProblem(`Failed to read the node's addresses; retrying: ${String(error)}`)
     }
@@ -62,8 +62,8 @@ function watchFlush(
     onFlush: async () => {
       context.metrics.foreignChanges.inc({ ip_family, found_by: 'canary' })
       log.info(`${chainNames.canary} was deleted; resyncing all rules`, { family: ip_family })
-      // A full sync does not trust the remembered rules. `syncNow`, unlike `request`, bypasses the rate limit.
-      proxier.forceFull()
+      // A full sync does not trust the remembered rules. `syncNow`, unlike `requestSync`, bypasses the rate limit.
+      proxier.forceFullSync()
       await syncNow()
     },
   })
@@ -76,20 +76,20 @@ function pollOptions({ options: { configuration, log, shutdown }, clock }: Proxy
 
 // Starts the periodic audit, which compares the kernel's rules with those that the proxy installed, and resyncs if they
 // differ. In nftables mode it covers the whole table, so it also detects a flush without a canary.
-function watchRules(context: ProxyContext, { family, proxier, audit, request }: RunningFamily): void {
+function watchRules(context: ProxyContext, { family, proxier, audit, requestSync }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)
   void watchForeignChanges({
     ...pollOptions(context),
     audit,
-    onFound: (difference) => {
+    onDifference: (difference) => {
       context.metrics.foreignChanges.inc({ ip_family, found_by: 'audit' })
       context.options.log.warn('Another process modified the installed rules; resyncing', {
         family: ip_family,
         found: difference,
       })
-      proxier.forceFull()
-      request()
+      proxier.forceFullSync()
+      requestSync()
     },
   })
 }

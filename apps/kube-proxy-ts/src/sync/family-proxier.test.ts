@@ -10,19 +10,19 @@ function proxierWith(list, apply = async () => undefined, more = {}) {
   const facts = { nodeName: 'a', nodeIps: detectNodeIps([], '0.0.0.0'), interfaceAddresses: [] }
   const proxier = createFamilyProxier({
     family: 4,
-    backend: { prepare() {}, apply },
+    backend: { prefetchInstalledRules() {}, apply },
     conntrack: { list, remove: async () => [] },
-    healthPorts: { setServices() {}, setCounts() {} },
+    healthPorts: { setServices() {}, setLocalEndpointCounts() {} },
     metrics: createProxyMetrics([]),
     clock: systemClock,
     log: createLog({ format: 'json', write() {} }),
     snapshot: () => snapshotOf([service('a/dns', { clusterIP: '10.96.0.10', ports: [{ port: 53, protocol: 'UDP' }] })]),
-    options: () => familyOptions(withDefaults(new Map()), facts, 4),
-    onSuccess() {},
+    getGeneratorOptions: () => familyOptions(withDefaults(new Map()), facts, 4),
+    onSyncSuccess() {},
     ...more,
   })
   const metadata = { name: 'dns-1', namespace: 'a', labels: { 'kubernetes.io/service-name': 'dns' } }
-  proxier.sliceChanged(
+  proxier.recordSliceChange(
     {
       metadata,
       addressType: 'IPv4',
@@ -45,7 +45,7 @@ it('retries a failed conntrack cleanup without another change', async () => {
   const list = vi.fn().mockRejectedValueOnce(new Error('busy')).mockResolvedValue([])
   const proxier = proxierWith(list)
   await proxier.sync()
-  await proxier.cleaner.idle()
+  await proxier.flowCleaner.idle()
   expect(list).toHaveBeenCalledTimes(2)
 })
 
@@ -53,7 +53,7 @@ it('keeps a request for a full sync that arrives during a sync', async () => {
   const apply = vi.fn(async () => undefined)
   const proxier = proxierWith(async () => [], apply)
   const first = proxier.sync()
-  proxier.forceFull()
+  proxier.forceFullSync()
   await first
   await proxier.sync()
   await proxier.sync()
@@ -64,7 +64,7 @@ it('cleans up conntrack after the successful sync that follows a failed one', as
   const list = vi.fn(async () => [])
   const proxier = proxierWith(list, vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined))
   expect([await proxier.sync(), await proxier.sync()]).toEqual([false, true])
-  await proxier.cleaner.idle()
+  await proxier.flowCleaner.idle()
   expect(list).toHaveBeenCalledOnce()
 })
 
@@ -82,7 +82,10 @@ it('runs a full sync once an hour, and after a failure', async () => {
 it('updates the health checks only after the kernel has accepted the rules', async () => {
   const [setServices, setCounts, onSuccess] = [vi.fn(), vi.fn(), vi.fn()]
   const apply = vi.fn().mockRejectedValueOnce(new Error('flushed')).mockResolvedValue(undefined)
-  const proxier = proxierWith(async () => [], apply, { healthPorts: { setServices, setCounts }, onSuccess })
+  const proxier = proxierWith(async () => [], apply, {
+    healthPorts: { setServices, setLocalEndpointCounts: setCounts },
+    onSyncSuccess: onSuccess,
+  })
   for (const calls of [0, 1]) {
     await proxier.sync()
     for (const told of [setServices, setCounts, onSuccess]) expect(told).toHaveBeenCalledTimes(calls)

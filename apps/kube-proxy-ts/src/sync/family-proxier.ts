@@ -7,7 +7,7 @@
 // endpoint was removed.
 
 import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
-import { wallMs } from '@kubewire/daemon-kit/internal'
+import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import {
   type BuiltRuleset,
   countRules,
@@ -19,15 +19,15 @@ import {
 } from '@kubewire/iptables-gen'
 import {
   createUdpFlowTracker,
-  newProblems,
-  servesNodePorts,
+  findNewProblems,
+  nodePortAddressPredicate,
   type UdpFlowTracker,
 } from '@kubewire/iptables-gen/internal'
 import { deepEqual, type EndpointSlice, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
-import { countsOf, type HealthPorts } from '../health/health-ports.ts'
+import { type HealthPorts, localEndpointCountsOf } from '../health/health-ports.ts'
 import type { Conntrack } from '../kernel/conntrack.ts'
-import { localAddressTest } from '../kernel/interface-addresses.ts'
-import type { RuleBackend, WrittenRules } from '../kernel/rule-backend.ts'
+import { createLocalAddressPredicate } from '../kernel/interface-addresses.ts'
+import type { RuleBackend, WrittenRuleCounts } from '../kernel/rule-backend.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
 import { suggestFix } from '../report/suggest-fix.ts'
 import { createFlowCleaner } from './flow-cleaner.ts'
@@ -41,49 +41,49 @@ export interface FamilyProxierOptions {
   readonly isNftables?: boolean
   readonly conntrack: Conntrack
   /** Tracks which UDP flows are stale. The caller may pass one that knows the rules of a previous process. */
-  readonly flows?: UdpFlowTracker
-  readonly healthPorts: Pick<HealthPorts, 'setServices' | 'setCounts'>
+  readonly flowTracker?: UdpFlowTracker
+  readonly healthPorts: Pick<HealthPorts, 'setServices' | 'setLocalEndpointCounts'>
   readonly metrics: ProxyMetrics
   readonly clock: Clock
   readonly log: Log
   /** Returns the current Services and EndpointSlices. */
   readonly snapshot: () => ProxySnapshot
   /** Returns the rule generator's options for the node's current state. */
-  readonly options: () => ProxyOptions
-  readonly onSuccess: () => void
+  readonly getGeneratorOptions: () => ProxyOptions
+  readonly onSyncSuccess: () => void
 }
 
 /** The proxier of one IP family. Calls to `sync` must not overlap. */
 export interface FamilyProxier {
   /** Records a Service event, and returns whether a sync is needed. */
-  serviceChanged(service: Service, isDeleted: boolean): boolean
+  recordServiceChange(service: Service, isDeleted: boolean): boolean
   /** Records an EndpointSlice event, and returns whether a sync is needed. */
-  sliceChanged(slice: EndpointSlice, isDeleted: boolean): boolean
+  recordSliceChange(slice: EndpointSlice, isDeleted: boolean): boolean
   /** Reports whether any Service has a cluster IP of this family. */
   hasServices(): boolean
   /** Makes the next sync a full one, which reads the rules back from the kernel and regenerates every chain. */
-  forceFull(): void
+  forceFullSync(): void
   /** Updates the kernel's rules to match the cluster. Never rejects, and resolves to false on failure. */
   sync(): Promise<boolean>
   /** The background loop that deletes stale conntrack entries. A sync triggers it, but does not wait for it. */
-  readonly cleaner: Pick<SyncLoop, 'markDirty' | 'idle' | 'close'>
+  readonly flowCleaner: Pick<SyncLoop, 'markDirty' | 'idle' | 'close'>
 }
 
 const fullSyncPeriodMs = 3_600_000
 
 /** Creates a proxier whose first sync is a full one. */
 export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxier {
-  const { family, flows = createUdpFlowTracker(), metrics, clock, log } = options
+  const { family, flowTracker = createUdpFlowTracker(), metrics, clock, log } = options
   const ip_family = family === 4 ? 'IPv4' : 'IPv6'
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
   // The `last-change-trigger-time` annotations of changed EndpointSlices, for the network programming latency metric.
-  // `clock` is monotonic, so its difference from `wallMs` is how far the system time has been adjusted.
-  const triggerTimes = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
+  // `clock` is monotonic, so its difference from `wallClockMs` is how far the system time has been adjusted.
+  const triggerTimes = createTriggerTimes(clock.nowMs(), () => wallClockMs(clock) - clock.nowMs())
   // The keys of the Services that have a cluster IP of this family.
-  const familyServices = new Set<string>()
+  const familyServiceKeys = new Set<string>()
   const builder = createRulesetBuilder()
-  // False before the first sync, after a failed one and after `forceFull`.
+  // False before the first sync, after a failed one and after `forceFullSync`.
   let allowsPartialSync = false
   let lastFullSyncMs = 0
   // Resolves when the current or last `backend.apply` has ended. The conntrack cleanup waits for it, so that it judges
@@ -94,18 +94,20 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   let installedOptions: ProxyOptions | undefined
   // Returns a function that identifies stale UDP flows. The tracker needs a predicate that says whether an address
   // serves NodePorts. Before any rules are installed, no address does.
-  const staleFinder = () =>
-    flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
-  // The cleaner does not know that predicate, so it gets the tracker with `staleFinder` replaced by the one above.
-  const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
+  const createStaleFlowCheck = () =>
+    flowTracker.createStaleFlowCheck(
+      installedOptions ? nodePortAddressPredicate(installedOptions, createLocalAddressPredicate(family)) : () => false,
+    )
+  // The cleaner does not know that predicate, so it gets the tracker with `createStaleFlowCheck` replaced by the one above.
+  const flowCleaner = createFlowCleaner(options, { ...flowTracker, createStaleFlowCheck }, () => applySettled)
   // Records newly installed rules, and triggers the conntrack cleanup if they may have made UDP flows stale.
-  const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFull: boolean): void => {
+  const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFullSync: boolean): void => {
     const hasNewAddresses =
       installedOptions !== undefined &&
       !deepEqual(installedOptions.nodePortAddresses, generatorOptions.nodePortAddresses)
     installedOptions = generatorOptions
-    const mayHaveStaleFlows = flows.installed(built, isFull)
-    if (mayHaveStaleFlows || hasNewAddresses) cleaner.markDirty()
+    const mayHaveStaleFlows = flowTracker.recordInstalledRules(built, isFullSync)
+    if (mayHaveStaleFlows || hasNewAddresses) flowCleaner.markDirty()
   }
   // Returns the Services that changed or whose EndpointSlices changed, and clears the pending changes (`accept`). If
   // the sync fails, the next one is a full sync, so no change is lost.
@@ -117,62 +119,62 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     return { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }
   }
   return {
-    cleaner,
-    hasServices: () => familyServices.size > 0,
-    serviceChanged(service, isDeleted) {
-      if (!isDeleted && hasClusterIp(service, family)) familyServices.add(keyOf(service))
-      else familyServices.delete(keyOf(service))
+    flowCleaner,
+    hasServices: () => familyServiceKeys.size > 0,
+    recordServiceChange(service, isDeleted) {
+      if (!isDeleted && hasClusterIp(service, family)) familyServiceKeys.add(keyOf(service))
+      else familyServiceKeys.delete(keyOf(service))
       metrics.serviceChanges.inc()
       const isPending = services.update(service, isDeleted)
       metrics.serviceChangesPending.set(services.pending)
       return isPending
     },
-    sliceChanged(slice, isDeleted) {
+    recordSliceChange(slice, isDeleted) {
       // Ignore EndpointSlices of the other IP family.
       if (!slices.concerns(slice)) return false
       metrics.endpointChanges.inc()
       const isChanged = slices.update(slice, isDeleted)
       if (!isChanged) return false
-      triggerTimes.note(slice, isDeleted)
+      triggerTimes.record(slice, isDeleted)
       metrics.endpointChangesPending.inc()
       return true
     },
-    forceFull() {
+    forceFullSync() {
       allowsPartialSync = false
     },
     async sync() {
       const startMs = clock.nowMs()
       // Clusters with very many endpoints skip the periodic full sync.
       const isFullSyncDue = startMs - lastFullSyncMs >= fullSyncPeriodMs && !installed?.isLargeCluster
-      const isFull = !allowsPartialSync || isFullSyncDue
+      const isFullSync = !allowsPartialSync || isFullSyncDue
       const changed = takeChanges()
       try {
-        const generatorOptions = options.options()
+        const generatorOptions = options.getGeneratorOptions()
         // Lets the backend read the kernel's rules while the new ones are generated.
-        options.backend.prepare(isFull)
-        const buildScope = isFull ? { rewritesAll: true } : { changed }
+        options.backend.prefetchInstalledRules(isFullSync)
+        const buildScope = isFullSync ? { rewritesAll: true } : { changed }
         const built = builder.build(options.snapshot(), generatorOptions, buildScope)
-        // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
+        // Set this before awaiting, so that a `forceFullSync` during the apply is not overwritten.
         allowsPartialSync = true
-        const applying = options.backend.apply(built, generatorOptions, isFull)
+        const applying = options.backend.apply(built, generatorOptions, isFullSync)
         // A failure is ignored in this branch, because the `await` below handles it.
         applySettled = applying.then(
-          () => trackStaleFlows(built, generatorOptions, isFull),
+          () => trackStaleFlows(built, generatorOptions, isFullSync),
           () => {},
         )
-        const written = await applying
-        if (isFull) lastFullSyncMs = startMs
+        const writtenRuleCounts = await applying
+        if (isFullSync) lastFullSyncMs = startMs
         // Log the problems in Services and EndpointSlices that the previous ruleset did not have.
-        for (const { object, path, message, fallback } of newProblems(installed, built, isFull))
+        for (const { object, path, message, fallback } of findNewProblems(installed, built, isFullSync))
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
         installed = built
-        recordSuccess({ built, isFull, startMs, written, ip_family }, options)
+        recordSuccess({ built, isFullSync, startMs, writtenRuleCounts, ip_family }, options)
         for (const ms of triggerTimes.take())
-          metrics.programmingSeconds.observe({ ip_family }, Math.max(0, wallMs(clock) - ms) / 1000)
+          metrics.networkProgrammingSeconds.observe({ ip_family }, Math.max(0, wallClockMs(clock) - ms) / 1000)
         await updateHealthPorts(built, options)
         return true
       } catch (error) {
-        recordFailure(error, isFull, ip_family, options)
+        recordFailure(error, isFullSync, ip_family, options)
         allowsPartialSync = false
         return false
       } finally {
@@ -187,28 +189,28 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
 function recordSuccess(
   result: {
     readonly built: BuiltRuleset
-    readonly isFull: boolean
+    readonly isFullSync: boolean
     readonly startMs: number
-    readonly written: WrittenRules | undefined
+    readonly writtenRuleCounts: WrittenRuleCounts | undefined
     readonly ip_family: string
   },
-  { metrics, clock, onSuccess }: FamilyProxierOptions,
+  { metrics, clock, onSyncSuccess }: FamilyProxierOptions,
 ): void {
-  const { built, isFull, startMs, written, ip_family } = result
+  const { built, isFullSync, startMs, writtenRuleCounts, ip_family } = result
   const { tables } = built.ruleset
   // Only the iptables backend reports how many rules it wrote.
-  if (written !== undefined)
+  if (writtenRuleCounts !== undefined)
     for (const table of ['filter', 'nat'] as const) {
       metrics.rulesTotal.set({ table, ip_family }, countRules(tables[table]))
-      metrics.rulesLast.set({ table, ip_family }, written[table] ?? 0)
+      metrics.rulesLastSync.set({ table, ip_family }, writtenRuleCounts[table] ?? 0)
     }
   metrics.noLocalEndpoints.set({ traffic_policy: 'internal', ip_family }, built.noLocalEndpoints.internal)
   metrics.noLocalEndpoints.set({ traffic_policy: 'external', ip_family }, built.noLocalEndpoints.external)
   const seconds = (clock.nowMs() - startMs) / 1000
-  const histogram = isFull ? metrics.fullSyncSeconds : metrics.partialSyncSeconds
+  const histogram = isFullSync ? metrics.fullSyncSeconds : metrics.partialSyncSeconds
   histogram.observe({ ip_family }, seconds)
-  metrics.lastSync.set({ ip_family }, wallMs(clock) / 1000)
-  onSuccess()
+  metrics.lastSyncTimestamp.set({ ip_family }, wallClockMs(clock) / 1000)
+  onSyncSuccess()
 }
 
 function hasClusterIp({ spec }: Service, family: IpFamily): boolean {
@@ -216,11 +218,11 @@ function hasClusterIp({ spec }: Service, family: IpFamily): boolean {
   return isOfFamily(spec?.clusterIP) || (spec?.clusterIPs ?? []).some(isOfFamily)
 }
 
-function recordFailure(error: unknown, isFull: boolean, ip_family: string, options: FamilyProxierOptions): void {
+function recordFailure(error: unknown, isFullSync: boolean, ip_family: string, options: FamilyProxierOptions): void {
   const { metrics, log, isNftables } = options
   if (isNftables) metrics.nftSyncFailures.inc({ ip_family })
   else metrics.restoreFailures.inc({ ip_family })
-  if (!isNftables && !isFull) metrics.partialRestoreFailures.inc({ ip_family })
+  if (!isNftables && !isFullSync) metrics.partialRestoreFailures.inc({ ip_family })
   log.error(`Failed to sync ${isNftables ? 'nftables' : 'iptables'} rules; will retry`, {
     family: ip_family,
     err: messageOf(error),
@@ -230,7 +232,7 @@ function recordFailure(error: unknown, isFull: boolean, ip_family: string, optio
 
 async function updateHealthPorts(built: BuiltRuleset, { healthPorts }: FamilyProxierOptions): Promise<void> {
   await healthPorts.setServices(built.healthChecks)
-  healthPorts.setCounts(countsOf(built.healthChecks))
+  healthPorts.setLocalEndpointCounts(localEndpointCountsOf(built.healthChecks))
 }
 
 function messageOf(error: unknown): string {

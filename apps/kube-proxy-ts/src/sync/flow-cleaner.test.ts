@@ -17,7 +17,7 @@ it('keeps a flow whose endpoint returned during the listing, and repeats until t
   const finish = vi.fn(() => [...table].map(({ name }) => name))
   const finderFor = (names) => (flow) => (names.includes(flow.name) ? undefined : 'shop/dns')
   const [clock, metrics] = [fakeClock(), createProxyMetrics(['IPv4'])]
-  const tracker = { beginCleanUp: () => finish, staleFinder: () => finderFor(live) }
+  const tracker = { beginCleanUp: () => finish, createStaleFlowCheck: () => finderFor(live) }
   const cleaner = createFlowCleaner(
     { family: 4, conntrack, metrics, clock, log: { info() {} } },
     tracker,

@@ -21,12 +21,14 @@ interface FlowCleanerOptions {
  *
  * @param tracker - knows the UDP destinations (Service addresses and ports) of the installed rules, and remembers the
  * removed ones, so that their flows can still be recognized as stale
- * @param waitForCurrentSync - must resolve once any rule sync in progress has finished, so that `tracker` knows every
+ * @param waitForCurrentSync - must resolve once any rule sync in progress has finished, so that `flowTracker` knows every
  * rule that the kernel may have
  */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
-  tracker: Pick<UdpFlowTracker, 'beginCleanUp'> & { staleFinder(): ReturnType<UdpFlowTracker['staleFinder']> },
+  flowTracker: Pick<UdpFlowTracker, 'beginCleanUp'> & {
+    createStaleFlowCheck(): ReturnType<UdpFlowTracker['createStaleFlowCheck']>
+  },
   waitForCurrentSync: () => Promise<unknown>,
 ): SyncLoop {
   const ip_family = `IPv${family}`
@@ -35,26 +37,26 @@ export function createFlowCleaner(
     retriesOnChange: true,
     // `beginCleanUp` returns a function that makes the tracker forget the destinations removed so far. `apply` calls it
     // once all stale flows are deleted.
-    snapshot: () => tracker.beginCleanUp(),
+    snapshot: () => flowTracker.beginCleanUp(),
     async plan(forgetRemovedDestinations) {
       await waitForCurrentSync()
       // The finder returns the name of the Service port for a stale flow, and `undefined` for any other.
-      const servicePortBeforeListing = tracker.staleFinder()
-      const listed = await conntrack.list(family, (flow) => servicePortBeforeListing(flow) !== undefined)
+      const stalePortBeforeListing = flowTracker.createStaleFlowCheck()
+      const listed = await conntrack.list(family, (flow) => stalePortBeforeListing(flow) !== undefined)
       // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.
       await waitForCurrentSync()
-      const servicePortOf = tracker.staleFinder()
+      const staleServicePortOf = flowTracker.createStaleFlowCheck()
       return {
-        stale: listed.filter((flow) => servicePortOf(flow) !== undefined),
-        servicePortOf,
+        stale: listed.filter((flow) => staleServicePortOf(flow) !== undefined),
+        servicePortOf: staleServicePortOf,
         forgetRemovedDestinations,
       }
     },
-    async apply({ stale, servicePortOf, forgetRemovedDestinations }) {
+    async apply({ stale, servicePortOf: staleServicePortOf, forgetRemovedDestinations }) {
       const deleted = await conntrack.remove(family, stale)
       const entries = deleted.reduce((sum, { count }) => sum + count, 0)
-      const servicePorts = new Set(deleted.map(servicePortOf)).size
-      metrics.conntrackDeleted.inc({ ip_family }, entries)
+      const servicePorts = new Set(deleted.map(staleServicePortOf)).size
+      metrics.conntrackEntriesDeleted.inc({ ip_family }, entries)
       if (entries > 0) log.info('Deleted stale UDP conntrack entries', { family: ip_family, entries, servicePorts })
       // `remove` may limit its work per call, so run again if it left some flows.
       if (deleted.length < stale.length) loop.markDirty()

@@ -2,7 +2,7 @@
 // after the new rules are installed. Remaining old rules may match packets before the new ones do, so a failed removal
 // is retried and counted in a metric.
 
-import { failedRemoval, type Leftover, mayBeActive } from '../kernel/cleanup-table.ts'
+import { type CleanupFailure, mayLeaveActiveRules, toCleanupFailures } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyContext } from '../proxy-context.ts'
 
@@ -11,7 +11,7 @@ export interface LeftoverRemoval {
   /** Starts the removal, and resolves when the first attempt has ended. Later calls return the same promise. */
   start(): Promise<void>
   /** Resolves when no old rule can match a packet any more. Retries continue while chains without jumps remain. */
-  readonly done: Promise<void>
+  readonly oldRulesInactive: Promise<void>
 }
 
 const activeMessage = 'Failed to remove the leftovers of another proxy mode; retrying'
@@ -23,40 +23,40 @@ const unreferencedMessage =
  * previous one. The metric counts each logged failure, and also repeated ones while old rules may still match packets.
  */
 export function createLeftoverRemoval(
-  remove: () => Promise<readonly Leftover[]>,
+  remove: () => Promise<readonly CleanupFailure[]>,
   { options: { configuration, log, shutdown }, clock, metrics }: ProxyContext,
 ): LeftoverRemoval {
   let firstAttempt: Promise<void> | undefined
-  let onDone = (): void => {}
-  const done = new Promise<void>((resolve) => {
-    onDone = resolve
+  let onOldRulesInactive = (): void => {}
+  const oldRulesInactive = new Promise<void>((resolve) => {
+    onOldRulesInactive = resolve
   })
   let loggedError = ''
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
-    const leftovers = await remove().catch(failedRemoval)
-    const isActive = mayBeActive(leftovers)
-    if (!isActive) onDone()
+    const leftovers = await remove().catch(toCleanupFailures)
+    const isActive = mayLeaveActiveRules(leftovers)
+    if (!isActive) onOldRulesInactive()
     if (leftovers.length === 0) return
     const err = [...new Set(leftovers.map(({ reason }) => reason))].join('; ')
     const isNewError = err !== loggedError
-    if (isActive || isNewError) metrics.leftoverFailures.inc()
+    if (isActive || isNewError) metrics.leftoverRemovalFailures.inc()
     if (isNewError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
     loggedError = err
     void clock.sleep(configuration.syncPeriodMs, shutdown.signal).then(attempt)
   }
-  return { done, start: () => (firstAttempt ??= attempt()) }
+  return { oldRulesInactive, start: () => (firstAttempt ??= attempt()) }
 }
 
 /**
  * Wraps the iptables or nftables backend, so that its first successful `apply` of the new rules starts the removal and
  * waits for the first attempt. The proxy therefore does not report a sync before it has tried to remove the old rules.
  */
-export function removingAfterApply(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
+export function withLeftoverRemoval(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
   return {
     ...backend,
-    async apply(built, options, isFull) {
-      const written = await backend.apply(built, options, isFull)
+    async apply(built, options, isFullSync) {
+      const written = await backend.apply(built, options, isFullSync)
       await removal.start()
       return written
     },

@@ -1,6 +1,6 @@
 import { fakeClock } from '@kubewire/daemon-kit'
 import { describe, expect, it } from 'vitest'
-import { createRunner } from './runner.ts'
+import { createSyncRunner } from './runner.ts'
 
 const limits = { minIntervalMs: 1000, retryMs: 5000, maxIntervalMs: 60_000 }
 
@@ -13,7 +13,7 @@ function bench() {
     if (state.takesMs > 0) await clock.sleep(state.takesMs)
     return state.isOk
   }
-  return { clock, runs, state, runner: createRunner(run, limits, clock) }
+  return { clock, runs, state, runner: createSyncRunner(run, limits, clock) }
 }
 
 describe('the runner', () => {

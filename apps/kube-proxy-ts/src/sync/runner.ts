@@ -6,7 +6,7 @@ import type { Clock } from '@kubewire/daemon-kit'
 import { createSyncLoop } from '@kubewire/daemon-kit'
 
 /** The intervals between runs, in milliseconds. */
-export interface RunnerLimits {
+export interface RunnerIntervals {
   readonly minIntervalMs: number
   readonly retryMs: number
   readonly maxIntervalMs: number
@@ -21,10 +21,10 @@ export interface SyncRunner {
 }
 
 /** Starts the loop. `run` must resolve to whether it succeeded, and must not reject. */
-export function createRunner(run: () => Promise<boolean>, limits: RunnerLimits, clock: Clock): SyncRunner {
-  const retryMs = Math.min(limits.retryMs, limits.maxIntervalMs)
+export function createSyncRunner(run: () => Promise<boolean>, intervals: RunnerIntervals, clock: Clock): SyncRunner {
+  const retryMs = Math.min(intervals.retryMs, intervals.maxIntervalMs)
   const loop = createSyncLoop({
-    ...limits,
+    ...intervals,
     retryMs,
     // Retry at a fixed interval instead of backing off.
     maxRetryMs: retryMs,

@@ -11,10 +11,10 @@ const at = (name: string, stamp: string) => {
 describe('trigger times', () => {
   it('are returned once, without those from before the start or of deleted slices', () => {
     const times = createTriggerTimes(Date.parse('2026-01-01T00:00:00Z'))
-    times.note(at('a', '2026-01-01T00:00:05Z'), false)
-    times.note(at('b', '2025-12-31T23:00:00Z'), false)
-    times.note(at('c', '2026-01-01T00:00:07Z'), false)
-    times.note(at('c', ''), true)
+    times.record(at('a', '2026-01-01T00:00:05Z'), false)
+    times.record(at('b', '2025-12-31T23:00:00Z'), false)
+    times.record(at('c', '2026-01-01T00:00:07Z'), false)
+    times.record(at('c', ''), true)
     expect(times.take()).toEqual([Date.parse('2026-01-01T00:00:05Z')])
     expect(times.take()).toEqual([])
   })

@@ -5,12 +5,12 @@
 
 import { type EndpointSlice, serviceNameLabel } from '@kubewire/kube-model'
 
-const annotation = 'endpoints.kubernetes.io/last-change-trigger-time'
+const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 /** Trigger times collected since the last sync. */
 export interface TriggerTimes {
   /** Records the trigger time of a changed slice. A deleted slice discards all recorded times of its Service. */
-  note(slice: EndpointSlice, isDeleted: boolean): void
+  record(slice: EndpointSlice, isDeleted: boolean): void
   /** Returns the recorded times in milliseconds since the epoch, and clears them. */
   take(): readonly number[]
 }
@@ -23,13 +23,13 @@ export interface TriggerTimes {
 export function createTriggerTimes(startMs: number, clockAdjustmentMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()
   return {
-    note(slice, isDeleted) {
+    record(slice, isDeleted) {
       const key = `${slice.metadata?.namespace}/${slice.metadata?.labels?.[serviceNameLabel]}`
       if (isDeleted) {
         times.delete(key)
         return
       }
-      const ms = Date.parse(slice.metadata?.annotations?.[annotation] ?? '')
+      const ms = Date.parse(slice.metadata?.annotations?.[triggerTimeAnnotation] ?? '')
       if (Number.isNaN(ms) || ms <= startMs + clockAdjustmentMs()) return
       times.set(key, [...(times.get(key) ?? []), ms])
     },

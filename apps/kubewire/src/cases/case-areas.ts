@@ -27,7 +27,7 @@ export interface CaseArea {
   >
   /**
    * Runs the file's assertions, and returns the results ("probes"). A result need not correspond to one assertion:
-   * assertions that need a running daemon may share one `skipped` result, and the ingress area adds checks of its own.
+   * assertions that need a running daemon may share one `skippedResult` result, and the ingress area adds checks of its own.
    *
    * Only the `connections` area uses the optional arguments. For the other areas, the caller has already merged them
    * into `file`.
@@ -72,7 +72,7 @@ async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
   const skippedProbes: ProbeResult[] = []
   for (const [index, step] of (data.steps ?? []).entries())
     if (hasContent([step.restoreContains, step.restoreLacks]))
-      skippedProbes.push(skipped(`steps[${index}] restoreContains and restoreLacks`, 'need a running kube-proxy'))
+      skippedProbes.push(skippedResult(`steps[${index}] restoreContains and restoreLacks`, 'need a running kube-proxy'))
   // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
   const inMemoryDriver = createLibraryDriver(configureCase)
   return [...(await runProxyCase(inMemoryDriver, data)), ...skippedProbes]
@@ -98,14 +98,14 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   // `admission` is either a list of objects to validate, which runs here, or a mapping that tests a running webhook
   // server, which is skipped.
   const skippedProbes = isMapping(admission)
-    ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
+    ? [skippedResult('admission', 'needs the webhook server; a list of objects does not')]
     : []
   // Simulate the requests against the Lua routing table, instead of one server block per host.
   const dynamicRouting = 'data'
   return [...runIngressCase(file, await makeKeyPairs(certificates), dynamicRouting), ...skippedProbes]
 }
 
-const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })
+const skippedResult = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })
 
 // Creates a key pair for each certificate that the scenario declares. Self-signed certificates are enough, because the
 // simulation does not verify the issuer.

@@ -37,28 +37,29 @@ export async function runConnections(
     const { verdict, cause, backend } = connection.expect
     const request = { ...requestOf(connection), credentials: connection.credentials }
     const diagnosis = await explain(source, request, options)
-    const foundCause = diagnosis.cause?.object && printRef(diagnosis.cause.object)
+    const actualCause = diagnosis.cause?.object && printRef(diagnosis.cause.object)
     const hasPassed =
       (verdict === undefined || diagnosis.verdict === verdict) &&
-      (cause === undefined || foundCause === cause) &&
+      (cause === undefined || actualCause === cause) &&
       (backend === undefined || routedServices(diagnosis).includes(backend))
     const expected = [verdict, backend, cause && `because of ${cause}`].filter(Boolean).join(' ')
-    results.push(resultOf(`connections[${index}]`, request, { hasPassed, expected, found: printDiagnosis(diagnosis) }))
+    results.push(resultOf(`connections[${index}]`, request, { hasPassed, expected, actual: printDiagnosis(diagnosis) }))
   }
   for (const [index, request] of requireLogin.map(requestOf).entries()) {
-    const { login, diagnosis } = explainAuth(source, request, options)
+    const { authentication, diagnosis } = explainAuth(source, request, options)
     // The verdict is about the whole path. Without the prefix, "expected a login, found" followed by an `unknown`
     // verdict would hide that the login is known to be absent.
-    const foundPrefix = login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
-    const found = foundPrefix + printDiagnosis(diagnosis)
-    const hasPassed = login === 'required'
-    results.push(resultOf(`requireLogin[${index}]`, request, { hasPassed, expected: 'a login', found }))
+    const actualPrefix =
+      authentication === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
+    const actual = actualPrefix + printDiagnosis(diagnosis)
+    const hasPassed = authentication === 'required'
+    results.push(resultOf(`requireLogin[${index}]`, request, { hasPassed, expected: 'a login', actual }))
   }
   for (const [index, request] of isolated.map(requestOf).entries()) {
     const diagnosis = explainAnyPath(source, request, options)
-    const found = printDiagnosis(diagnosis)
+    const actual = printDiagnosis(diagnosis)
     const hasPassed = diagnosis.verdict === 'fails'
-    results.push(resultOf(`isolated[${index}]`, request, { hasPassed, expected: 'no way', found }))
+    results.push(resultOf(`isolated[${index}]`, request, { hasPassed, expected: 'no way', actual }))
   }
   return results
 }
@@ -74,14 +75,18 @@ function requestOf({
 }
 
 /** Whether an assertion passed, and the two parts of its failure message. */
-interface Check {
+interface AssertionOutcome {
   readonly hasPassed: boolean
   readonly expected: string
-  readonly found: string
+  readonly actual: string
 }
 
-function resultOf(name: string, { from, to }: Question, { hasPassed, expected, found }: Check): ProbeResult {
+function resultOf(
+  name: string,
+  { from, to }: Question,
+  { hasPassed, expected, actual }: AssertionOutcome,
+): ProbeResult {
   const probe = `${name} ${from || 'outside'} → ${to}`
   if (hasPassed) return { probe, outcome: 'passed' }
-  return { probe, outcome: 'failed', detail: `expected ${expected}, found ${found.trimEnd()}` }
+  return { probe, outcome: 'failed', detail: `expected ${expected}, found ${actual.trimEnd()}` }
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { readCase } from './read-case.ts'
+import { parseCase } from './read-case.ts'
 
 const read = (text: string): string => {
-  const result = readCase('a.yaml', text)
-  return 'errors' in result ? result.errors.join('\n') : `${result.area.name} ${result.manifests.join()}`.trim()
+  const result = parseCase('a.yaml', text)
+  return 'errors' in result ? result.errors.join('\n') : `${result.area.name} ${result.manifestPaths.join()}`.trim()
 }
 
 describe('a scenario file is', () => {
@@ -95,7 +95,7 @@ it.each([
   ],
   [flow('{ip: a, kind: Pod}', "'80'"), flow('{ip: a, kind: pod}', 80)],
 ])('reads the spelling of an earlier release: %s', (stored, usual) => {
-  expect(readCase('a.yaml', stored)).toEqual({ ...readCase('a.yaml', usual), errors: undefined })
+  expect(parseCase('a.yaml', stored)).toEqual({ ...parseCase('a.yaml', usual), errors: undefined })
 })
 
 it.each([

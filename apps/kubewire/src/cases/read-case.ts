@@ -9,14 +9,14 @@ import { decodeValue, isMapping, printSchemaError } from '@kubewire/manifests/in
 import { type CaseArea, caseAreas } from './case-areas.ts'
 
 /** A valid scenario file whose manifests have not been read yet. */
-export interface ReadableCase {
+export interface ParsedCase {
   /** The scenario's path, name and remaining keys. Its `suite` is the directory that contains it. */
   readonly file: CaseFile
   readonly area: CaseArea
   /** The files and directories that contain the cluster's initial objects, as written in the scenario. */
-  readonly manifests: readonly string[]
+  readonly manifestPaths: readonly string[]
   /** An alternative to `manifests`: an environment (a named set of manifests) of the nearest kubewire.yaml. */
-  readonly environment?: string | undefined
+  readonly environmentName?: string | undefined
 }
 
 /** The validation errors of a file. Each message starts with `path:line`. */
@@ -25,26 +25,26 @@ export interface CaseErrors {
 }
 
 /** Parses the text of one scenario file. All schema errors are returned together, in line order. */
-export function readCase(path: string, text: string): ReadableCase | CaseErrors {
+export function parseCase(path: string, text: string): ParsedCase | CaseErrors {
   const parsed = parseYaml(text)
   if ('error' in parsed) return { errors: [`${path}:${parsed.line}: expected YAML: ${parsed.error}`] }
   const { value } = parsed
   if (!isMapping(value)) return { errors: [`${path}:1: expected a mapping of keys`] }
   const area = caseAreas.find(({ matches }) => matches(withCluster(value)))
-  if (area === undefined) return { errors: [`${path}:1: ${expectedKeysMessage}, found ${keysOf(value)}`] }
+  if (area === undefined) return { errors: [`${path}:1: ${expectedKeysMessage}, found ${printFirstKeys(value)}`] }
   const decoded = decodeValue(area.schema, value)
-  // `misfits` are the schema violations. The `path` of each is a list of keys within the YAML document.
-  if ('misfits' in decoded)
+  // `errors` are the schema violations. The `path` of each is a list of keys within the YAML document.
+  if ('errors' in decoded)
     return {
-      errors: decoded.misfits
+      errors: decoded.errors
         .toSorted((a, b) => parsed.lineOf(a.path) - parsed.lineOf(b.path))
         .map((error) => printSchemaError(path, parsed, error)),
     }
-  const { manifests = [], environment, ...data } = decoded.value
-  if (environment !== undefined && manifests.length > 0)
+  const { manifests: manifestPaths = [], environment: environmentName, ...data } = decoded.value
+  if (environmentName !== undefined && manifestPaths.length > 0)
     return { errors: [`${path}:${parsed.lineOf(['environment'])}: expected manifests or an environment, found both`] }
   const file = { path, suite: dirname(path), name: basename(path).replace(/\.ya?ml$/, ''), data }
-  return { file, area, manifests, environment }
+  return { file, area, manifestPaths, environmentName }
 }
 
 const expectedKeysMessage =
@@ -57,6 +57,6 @@ function withCluster(data: { readonly [key: string]: unknown }): CaseFile['data'
 }
 
 /** Lists the first few keys, for an error message. */
-function keysOf(data: object): string {
+function printFirstKeys(data: object): string {
   return Object.keys(data).slice(0, 8).join(', ') || 'none'
 }

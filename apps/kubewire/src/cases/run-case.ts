@@ -6,38 +6,38 @@
 
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
-import type { CaseResult } from '@kubewire/analysis/internal'
-import { describeSkipped, fillCluster, isReadKind, isUnreadable } from '@kubewire/analysis/internal'
-import { chooseEnvironment, configAbove, type Environment, isMapping } from '@kubewire/manifests/internal'
+import type { ScenarioFileResult } from '@kubewire/analysis/internal'
+import { buildScenarioCluster, describeSkipped, isAnalysedKind, isUnreadableInput } from '@kubewire/analysis/internal'
+import { chooseEnvironment, type Environment, isMapping, readNearestConfig } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import { readFiles } from '../input/read-input.ts'
 import type { Output } from '../output/output.ts'
-import { noteLines } from '../output/output.ts'
-import type { ReadableCase } from './read-case.ts'
+import { writeStderrLines } from '../output/output.ts'
+import type { ParsedCase } from './read-case.ts'
 
 /**
  * Runs a scenario. An unexpected error while evaluating it, or a scenario without assertions, gives one failed probe.
  *
  * @throws InputError when one of its manifests cannot be read, or an assertion is malformed
  */
-export async function runCase(scenario: ReadableCase, output: Output): Promise<CaseResult> {
-  const { file, area, manifests } = scenario
-  const environment = environmentOf(scenario)
+export async function runCase(scenario: ParsedCase, output: Output): Promise<ScenarioFileResult> {
+  const { file, area, manifestPaths } = scenario
+  const environment = findEnvironment(scenario)
   const startMs = performance.now()
   const { about } = file.data
-  const paths = manifests.map((path) => (isAbsolute(path) ? path : join(dirname(file.path), path)))
+  const paths = manifestPaths.map((path) => (isAbsolute(path) ? path : join(dirname(file.path), path)))
   const input =
     paths.length === 0 && environment === undefined
       ? undefined
       : await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
-  noteLines(output, describeSkipped(input?.skipped ?? []))
-  const unreadable = input?.problems.find(isUnreadable)
+  writeStderrLines(output, describeSkipped(input?.skipped ?? []))
+  const unreadable = input?.problems.find(isUnreadableInput)
   if (unreadable !== undefined) {
     const { position, message } = unreadable
     const location = position === undefined ? file.path : `${position.file}:${position.line}`
     throw new InputError(`${location}: ${message}`)
   }
-  const resultOf = (probes: CaseResult['probes']): CaseResult => ({
+  const resultOf = (probes: ScenarioFileResult['probes']): ScenarioFileResult => ({
     path: file.path,
     ...(typeof about === 'string' ? { about } : {}),
     probes:
@@ -46,10 +46,13 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   })
   try {
     if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
-    // The DNS, proxy and ingress areas read only the file's data, so `fillCluster` adds the manifests' objects to that
-    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isReadKind` leaves out the
+    // The DNS, proxy and ingress areas read only the file's data, so `buildScenarioCluster` adds the manifests' objects to that
+    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isAnalysedKind` leaves out the
     // kinds that kubewire does not analyse, such as a Knative Service.
-    const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
+    const data = buildScenarioCluster(
+      withEnvironmentSettings(scenario, environment),
+      input?.objects.filter(isAnalysedKind) ?? [],
+    )
     return resultOf(await area.run({ ...file, data }))
   } catch (error) {
     if (error instanceof ArgumentError) throw new InputError(`${file.path}: ${error.message}`)
@@ -63,10 +66,10 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
  * Returns the environment of kubewire.yaml that the scenario names. A scenario that names none and has no objects of
  * its own gets the only environment of the nearest kubewire.yaml, if that file exists.
  */
-function environmentOf({ file, manifests, environment: name }: ReadableCase): Environment | undefined {
-  const hasOwnObjects = manifests.length > 0 || 'cluster' in file.data
+function findEnvironment({ file, manifestPaths, environmentName: name }: ParsedCase): Environment | undefined {
+  const hasOwnObjects = manifestPaths.length > 0 || 'cluster' in file.data
   if (name === undefined && hasOwnObjects) return undefined
-  const config = configAbove(dirname(file.path))
+  const config = readNearestConfig(dirname(file.path))
   if (config === undefined && name !== undefined)
     throw new InputError(`${file.path}: found no kubewire.yaml for the environment ${name}`)
   return config && chooseEnvironment(config, name)
@@ -76,10 +79,10 @@ function environmentOf({ file, manifests, environment: name }: ReadableCase): En
  * Returns the scenario's data with the environment's Pod CIDRs (proxy scenarios) or controller flags and ConfigMap
  * (ingress scenarios) added. The scenario's own settings take precedence.
  */
-function withSettings(
-  { file: { data }, area }: ReadableCase,
+function withEnvironmentSettings(
+  { file: { data }, area }: ParsedCase,
   environment: Environment | undefined,
-): ReadableCase['file']['data'] {
+): ParsedCase['file']['data'] {
   const { controller, networks } = environment ?? {}
   const scenarioMapping = (key: string): object => (isMapping(data[key]) ? data[key] : {})
   if (area.name === 'proxy' && networks?.pods)

@@ -60,7 +60,7 @@ function edited(from, files) {
 async function run(...words) {
   const texts = []
   const keep = (text) => texts.push(text)
-  return `${await runCli(words, { data: keep, note: keep })} ${texts.join('')}`
+  return `${await runCli(words, { writeStdout: keep, writeStderr: keep })} ${texts.join('')}`
 }
 
 async function accepted(base, files, from = base) {

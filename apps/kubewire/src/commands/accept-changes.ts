@@ -7,7 +7,7 @@
 
 import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
-import { describeChange, type EditedField, editedFields, sectionNames } from '@kubewire/analysis/internal'
+import { describeChange, diffSectionNames, type EditedField, findEditedFields } from '@kubewire/analysis/internal'
 import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
 import type { DiffSides } from '../input/diff-sides.ts'
 import { matchEntries } from '../input/entry-files.ts'
@@ -28,15 +28,15 @@ export interface FindingEntry {
  * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
  * not compared, the digest covers the edited fields of all environments.
  */
-export function entriesFor(
+export function buildAcceptedEntries(
   result: NetworkDiff,
-  { pairs, outsideChanges, accepted }: DiffSides,
+  { inputPairs, outsideChanges, acceptedFile }: DiffSides,
 ): readonly FindingEntry[] {
   // The revisions or directories that precede file names in the findings, such as `main:`.
-  const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
+  const prefixes = (acceptedFile?.sidePrefixes ?? []).toSorted((a, b) => b.length - a.length)
   const digestByEnvironment = new Map<string | undefined, string>()
-  for (const { before, after, environment } of pairs) {
-    const edits = editedFields(before, after)
+  for (const { before, after, environment } of inputPairs) {
+    const edits = findEditedFields(before, after)
     if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
   }
   const environmentDigests = [...digestByEnvironment].map(([name = '', digest]) => `${name},${digest}`).sort()
@@ -51,7 +51,7 @@ export function entriesFor(
     const change = withoutSidePrefixes(describeChange(finding), prefixes)
     return { section, ...(environment !== undefined && { environment }), change, digest }
   }
-  const compared = sectionNames.flatMap((section) =>
+  const compared = diffSectionNames.flatMap((section) =>
     result[section].map((finding) => ({ finding, entry: entryOf(section, finding) })),
   )
   const uncompared = (result.uncomparedChanges ?? []).map((finding) => ({
@@ -85,23 +85,27 @@ const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stri
 
 /**
  * Returns the result with its accepted findings marked. Only entries that the new side adds to the file can accept a
- * finding, so that an old entry cannot accept a later change. `unused` counts the added entries that match no finding.
+ * finding, so that an old entry cannot accept a later change. `unmatchedEntryCount` counts the added entries that match no finding.
  */
-export function withAccepted(
+export function markAcceptedFindings(
   result: NetworkDiff,
   sides: DiffSides,
-): { readonly result: NetworkDiff; readonly unused: number } {
-  const added = sides.accepted?.added ?? []
-  if (added.length === 0) return { result, unused: 0 }
-  const matched = matchEntries(entriesFor(result, sides), ({ entry }) => keyOfEntry(entry), added.map(keyOfEntry))
+): { readonly result: NetworkDiff; readonly unmatchedEntryCount: number } {
+  const added = sides.acceptedFile?.addedEntries ?? []
+  if (added.length === 0) return { result, unmatchedEntryCount: 0 }
+  const matched = matchEntries(
+    buildAcceptedEntries(result, sides),
+    ({ entry }) => keyOfEntry(entry),
+    added.map(keyOfEntry),
+  )
   const acceptedFindings = new Set([...matched].map(({ finding }) => finding))
-  const markedSections = sectionNames.map((section) => [
+  const markedSections = diffSectionNames.map((section) => [
     section,
     result[section].map((change) => (acceptedFindings.has(change) ? { ...change, isAccepted: true } : change)),
   ])
   return {
     result: { ...result, ...Object.fromEntries(markedSections), ...splitUncompared(result, acceptedFindings) },
-    unused: added.length - matched.size,
+    unmatchedEntryCount: added.length - matched.size,
   }
 }
 

@@ -23,6 +23,9 @@ it.each([
   ['proxy render -f DIR/map.json --config DIR/config.conf --proxy-mode-override nftables', 0, /table ip kube-proxy/],
 ])('%s', async (line, exitCode, output) => {
   const data = []
-  const code = await runCli(line.replaceAll('DIR', directory).split(' '), { data: (one) => data.push(one), note() {} })
+  const code = await runCli(line.replaceAll('DIR', directory).split(' '), {
+    writeStdout: (one) => data.push(one),
+    writeStderr() {},
+  })
   expect([code, data.join('')]).toEqual([exitCode, expect.stringMatching(output)])
 })

@@ -8,17 +8,17 @@ import {
   auditVersions,
   printIpvsAudit,
   printJson,
-  proxyConfigurationsIn,
-  proxyConfigurationsOf,
+  proxyConfigurationsInObjects,
+  proxyConfigurationsInText,
 } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { modeOverrideOf } from '../input/proxy-flags.ts'
-import { inputFlags, pathsOf, readInput } from '../input/read-input.ts'
-import { readText } from '../input/read-text.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { inputFlags, inputPathsOf, readInput } from '../input/read-input.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
 
 const flags = {
   ...inputFlags,
@@ -41,7 +41,7 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '-f FILE [flags]',
   flags,
-  run: async ({ values, given, output }) => {
+  run: async ({ values, explicitFlags, output }) => {
     const format = values.output
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
     const targetMode = modeOverrideOf(values) ?? 'nftables'
@@ -51,19 +51,21 @@ export const command: CliCommand = defineCommand({
     const configurationPaths = new Set(proxyConfigurations.map(({ object }) => object.name))
     const manifestValues = { ...values, filename: values.filename.filter((path) => !configurationPaths.has(path)) }
     const hasOnlyConfigurationFiles =
-      proxyConfigurations.length > 0 && pathsOf(manifestValues).length === 0 && !selectsCluster(manifestValues)
+      proxyConfigurations.length > 0 && inputPathsOf(manifestValues).length === 0 && !selectsCluster(manifestValues)
     const input = hasOnlyConfigurationFiles ? undefined : await readInput(manifestValues, output)
-    const options = ingressOptionsOf(values, given)
+    const options = ingressOptionsOf(values, explicitFlags)
     // The report has three parts: the ingress-nginx features in use, leaving IPVS mode, and the ingress-nginx version.
     const ingress = audit(input ?? [], options)
     const versions = input ? auditVersions(input, options, values['running-version']) : []
-    const ipvs = auditIpvs([...proxyConfigurations, ...proxyConfigurationsOf(input?.objects ?? [])], targetMode)
+    const ipvs = auditIpvs([...proxyConfigurations, ...proxyConfigurationsInObjects(input?.objects ?? [])], targetMode)
     if (hasOnlyConfigurationFiles && ipvs.entries.length === 0 && ipvs.problems.length === 0)
-      noteLines(output, ['the proxy mode is not ipvs'])
+      writeStderrLines(output, ['the proxy mode is not ipvs'])
 
     if (format === 'json') {
-      output.data(printJson([...ingress.entries, ...ipvs.entries, ...versions.flatMap(({ entries }) => entries)]))
-      noteLines(
+      output.writeStdout(
+        printJson([...ingress.entries, ...ipvs.entries, ...versions.flatMap(({ entries }) => entries)]),
+      )
+      writeStderrLines(
         output,
         ingress.notAudited.map((line) => `not audited: ${line}`),
       )
@@ -76,7 +78,7 @@ export const command: CliCommand = defineCommand({
         printIpvsAudit(ipvs.entries),
         ...versions.map(({ markdown }) => markdown.trimStart()),
       ]
-      output.data(parts.filter(Boolean).join('\n'))
+      output.writeStdout(parts.filter(Boolean).join('\n'))
     }
     return reportProblems(output, [...ingress.problems, ...ipvs.problems])
   },
@@ -89,15 +91,15 @@ export const command: CliCommand = defineCommand({
 async function readConfigurationFiles(
   paths: readonly string[],
   output: Output,
-): Promise<ReturnType<typeof proxyConfigurationsIn>> {
+): Promise<ReturnType<typeof proxyConfigurationsInText>> {
   // Look only at regular files. A pipe can be read only once, and is needed later for the manifests.
   const files = paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
-  const found = await Promise.all(
+  const configurationsByFile = await Promise.all(
     files.map(async (path) => {
-      const text = await readText(path, output)
+      const text = await readFileOrStdin(path, output)
       const isManifest = /^metadata:|"metadata":/m.test(text)
-      return isManifest ? [] : proxyConfigurationsIn(text, { kind: 'File', name: path })
+      return isManifest ? [] : proxyConfigurationsInText(text, { kind: 'File', name: path })
     }),
   )
-  return found.flat()
+  return configurationsByFile.flat()
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { comparisonReporter } from '../compare/compare-command.ts'
+import { createComparisonReporter } from '../compare/compare-command.ts'
 import { runCli } from '../run-cli.ts'
 
 /** FILE is a kube-proxy ConfigMap as on EKS. */
@@ -16,7 +16,10 @@ async function run(line) {
   )
   const printed = []
   const print = (text) => printed.push(text)
-  return [await runCli(line.replaceAll('FILE', file).split(' '), { data: print, note: print }), printed.join('')]
+  return [
+    await runCli(line.replaceAll('FILE', file).split(' '), { writeStdout: print, writeStderr: print }),
+    printed.join(''),
+  ]
 }
 
 it.each([
@@ -33,6 +36,6 @@ it.each([
   [{ setting: 'strict-validate-path-type' }, 1],
   [{}, 0],
 ])('exits with 1 only while a change needs a setting: %j', (change, code) => {
-  const report = comparisonReporter('json', { data() {}, note() {} })
+  const report = createComparisonReporter('json', { writeStdout() {}, writeStderr() {} })
   expect(report({ counts: { same: 1, different: 0, notCompared: 0 }, changes: [change] }, [])).toBe(code)
 })

@@ -16,11 +16,11 @@ import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { AcceptedFile } from '../input/accepted-file.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import type { DiffSides } from '../input/diff-sides.ts'
-import { dnsFlags, readCorefile } from '../input/dns-input.ts'
+import { dnsFlags, readCorefileFlag } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
-import { withAccepted } from './accept-changes.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { markAcceptedFindings } from './accept-changes.ts'
 import { compareSides, diffFlags } from './run-diff.ts'
 
 const flags = {
@@ -45,30 +45,31 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags], where each is a path, REVISION or REVISION:PATH',
   takesArguments: true,
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: async (invocation) => {
     // `values` has the value of every flag, and `given` has the names of those that the user set.
-    const { values, given, output } = invocation
-    const failOnFlag = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
-    const { format, sides, result: found } = await compareAll(invocation)
-    // Only the entries that NEW adds to the file of accepted changes can accept a finding. `unused` counts those that
+    const { values, explicitFlags, output } = invocation
+    const failOnFlag = explicitFlags.has('fail-on') ? parseFailOnSections(values['fail-on']) : undefined
+    const { format, sides, result: unmarkedResult } = await compareEnvironments(invocation)
+    // Only the entries that NEW adds to the file of accepted changes can accept a finding. `unmatchedEntryCount` counts those that
     // match none.
-    const { result, unused } = withAccepted(found, sides)
-    const failOn = failOnFlag ?? sides.settings?.failOn
-    output.data(printDiff(result, format, { failOn }))
+    const { result, unmatchedEntryCount } = markAcceptedFindings(unmarkedResult, sides)
+    const failOn = failOnFlag ?? sides.diffSettings?.failOn
+    output.writeStdout(printDiff(result, format, { failOn }))
     // Problems are errors in reading the input, not findings of the comparison.
     if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)
-    if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
-    if (sides.accepted && failing.length > 0) noteLines(output, howToAccept(sides.accepted, unused))
+    if (failOn !== undefined && failing.length > 0) output.writeStderr(`fails because of: ${failing.join(', ')}\n`)
+    if (sides.acceptedFile && failing.length > 0)
+      writeStderrLines(output, acceptHints(sides.acceptedFile, unmatchedEntryCount))
     if (failOn !== undefined && failing.includes('notCompared'))
-      noteLines(output, howToAllow(result.uncomparedValues ?? []))
-    return failing.length > 0 ? exitCode.findings : exitCode.fine
+      writeStderrLines(output, harmlessValuesHints(result.uncomparedValues ?? []))
+    return failing.length > 0 ? exitCode.findings : exitCode.ok
   },
 })
 
-interface Comparison {
+interface DiffRun {
   readonly format: 'text' | 'markdown' | 'json'
   readonly sides: DiffSides
   /** The findings of all environments, before accepted changes are marked. */
@@ -76,35 +77,35 @@ interface Comparison {
 }
 
 /** Runs the comparison of `kubewire diff` for the arguments `argv`, and returns the result instead of printing it. */
-export function compareWith(argv: readonly string[], output: Output): Promise<Comparison> {
-  const { values, given, args } = parseFlags(flags, argv, { dialect: 'pflag' })
-  return compareAll({ values, given, args, output })
+export function compareFromArgv(argv: readonly string[], output: Output): Promise<DiffRun> {
+  const { values, given: explicitFlags, args } = parseFlags(flags, argv, { dialect: 'pflag' })
+  return compareEnvironments({ values, explicitFlags, args, output })
 }
 
-async function compareAll(invocation: Invocation<typeof flags>): Promise<Comparison> {
-  const { values, given, output } = invocation
+async function compareEnvironments(invocation: Invocation<typeof flags>): Promise<DiffRun> {
+  const { values, explicitFlags, output } = invocation
   const proxy = await readProxySettings(values, output)
-  const corefile = await readCorefile(values, output)
-  const { format, changesIn, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
+  const corefile = await readCorefileFlag(values, output)
+  const { format, collectChanges, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
     invocation,
     (before, after, environmentValues) =>
       diff(before, after, {
-        ingress: ingressOptionsOf(environmentValues, given),
+        ingress: ingressOptionsOf(environmentValues, explicitFlags),
         proxy: { ...proxy, clusterCidrs: environmentValues['cluster-cidr'] },
         corefile,
       }),
   )
-  // `changesIn` concatenates one section of the results of all environments.
-  const lists = {
-    exposed: changesIn((result) => result.exposed),
-    lostProtections: changesIn((result) => result.lostProtections),
-    cut: changesIn((result) => result.cut),
-    opened: changesIn((result) => result.opened),
-    changes: changesIn((result) => result.changes),
+  // `collectChanges` concatenates one section of the results of all environments.
+  const sections = {
+    exposed: collectChanges((result) => result.exposed),
+    lostProtections: collectChanges((result) => result.lostProtections),
+    cut: collectChanges((result) => result.cut),
+    opened: collectChanges((result) => result.opened),
+    changes: collectChanges((result) => result.changes),
   }
   const result = {
-    hasChanges: rest.hasUncomparedChanges || Object.values(lists).some(({ length }) => length > 0),
-    ...lists,
+    hasChanges: rest.hasUncomparedChanges || Object.values(sections).some(({ length }) => length > 0),
+    ...sections,
     ...rest,
     ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
     ...(uncomparedValues.length > 0 && { uncomparedValues }),
@@ -112,14 +113,17 @@ async function compareAll(invocation: Invocation<typeof flags>): Promise<Compari
   return { format, sides, result }
 }
 
-/** Returns hints on how to accept the findings. `old` is an error if the old side's file cannot be read. */
-function howToAccept({ name, old }: AcceptedFile, unused: number): readonly string[] {
-  if (old instanceof InputError) return [`nothing is accepted until the old side's ${name} is repaired: ${old.message}`]
+/** Returns hints on how to accept the findings. `oldEntries` is an error if the old side's file cannot be read. */
+function acceptHints({ relativePath, oldEntries }: AcceptedFile, unmatchedEntryCount: number): readonly string[] {
+  if (oldEntries instanceof InputError)
+    return [`nothing is accepted until the old side's ${relativePath} is repaired: ${oldEntries.message}`]
   return [
-    ...(unused > 0
-      ? [`new entries of ${name} that match no finding: ${unused}; they were recorded for another change`]
+    ...(unmatchedEntryCount > 0
+      ? [
+          `new entries of ${relativePath} that match no finding: ${unmatchedEntryCount}; they were recorded for another change`,
+        ]
       : []),
-    `if the change is intended, run kubewire init --accept TARGET_BRANCH, and commit ${name}`,
+    `if the change is intended, run kubewire init --accept TARGET_BRANCH, and commit ${relativePath}`,
   ]
 }
 
@@ -129,7 +133,7 @@ const maxSuggestions = 10
  * Returns a hint on how to keep edits of uncompared Helm values from failing the diff. It lists their `paths`, such as
  * `image.tag`, as YAML items for `diff.harmlessValues` in kubewire.yaml.
  */
-function howToAllow(paths: readonly string[]): readonly string[] {
+function harmlessValuesHints(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []
   const quoteIfNeeded = (path: string): string => (/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path))
   return [
@@ -145,7 +149,7 @@ function howToAllow(paths: readonly string[]): readonly string[] {
  * Validates the section names of `--fail-on`. An empty list, as from an unset shell variable, is rejected because it
  * would let every change pass.
  */
-function sectionsNamed(names: readonly string[]): readonly string[] {
+function parseFailOnSections(names: readonly string[]): readonly string[] {
   if (names.length > 0 && names.every((name) => diffSections.some((known) => known === name))) return names
   throw new UsageError(`expected --fail-on with some of ${diffSections.join(',')}, found ${quoteFound(names.join())}`)
 }

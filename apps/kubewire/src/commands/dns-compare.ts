@@ -2,14 +2,14 @@
 // project's CoreDNS) would give for the same Kubernetes objects.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { compareDns, type DnsComparePorts } from '@kubewire/analysis/internal'
+import { compareDns, type DnsCompareIo } from '@kubewire/analysis/internal'
 import { type Ip, parseIp } from '@kubewire/kube-model'
 import { type CliCommand, defineCommand } from '../command.ts'
-import { comparisonFlags, comparisonReporter } from '../compare/compare-command.ts'
+import { comparisonFlags, createComparisonReporter } from '../compare/compare-command.ts'
 import { createDnsClient } from '../compare/dns-client.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
-import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
+import { dnsFlags, pluginFlags, readCorefileWithPlugins } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 
 const flags = {
@@ -27,25 +27,25 @@ export const command: CliCommand = defineCommand({
   usage: '--server ADDRESS (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, output }) => {
-    const report = comparisonReporter(values.output, output)
-    const server = serverOf(values.server)
+    const report = createComparisonReporter(values.output, output)
+    const server = parseServerFlag(values.server)
     if (values.rate < 1) throw new UsageError(`expected --rate of 1 or more, found ${values.rate}`)
     const input = await readInput(values, output)
-    const corefile = await corefileFor(input.snapshot, values, output)
+    const corefile = await readCorefileWithPlugins(input.snapshot, values, output)
     let isFirstRead = true
     // `compareDns` repeats the queries whose answers differ, and calls `read` before each round. The first call reuses
     // the input read above. Later calls read a live cluster again, because its objects may have changed, and suppress
     // the notes that reading prints.
-    const read: DnsComparePorts['read'] = async () => {
+    const read: DnsCompareIo['readInput'] = async () => {
       const readsAgain = !isFirstRead && selectsCluster(values)
       isFirstRead = false
-      return { input: readsAgain ? await readInput(values, { ...output, note: () => {} }) : input, corefile }
+      return { input: readsAgain ? await readInput(values, { ...output, writeStderr: () => {} }) : input, corefile }
     }
     const client = createDnsClient({ ...server, usesTcp: values.tcp, queriesPerSecond: values.rate })
     try {
-      const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
+      const progress = (text: string, isSlow?: boolean): void => output.showProgress?.(text, isSlow)
       return report(
-        await compareDns({ read, ask: client.ask, sleep, progress }, values['running-version']),
+        await compareDns({ readInput: read, sendQuery: client.sendQuery, sleep, progress }, values['running-version']),
         input.problems,
       )
     } finally {
@@ -55,7 +55,7 @@ export const command: CliCommand = defineCommand({
 })
 
 /** Parses `--server`. A hostname is rejected, because resolving it would send a query to another server. */
-function serverOf(text: string): { readonly ip: Ip; readonly port: number } {
+function parseServerFlag(text: string): { readonly ip: Ip; readonly port: number } {
   const bracketed = /^\[(.*)\](?::(\d+))?$/.exec(text)
   const ipv4WithPort = /^([^:]*):(\d+)$/.exec(text)
   const [, host = text, portText = '53'] = bracketed ?? ipv4WithPort ?? []

@@ -3,7 +3,7 @@
 import { diffDns } from '@kubewire/analysis'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { dnsFlags, pluginFlags, readCorefile, readPlugins } from '../input/dns-input.ts'
+import { dnsFlags, loadPlugins, pluginFlags, readCorefileFlag } from '../input/dns-input.ts'
 import { diffFlags, runDiff } from './run-diff.ts'
 
 const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as const
@@ -11,13 +11,13 @@ const flags = { ...diffFlags, ...clusterFlags, ...dnsFlags, ...pluginFlags } as 
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesArguments: true,
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: async (invocation) => {
     const { values, output } = invocation
 
-    const corefile = await readCorefile(values, output)
-    const plugins = await readPlugins(values)
+    const corefile = await readCorefileFlag(values, output)
+    const plugins = await loadPlugins(values)
     return runDiff(invocation, (before, after) => diffDns(before, after, corefile, plugins))
   },
 })

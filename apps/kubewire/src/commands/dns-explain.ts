@@ -6,9 +6,9 @@ import { typeNumber } from '@kubewire/dns-core'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { corefileFor, dnsFlags, pluginFlags } from '../input/dns-input.ts'
+import { dnsFlags, pluginFlags, readCorefileWithPlugins } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { noteLines, reportExplained } from '../output/output.ts'
+import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
 
 const flags = {
   ...inputFlags,
@@ -40,9 +40,9 @@ export const command: CliCommand = defineCommand({
       ...values,
       name,
       type,
-      corefile: await corefileFor(input.snapshot, values, output),
+      corefile: await readCorefileWithPlugins(input.snapshot, values, output),
     })
-    noteLines(output, notes)
-    return reportExplained(output, values.output, explanation, problems)
+    writeStderrLines(output, notes)
+    return reportTraceAndProblems(output, values.output, explanation, problems)
   },
 })

@@ -1,20 +1,20 @@
 // `kubewire dns render` prints the records of the cluster zones, except the reverse zones, in zone file format.
 
-import { forwardZones } from '@kubewire/analysis/internal'
+import { forwardLookupZones } from '@kubewire/analysis/internal'
 import { type DnsRecord, printZone } from '@kubewire/dns-core'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { dnsFlags, dnsInput, pluginFlags } from '../input/dns-input.ts'
+import { dnsFlags, pluginFlags, startDnsSimulation } from '../input/dns-input.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { reportWithoutFailing } from '../output/output.ts'
-import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
+import { printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 
 const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...dnsFlags,
   ...pluginFlags,
-  ...textOrJson,
+  ...textOrJsonFlags,
 } as const
 
 export const command: CliCommand = defineCommand({
@@ -23,10 +23,10 @@ export const command: CliCommand = defineCommand({
   run: async ({ values, output }) => {
     const input = await readInput(values, output)
     // `server` is an in-memory DNS server that holds the records of the input's objects.
-    const { server, problems } = await dnsInput(input.snapshot, values, output)
-    const zones = forwardZones(server)
+    const { server, problems } = await startDnsSimulation(input.snapshot, values, output)
+    const zones = forwardLookupZones(server)
     server.close()
-    output.data(
+    output.writeStdout(
       printTextOrJson(
         values.output,
         () => zones.map(printZone).join('\n'),

@@ -76,7 +76,7 @@ async function run(line, changes = {}) {
   write(changes)
   const texts = []
   const keep = (text) => texts.push(text)
-  return `${await runCli(line.split(' '), { data: keep, note: keep })} ${texts.join('')}`
+  return `${await runCli(line.split(' '), { writeStdout: keep, writeStderr: keep })} ${texts.join('')}`
 }
 
 describe.skipIf(!hasGit || !hasHelm)('a chart', () => {

@@ -3,25 +3,25 @@
 
 import { type Diagnosis, explain, type Input, printDiagnosis } from '@kubewire/analysis'
 import {
-  checkProbe,
+  assertSafeProbeRequest,
   describeSkipped,
-  isUnreadable,
+  isUnreadableInput,
+  parseConnectionTarget,
   planProbe,
-  printProbe,
-  printProbed,
+  printProbeDiagnosis,
+  printProbeScript,
   probe,
-  readTarget,
 } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
-import { dnsFlags, readCorefile } from '../input/dns-input.ts'
+import { dnsFlags, readCorefileFlag } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { type InputValues, inputFlags, manyObjects, pathsOf, readFiles } from '../input/read-input.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
-import { checkTextOrJson, printTextOrJson, textOrJson } from '../output/text-or-json.ts'
-import { commandRunner } from '../probe/run-command.ts'
+import { type InputValues, inputFlags, inputPathsOf, readFiles, slowAnalysisObjectCount } from '../input/read-input.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { checkTextOrJson, printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
+import { createCommandRunner } from '../probe/run-command.ts'
 import { scripts } from '../probe/scripts.ts'
 
 const flags = {
@@ -58,7 +58,7 @@ const flags = {
     ...clusterFlags.namespace,
     help: 'the namespace of names and objects that have none; default: that of the context',
   },
-  ...textOrJson,
+  ...textOrJsonFlags,
   corefile: dnsFlags.corefile,
   config: proxyFlags.config,
   'proxy-mode-override': proxyFlags['proxy-mode-override'],
@@ -70,30 +70,30 @@ export const command: CliCommand = defineCommand({
   takesArguments: true,
   flags,
   run: async (invocation) => {
-    // `values` has the value of every flag, and `given` has the names of those that the user set.
-    const { values, given, output } = invocation
-    const request = validatedRequest(invocation)
+    // `values` has the value of every flag, and `explicitFlags` has the names of those that the user set.
+    const { values, explicitFlags, output } = invocation
+    const request = parseRequest(invocation)
     // No label selector applies, because a connection can involve any object.
     const { input, namespace } = await readObjects({ ...values, selector: '' }, [request.from, request.to], output)
     // A progress message normally appears after a second. That of a slow step appears at once.
-    const isSlow = input.objects.length > manyObjects
-    output.progress?.('following the connection', isSlow)
+    const isSlow = input.objects.length > slowAnalysisObjectCount
+    output.showProgress?.('following the connection', isSlow)
     const namespacedRequest = { ...request, namespace }
     const options = {
       isComplete: values.complete,
-      ingress: ingressOptionsOf(values, given),
+      ingress: ingressOptionsOf(values, explicitFlags),
       // The simulated kube-proxy gets the `--config` file and the input's Pod CIDRs. Its other flags are left unset.
       proxy: await readProxySettings(
         { config: values.config, node: '', 'cluster-cidr': input.podCidrs ?? [], 'masquerade-all': false },
         output,
       ),
-      corefile: await readCorefile(values, output),
+      corefile: await readCorefileFlag(values, output),
     }
     const prediction = await explain(input, namespacedRequest, options)
     const style = { isVerbose: values.verbose }
     if (!values.probe) {
-      const printPrediction = (): string => printDiagnosis(prediction, style) + nextStep(prediction, input)
-      return report(invocation, input, prediction, printPrediction)
+      const printPrediction = (): string => printDiagnosis(prediction, style) + probeHint(prediction, input)
+      return reportDiagnosis(invocation, input, prediction, printPrediction)
     }
 
     const kubectlFlags = (['kubeconfig', 'context'] as const)
@@ -107,39 +107,39 @@ export const command: CliCommand = defineCommand({
       isInsecure: values.insecure,
     })
     if (values['dry-run']) {
-      const script = printProbe(plan)
-      output.data(
+      const script = printProbeScript(plan)
+      output.writeStdout(
         printTextOrJson(
           values.output,
           () => script,
           () => ({ script }),
         ),
       )
-      return exitCode.fine
+      return exitCode.ok
     }
     const isProbeSlow = true
-    output.progress?.('probing', isProbeSlow)
-    const probed = await probe(plan, prediction, commandRunner(performance.now()))
-    return report(invocation, input, probed, () => printProbed(probed, style))
+    output.showProgress?.('probing', isProbeSlow)
+    const probed = await probe(plan, prediction, createCommandRunner(performance.now()))
+    return reportDiagnosis(invocation, input, probed, () => printProbeDiagnosis(probed, style))
   },
 })
 
 /**
  * Returns the connection to explain. It is validated before any input is read, because reading a cluster takes time.
  */
-function validatedRequest({ values, given, args }: Invocation<typeof flags>) {
+function parseRequest({ values, explicitFlags, args }: Invocation<typeof flags>) {
   const to = args.at(-1)
   const method = args.at(-2) ?? 'GET'
   if (to === undefined || args.length > 2 || !/^[A-Za-z]+$/.test(method))
     throw new UsageError('expected [METHOD] URL, or HOST:PORT')
-  const credentials = given.has('credentials') ? values.credentials : undefined
+  const credentials = explicitFlags.has('credentials') ? values.credentials : undefined
   const request = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
   // Throws if the target is malformed.
-  readTarget(request)
+  parseConnectionTarget(request)
   if (values.probe) {
-    if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
+    if (inputPathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
     if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
-    checkProbe(request)
+    assertSafeProbeRequest(request)
     checkTextOrJson(values.output)
   } else {
     const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name])
@@ -152,24 +152,24 @@ function validatedRequest({ values, given, args }: Invocation<typeof flags>) {
  * Prints the diagnosis, as `text` or as JSON, and reports any input that could not be read. Returns a failing exit code
  * for such input, or unless the client reaches the target.
  */
-function report(
+function reportDiagnosis(
   { values, output }: Invocation<typeof flags>,
   input: Input,
   diagnosis: Diagnosis,
   text: () => string,
 ): ExitCode {
-  output.data(printTextOrJson(values.output, text, () => diagnosis))
+  output.writeStdout(printTextOrJson(values.output, text, () => diagnosis))
   // With `-v`, list everything that was skipped in the input, however long the list is.
-  if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
-  const code = reportProblems(output, input.problems.filter(isUnreadable))
-  return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
+  if (values.verbose) writeStderrLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
+  const code = reportProblems(output, input.problems.filter(isUnreadableInput))
+  return code === exitCode.ok && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
 }
 
 /**
  * Returns a hint to use `--probe` when the input is a live cluster and the objects show no failure. A real connection
  * can reveal what the objects cannot.
  */
-function nextStep({ verdict }: Diagnosis, { isCluster }: Input): string {
+function probeHint({ verdict }: Diagnosis, { isCluster }: Input): string {
   const showsNoFailure = verdict === 'reaches' || verdict === 'unknown'
   return isCluster && showsNoFailure ? 'next: add --probe to check this with real connections\n' : ''
 }
@@ -183,7 +183,7 @@ async function readObjects(
   clientAndTarget: readonly string[],
   output: Output,
 ): Promise<{ readonly input: Input; readonly namespace: string }> {
-  if (pathsOf(values).length > 0) {
+  if (inputPathsOf(values).length > 0) {
     if (selectsCluster(values)) throw new UsageError('expected files or a cluster, found both')
     return {
       input: await readFiles(values, output),
@@ -192,7 +192,7 @@ async function readObjects(
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // Notes about missing permissions are shown only with `-v`.
-  const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
+  const quiet = { ...output, writeStderr: output.isVerbose ? output.writeStderr : () => {} }
   // These namespaces are read one by one if the user may not list objects cluster-wide.
   const guesses = [values.namespace, ...clientAndTarget.flatMap(possibleNamespaces), 'kube-system']
   const fallbackNamespaces = guesses.filter(looksLikeNamespace)

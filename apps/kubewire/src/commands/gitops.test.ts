@@ -21,7 +21,10 @@ function repository(files, dir = mkdtempSync(join(scratch, 'repo-'))) {
 
 async function run(line) {
   const [data, notes] = [[], []]
-  const code = await runCli(line.split(' '), { data: (text) => data.push(text), note: (text) => notes.push(text) })
+  const code = await runCli(line.split(' '), {
+    writeStdout: (text) => data.push(text),
+    writeStderr: (text) => notes.push(text),
+  })
   return { code, data: data.join(''), notes: notes.join('') }
 }
 

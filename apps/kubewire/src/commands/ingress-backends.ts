@@ -6,20 +6,20 @@ import type { Backend, Model } from '@kubewire/nginx-gen'
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
-import { defineModelCommand } from './ingress-model-command.ts'
+import { defineIngressModelCommand } from './ingress-model-command.ts'
 
 /**
- * The command builds the ingress controller's `Model` (its routes and backends) from the input, and passes it to `text`
- * or `json`, depending on the output format. The optional NAME argument selects one backend.
+ * The command builds the ingress controller's `Model` (its routes and backends) from the input, and passes it to `printText`
+ * or `toJson`, depending on the output format. The optional NAME argument selects one backend.
  */
-export const command: CliCommand = defineModelCommand({
+export const command: CliCommand = defineIngressModelCommand({
   usage: '[NAME] -f FILE [flags]',
   takesArguments: true,
   flags: {},
-  text: (model, name) =>
+  printText: (model, name) =>
     printTable(
       ['name', 'service', 'balancing', 'canary', 'endpoints'],
-      backendsOf(model, name).map((backend) => [
+      selectBackends(model, name).map((backend) => [
         backend.name,
         backend.service === undefined ? '-' : `${backend.service.namespace}/${backend.service.name}:${backend.port}`,
         balancingOf(backend),
@@ -28,10 +28,10 @@ export const command: CliCommand = defineModelCommand({
       ]),
     ),
   emptyMessage: 'no backend',
-  json: backendsOf,
+  toJson: selectBackends,
 })
 
-function backendsOf({ backends }: Model, name: string | undefined): readonly Backend[] {
+function selectBackends({ backends }: Model, name: string | undefined): readonly Backend[] {
   const wanted = backends.filter((backend) => name === undefined || backend.name === name)
   if (wanted.length > 0 || name === undefined) return wanted
   throw new UsageError(

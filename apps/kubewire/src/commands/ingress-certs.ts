@@ -6,7 +6,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
-import { defineModelCommand } from './ingress-model-command.ts'
+import { defineIngressModelCommand } from './ingress-model-command.ts'
 
 interface CertificateRow {
   readonly host: string
@@ -20,14 +20,14 @@ interface CertificateRow {
   readonly issuer?: string
 }
 
-export const command: CliCommand = defineModelCommand({
+export const command: CliCommand = defineIngressModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesArguments: true,
   flags: {},
-  text: (model, host) =>
+  printText: (model, host) =>
     printTable(
       ['host', 'secret', 'valid until', 'issuer', 'names'],
-      certificatesOf(model, host).map((row) => [
+      buildCertificateRows(model, host).map((row) => [
         row.host,
         row.secret ?? 'default certificate',
         row.notAfter ?? '-',
@@ -36,14 +36,14 @@ export const command: CliCommand = defineModelCommand({
       ]),
     ),
   emptyMessage: 'no host has TLS',
-  json: certificatesOf,
+  toJson: buildCertificateRows,
 })
 
-function certificatesOf({ tls }: Model, wantedHost: string | undefined): readonly CertificateRow[] {
+function buildCertificateRows({ tls }: Model, wantedHost: string | undefined): readonly CertificateRow[] {
   const hosts = Object.keys(tls.hosts).filter((host) => wantedHost === undefined || host === wantedHost)
   if (wantedHost !== undefined && hosts.length === 0) {
-    const known = Object.keys(tls.hosts).sort().join(', ') || 'there are none'
-    throw new UsageError(`expected a host with TLS (${known}), found ${JSON.stringify(wantedHost)}`)
+    const tlsHostList = Object.keys(tls.hosts).sort().join(', ') || 'there are none'
+    throw new UsageError(`expected a host with TLS (${tlsHostList}), found ${JSON.stringify(wantedHost)}`)
   }
   return hosts.sort().map((host): CertificateRow => {
     const id = tls.hosts[host]

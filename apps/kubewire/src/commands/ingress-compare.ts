@@ -3,7 +3,7 @@
 
 import { compareIngress } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
-import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
+import { comparisonFlags, createComparisonReporter, readDump } from '../compare/compare-command.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ignoredControllerFlags, ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
@@ -21,20 +21,20 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '--config FILE (-f FILE | --context NAME) [flags]',
   flags,
-  run: async ({ values, given, output }) => {
+  run: async ({ values, explicitFlags, output }) => {
     // Create the reporter first, so that an invalid `-o` format is rejected before the slow comparison.
-    const report = comparisonReporter(values.output, output)
+    const report = createComparisonReporter(values.output, output)
     // `values.filename` (`-f`) is passed only to check that it and `--config` do not both name standard input.
-    const config = await readDump('--config', values.config, values.filename, output)
+    const nginxConf = await readDump('--config', values.config, values.filename, output)
     const input = await readInput(values, output)
     const result = compareIngress(input, {
-      config,
-      // `given` has the names of the flags that the user set.
-      flags: ingressOptionsOf(values, given),
+      nginxConf,
+      // `explicitFlags` has the names of the flags that the user set.
+      flags: ingressOptionsOf(values, explicitFlags),
       runningVersion: values['running-version'],
       // `-n` and `-l` select only some Ingresses, so hosts that appear only in nginx.conf are then not compared.
-      isPartial: values.namespace !== '' || values.selector !== '',
-      progress: (text) => output.progress?.(text),
+      hasPartialInput: values.namespace !== '' || values.selector !== '',
+      progress: (text) => output.showProgress?.(text),
     })
     return report(result, input.problems)
   },

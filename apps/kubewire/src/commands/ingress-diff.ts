@@ -11,10 +11,10 @@ const flags = { ...diffFlags, ...clusterFlags, ...ingressFlags } as const
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesArguments: true,
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: (invocation) =>
     runDiff(invocation, (before, after, values) =>
-      diffIngress(before, after, ingressOptionsOf(values, invocation.given)),
+      diffIngress(before, after, ingressOptionsOf(values, invocation.explicitFlags)),
     ),
 })

@@ -2,7 +2,7 @@
 // is generated from Kubernetes objects (manifests or a live cluster), or read from an existing file (`--config`).
 
 import { explainIngress } from '@kubewire/analysis'
-import { explainAnswer, parseConnectionEnd, requestOf } from '@kubewire/analysis/internal'
+import { explainHttpOutcome, parseConnectionEnd, parseRequestArguments } from '@kubewire/analysis/internal'
 import { type ClusterSnapshot, emptySnapshot, type Problem, printProblem } from '@kubewire/kube-model'
 import { type ConfigTree, checkConfig, parseConfig, simulateRequest } from '@kubewire/nginx-gen'
 import { type CliCommand, defineCommand } from '../command.ts'
@@ -10,8 +10,8 @@ import { InputError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { readText } from '../input/read-text.ts'
-import { noteLines, reportExplained } from '../output/output.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
+import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
 
 const flags = {
   ...inputFlags,
@@ -32,29 +32,31 @@ export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL (-f FILE | --config FILE) [flags]',
   takesArguments: true,
   flags,
-  run: async ({ values, given, args, output }) => {
+  run: async ({ values, explicitFlags, args, output }) => {
     if (values.config !== '') {
       // No Kubernetes objects are read with `--config`, so `--from` is resolved against an empty cluster.
-      const request = requestOf(args, values.header, clientOf(values.from, emptySnapshot))
-      const { value: tree, problems } = parseConfig(await readText(values.config, output), values.config)
+      const request = parseRequestArguments(args, values.header, resolveClientIp(values.from, emptySnapshot))
+      const { value: tree, problems } = parseConfig(await readFileOrStdin(values.config, output), values.config)
       checkTraceable(values.config, tree, problems)
-      return reportExplained(output, values.output, explainAnswer(request, simulateRequest(tree, request)), [
-        ...problems,
-        ...configWarnings(values.config, tree),
-      ])
+      return reportTraceAndProblems(
+        output,
+        values.output,
+        explainHttpOutcome(request, simulateRequest(tree, request)),
+        [...problems, ...configWarnings(values.config, tree)],
+      )
     }
     const input = await readInput(values, output)
     // This call only validates `[METHOD] URL` and extracts the method, so it needs no headers or client address.
-    const { method = 'GET' } = requestOf(args, [], '')
+    const { method = 'GET' } = parseRequestArguments(args, [], '')
     const request = { ...values, method, url: args.at(-1) ?? '', headers: values.header }
-    const { explanation, problems, notes } = explainIngress(input, request, ingressOptionsOf(values, given))
-    noteLines(output, notes)
-    return reportExplained(output, values.output, explanation, problems)
+    const { explanation, problems, notes } = explainIngress(input, request, ingressOptionsOf(values, explicitFlags))
+    writeStderrLines(output, notes)
+    return reportTraceAndProblems(output, values.output, explanation, problems)
   },
 })
 
 /** Returns the IP address of the client that `--from` names. */
-function clientOf(from: string, snapshot: ClusterSnapshot): string {
+function resolveClientIp(from: string, snapshot: ClusterSnapshot): string {
   return parseConnectionEnd(from, snapshot).ip.text
 }
 

@@ -15,7 +15,7 @@ import {
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
-import { defineModelCommand } from './ingress-model-command.ts'
+import { defineIngressModelCommand } from './ingress-model-command.ts'
 
 interface Row {
   /** The Ingress or Gateway API route that defines the row, or `-`. */
@@ -29,14 +29,14 @@ interface Row {
   readonly endpoints: number
 }
 
-export const command: CliCommand = defineModelCommand({
+export const command: CliCommand = defineIngressModelCommand({
   usage: '[HOST] -f FILE [flags]',
   takesArguments: true,
   flags: {},
-  text: (model, host) =>
+  printText: (model, host) =>
     printTable(
       ['host', 'path', 'match', 'tls', 'backend', 'endpoints', 'ingress'],
-      rowsOf(model, host).map((row) => [
+      buildRows(model, host).map((row) => [
         row.host,
         row.path,
         row.match,
@@ -47,14 +47,14 @@ export const command: CliCommand = defineModelCommand({
       ]),
     ),
   emptyMessage: 'no Ingress is handled by this controller',
-  json: rowsOf,
+  toJson: buildRows,
 })
 
-function rowsOf(model: Model, wantedHost: string | undefined): readonly Row[] {
+function buildRows(model: Model, wantedHost: string | undefined): readonly Row[] {
   const rows = [
-    ...model.servers.flatMap((server) => rowsOfServer(model, server)),
+    ...model.servers.flatMap((server) => ingressRows(model, server)),
     ...redirectRows(model),
-    ...routeRows(model),
+    ...httpRouteRows(model),
     ...streamRows(model),
   ]
   const chosen = wantedHost === undefined ? rows : rows.filter(({ host }) => host === wantedHost)
@@ -64,13 +64,13 @@ function rowsOf(model: Model, wantedHost: string | undefined): readonly Row[] {
 }
 
 /** Returns the rows of the Ingress paths of one host, followed by one row for each of its server aliases. */
-function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
+function ingressRows(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
   const rows = onePerRulePath(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
     const backend = backendsByName(model).get(route.backend)
     // Skip the controller's built-in 404 backend, which no Ingress declares. An Ingress's own default backend is
     // listed.
     if (route.ingress === undefined || (isDefaultBackend && route.backend === defaultBackendName)) return []
-    const row = { host, path: route.rulePath, tls: tlsOf(model, host) }
+    const row = { host, path: route.rulePath, tls: tlsColumn(model, host) }
     const pathMatch = usesRegex ? 'regex' : route.pathType.toLowerCase()
     const match = isDefaultBackend ? 'default' : pathMatch
     const ingress = printRef(route.ingress).replace(/^Ingress /, '')
@@ -85,7 +85,7 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
   const aliasColumns = { path: '-', backend: '-', endpoints: 0, ingress: first?.ingress ?? '-' }
   return [
     ...rows,
-    ...aliases.map((alias) => ({ ...aliasColumns, host: alias, match: `as ${host}`, tls: tlsOf(model, alias) })),
+    ...aliases.map((alias) => ({ ...aliasColumns, host: alias, match: `as ${host}`, tls: tlsColumn(model, alias) })),
   ]
 }
 
@@ -120,7 +120,7 @@ function redirectRows(model: Model): readonly Row[] {
     host: from,
     path: '-',
     match: `redirects to ${to}`,
-    tls: tlsOf(model, from),
+    tls: tlsColumn(model, from),
     backend: '-',
     endpoints: 0,
     ingress: '-',
@@ -130,7 +130,7 @@ function redirectRows(model: Model): readonly Row[] {
 const pathTypeNames = { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }
 
 /** Returns the rows of HTTPRoutes and GRPCRoutes. A rule is `conditional` if it matches on more than host and path. */
-function routeRows(model: Model): readonly Row[] {
+function httpRouteRows(model: Model): readonly Row[] {
   const endpointCounts = new Map(model.backends.map(({ servicePort, endpoints }) => [servicePort, endpoints.length]))
   return servedRules(model).map(({ route, listener, hostname, match, target: { backend, filters } }) => {
     const isConditional = Boolean(match.method) || match.headers.length > 0 || match.queryParams.length > 0
@@ -170,7 +170,7 @@ function streamRows({ gateway }: Model): readonly Row[] {
 /**
  * Returns the `tls` column: the Secret's name, `default` for the default certificate, or `-` for a host without TLS.
  */
-function tlsOf({ tls }: Model, host: string): string {
+function tlsColumn({ tls }: Model, host: string): string {
   const id = Object.hasOwn(tls.hosts, host) ? tls.hosts[host] : undefined
   if (id === undefined) return '-'
   const certificate = tls.certificates.find((candidate) => candidate.id === id)

@@ -2,7 +2,7 @@
 // translates them into the ingress controller's model (its nginx servers, backends and certificates), and prints part
 // of that model as text or JSON.
 
-import { findController } from '@kubewire/analysis/internal'
+import { inferMainController } from '@kubewire/analysis/internal'
 import type { FlagTable, FlagValues } from '@kubewire/daemon-kit'
 import type { Model } from '@kubewire/nginx-gen'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
@@ -11,24 +11,24 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { reportWithoutFailing } from '../output/output.ts'
-import { printTextOrJson, textOrJson } from '../output/text-or-json.ts'
+import { printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 
-const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJson } as const
+const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJsonFlags } as const
 
 /**
- * Defines a command that prints the model with `text` or `json`, depending on `--output`. With `takesArguments`, the
+ * Defines a command that prints the model with `printText` or `toJson`, depending on `--output`. With `takesArguments`, the
  * command accepts at most one positional argument, such as a host, which both functions receive.
  */
-export function defineModelCommand<const T extends FlagTable>(definition: {
+export function defineIngressModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
   readonly takesArguments?: boolean
   readonly flags: T
-  readonly text: (model: Model, argument: string | undefined, values: FlagValues<T>) => string
-  /** A message for standard error when `text` returns an empty string. */
+  readonly printText: (model: Model, argument: string | undefined, values: FlagValues<T>) => string
+  /** A message for standard error when `printText` returns an empty string. */
   readonly emptyMessage?: string
-  readonly json: (model: Model, argument: string | undefined) => unknown
+  readonly toJson: (model: Model, argument: string | undefined) => unknown
 }): CliCommand {
-  const { usage, takesArguments = false, text, json, emptyMessage } = definition
+  const { usage, takesArguments = false, printText, toJson, emptyMessage } = definition
   return defineCommand({
     usage,
     takesArguments,
@@ -39,15 +39,18 @@ export function defineModelCommand<const T extends FlagTable>(definition: {
       const [argument, ...more] = args
       if (more.length > 0) throw new UsageError(`expected one name, found ${args.join(' ')}`)
       const input = await readInput(values, output)
-      // The flags that the user gave (`invocation.given`) override the arguments of an ingress controller in the input.
-      const { value: model, problems } = findController(input, ingressOptionsOf(values, invocation.given)).translation
+      // The flags that the user gave (`invocation.explicitFlags`) override the arguments of an ingress controller in the input.
+      const { value: model, problems } = inferMainController(
+        input,
+        ingressOptionsOf(values, invocation.explicitFlags),
+      ).translation
       const data = printTextOrJson(
         values.output,
-        () => text(model, argument, values),
-        () => json(model, argument),
+        () => printText(model, argument, values),
+        () => toJson(model, argument),
       )
-      output.data(data)
-      if (data === '' && emptyMessage !== undefined) output.note(`${emptyMessage}\n`)
+      output.writeStdout(data)
+      if (data === '' && emptyMessage !== undefined) output.writeStderr(`${emptyMessage}\n`)
       // Errors in objects are printed, but do not fail the command. Unreadable input does.
       return reportWithoutFailing(output, [...input.problems, ...problems])
     },

@@ -7,9 +7,9 @@ import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, r
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printRoutes } from '../output/print-routes.ts'
-import { defineModelCommand } from './ingress-model-command.ts'
+import { defineIngressModelCommand } from './ingress-model-command.ts'
 
-export const command: CliCommand = defineModelCommand({
+export const command: CliCommand = defineIngressModelCommand({
   usage: '-f FILE [flags]',
   flags: {
     host: {
@@ -19,18 +19,18 @@ export const command: CliCommand = defineModelCommand({
     },
     static: { kind: 'bool', default: false, help: 'nginx.conf in full, with a server for each host' },
   },
-  // `text` and `json` produce the two formats of `--output`. Both receive the model: the nginx servers, backends and
+  // `printText` and `toJson` produce the two formats of `--output`. Both receive the model: the nginx servers, backends and
   // certificates translated from the objects. Only Ingresses are rendered, so its Gateway API part is dropped. `_` is
   // the positional argument, which this command does not take.
-  text: ({ gateway: _gateway, ...model }, _, { host, static: isStatic }) => {
+  printText: ({ gateway: _gateway, ...model }, _, { host, static: isStatic }) => {
     const dynamicConfig = renderRouted(model)
     if (isStatic || Object.keys(dynamicConfig.table).length === 0) {
-      return printConfig(host === '' ? renderConfig(model) : serverBlocksOf(model, host))
+      return printConfig(host === '' ? renderConfig(model) : renderServerBlocks(model, host))
     }
-    if (host !== '' && !hasHost(model, host)) throw unknownHost(model, host)
+    if (host !== '' && !hasHost(model, host)) throw unknownHostError(model, host)
     return printRoutes(dynamicConfig, host === '' ? undefined : host)
   },
-  json: ({ servers, backends, wwwRedirects, stream, tls }) => ({
+  toJson: ({ servers, backends, wwwRedirects, stream, tls }) => ({
     servers,
     backends,
     wwwRedirects,
@@ -39,14 +39,14 @@ export const command: CliCommand = defineModelCommand({
   }),
 })
 
-function serverBlocksOf(model: Model, host: string): ConfigTree {
+function renderServerBlocks(model: Model, host: string): ConfigTree {
   const tree = renderConfig(model)
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const wanted = inHttp.filter(
     (node) => node.kind === 'block' && node.name === 'server' && serverNamesOf(node.children).includes(host),
   )
   if (wanted.length > 0) return wanted
-  throw unknownHost(model, host)
+  throw unknownHostError(model, host)
 }
 
 /** Reports whether `host` is a server's name or alias, or is redirected by `from-to-www-redirect`. */
@@ -57,7 +57,7 @@ function hasHost({ servers, wwwRedirects }: Model, host: string): boolean {
   )
 }
 
-function unknownHost(model: Model, host: string): UsageError {
+function unknownHostError(model: Model, host: string): UsageError {
   const hosts = model.servers.map((server) => server.host)
   return new UsageError(`expected --host with one of ${hosts.join(', ')}, found ${JSON.stringify(host)}`)
 }

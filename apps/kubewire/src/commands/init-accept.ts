@@ -4,20 +4,20 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { failingSections } from '@kubewire/analysis/internal'
-import { type Config, isDirectory, readFileText } from '@kubewire/manifests/internal'
+import { isDirectory, type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, writeAcceptedFile } from '../input/accepted-file.ts'
-import { pullRequestSides } from '../input/git-revision.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { writePullRequestRevisions } from '../input/git-revision.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
 import { guardWrite, writeTextFile } from '../output/write-file.ts'
-import { hasTests, workflowIn } from '../starter/ci-files.ts'
-import { type PlannedTests, planTests, type Rendered } from '../starter/plan-tests.ts'
-import { workflowGaps } from '../starter/workflow.ts'
-import { entriesFor } from './accept-changes.ts'
-import { compareWith } from './diff.ts'
+import { hasTests, workflowPathOf } from '../starter/ci-files.ts'
+import { type PlannedScenarioFile, planTests, type RenderedEnvironment } from '../starter/plan-tests.ts'
+import { describeOutdatedSteps } from '../starter/workflow.ts'
+import { buildAcceptedEntries } from './accept-changes.ts'
+import { compareFromArgv } from './diff.ts'
 
 /** The flags of `init` that `--accept` uses. */
-interface AcceptValues {
+interface AcceptFlagValues {
   /** The target branch of the pull request, or a directory with that branch's files. */
   readonly accept: string
   readonly 'dry-run': boolean
@@ -32,68 +32,71 @@ interface AcceptValues {
  * the tests are generated
  */
 export async function acceptChanges(
-  config: Config,
-  rendered: readonly Rendered[],
-  values: AcceptValues,
+  config: RepositoryConfig,
+  renderedEnvironments: readonly RenderedEnvironment[],
+  values: AcceptFlagValues,
   output: Output,
 ): Promise<ExitCode> {
   const { directory, settings } = config
-  const name = settings.diff?.accepted ?? defaultAcceptedFile
+  const acceptedFileName = settings.diff?.accepted ?? defaultAcceptedFile
   // The arguments OLD and NEW of `kubewire diff`. For a branch, they are its merge base with HEAD and a Git tree of the
   // current files, each as `REVISION:DIRECTORY`.
   const sideArgs = isDirectory(values.accept)
     ? [values.accept, directory]
-    : pullRequestSides(values.accept).map((revision) => `${revision}:${directory}`)
-  const flags = [`--accepted=${name}`, `--allow-downloads=${values['allow-downloads']}`]
-  const { result, sides } = await compareWith([...flags, '--', ...sideArgs], output)
+    : writePullRequestRevisions(values.accept).map((revision) => `${revision}:${directory}`)
+  const flags = [`--accepted=${acceptedFileName}`, `--allow-downloads=${values['allow-downloads']}`]
+  const { result, sides } = await compareFromArgv([...flags, '--', ...sideArgs], output)
   if (result.problems.length > 0) return reportProblems(output, result.problems)
   // The entries of the target branch's file, or the error from reading it.
-  const targetEntries = sides.accepted?.old ?? []
+  const targetEntries = sides.acceptedFile?.oldEntries ?? []
   if (targetEntries instanceof InputError) throw targetEntries
   // The diff groups its findings in sections. Those in the catch-all section `changes` need an entry only if that
   // section makes the diff fail, which depends on the `failOn` setting.
-  const recordsOtherChanges = failingSections(result, sides.settings?.failOn).includes('changes')
-  const entries = entriesFor(result, sides)
+  const recordsOtherChanges = failingSections(result, sides.diffSettings?.failOn).includes('changes')
+  const entries = buildAcceptedEntries(result, sides)
     .map(({ entry }) => entry)
     .filter(({ section }) => section !== 'changes' || recordsOtherChanges)
-  const tests = await planTests(config, rendered)
-  noteLines(output, [
+  const tests = await planTests(config, renderedEnvironments)
+  writeStderrLines(output, [
     ...tests.notes,
     ...entries.map(
       ({ section, environment, change }) => `${section}${environment ? ` in ${environment}` : ''}: ${change}`,
     ),
   ])
-  if (values['dry-run']) return exitCode.fine
+  if (values['dry-run']) return exitCode.ok
 
-  const file = join(directory, name)
+  const file = join(directory, acceptedFileName)
   // Rewrite the file from the target branch's entries. This drops the entries that an earlier run added on this branch
-  // (`added`), even if there is nothing new to record.
-  if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...targetEntries, ...entries])
-  const lines = tests.files.flatMap(applyUpdate)
-  noteLines(output, [
+  // (`addedEntries`), even if there is nothing new to record.
+  if (entries.length > 0 || sides.acceptedFile?.addedEntries.length)
+    writeAcceptedFile(file, [...targetEntries, ...entries])
+  const lines = tests.files.flatMap(applyTestFileUpdate)
+  writeStderrLines(output, [
     entries.length > 0
       ? `recorded in ${file}: ${entries.length}; commit it with the change`
       : 'diff finds nothing to accept',
     ...lines,
     ...workflowNotes(config),
   ])
-  return exitCode.fine
+  return exitCode.ok
 }
 
 /**
  * Writes or removes one generated test file, and returns the messages for the user. `old` is the file's current text.
- * `updated` has its new `text` and the number of hand-written assertions that were `kept`, or is `undefined` if the
+ * `updated` has its new `text` and the number of hand-written assertions that were `handWrittenCount`, or is `undefined` if the
  * file cannot be edited automatically.
  */
-function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
+function applyTestFileUpdate({ path, oldText, updated }: PlannedScenarioFile): readonly string[] {
   if (updated === undefined)
     return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]
-  const { text, kept } = updated
+  const { text, handWrittenCount } = updated
   const handWrittenNotes =
-    kept > 0
-      ? [`assertions in ${path} that are not marked as generated: ${kept}; edit them if kubewire test fails`]
+    handWrittenCount > 0
+      ? [
+          `assertions in ${path} that are not marked as generated: ${handWrittenCount}; edit them if kubewire test fails`,
+        ]
       : []
-  if (text === old) return handWrittenNotes
+  if (text === oldText) return handWrittenNotes
   // Without `text`, no assertion is left, so the file is not needed.
   if (text === undefined) {
     guardWrite(path, () => rmSync(path))
@@ -108,9 +111,9 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
  * Returns a message for each step that the existing GitHub workflow lacks or should not have. It checks neither the
  * lint step (`hasLint: false`) nor where kubewire is installed from (the `undefined` argument).
  */
-function workflowNotes(config: Config): readonly string[] {
-  const path = workflowIn(config)
+function workflowNotes(config: RepositoryConfig): readonly string[] {
+  const path = workflowPathOf(config)
   const steps = { hasLint: false, hasTests: hasTests(config) }
-  const gaps = existsSync(path) ? workflowGaps(readFileText(path), config, steps, undefined) : []
+  const gaps = existsSync(path) ? describeOutdatedSteps(readFileText(path), config, steps, undefined) : []
   return gaps.map((gap) => `${path} needs an edit: ${gap}`)
 }

@@ -208,6 +208,6 @@ async function lintText(id: string, text: string): Promise<ReturnType<(typeof li
 }
 
 function readText(text: string): ReturnType<typeof readFiles> {
-  const output: Output = { data: () => {}, note: () => {}, readStdin: async () => text, hasColour: false }
+  const output: Output = { writeStdout: () => {}, writeStderr: () => {}, readStdin: async () => text, hasColour: false }
   return readFiles({ filename: ['-'], recursive: false }, output)
 }

@@ -7,23 +7,23 @@
 import { join } from 'node:path'
 import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
 import {
+  inputProblemFindings,
   isAccessPolicy,
+  isFailingProblem,
   isFindingsFormat,
-  isRejection,
   lintRules,
   printJson,
-  unreadFindings,
-  unreadPath,
+  unreadablePathFinding,
 } from '@kubewire/analysis/internal'
-import { type Config, type Environment, severities } from '@kubewire/manifests/internal'
+import { type Environment, type RepositoryConfig, severities } from '@kubewire/manifests/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { matchBaseline, updateBaseline } from '../input/baseline.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { chosenEnvironments, inEnvironment } from '../input/environment-values.ts'
+import { selectEnvironments, withEnvironmentFlags } from '../input/environment-values.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
 import { version } from '../version.ts'
 
 const flags = {
@@ -50,21 +50,21 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '[-f FILE] [flags]',
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
-  run: async ({ values, given, output }) => {
+  run: async ({ values, explicitFlags, output }) => {
     if (values.list) {
-      output.data(listRules(values.output))
-      return exitCode.fine
+      output.writeStdout(listRules(values.output))
+      return exitCode.ok
     }
     const format = values.output
     if (!isFindingsFormat(format)) throw new UsageError('expected -o text, json, sarif, github or junit')
     try {
-      return await runLint({ values, given, output }, format)
+      return await runLint({ values, explicitFlags, output }, format)
     } catch (error) {
       // The caller prints the error to standard error. Add it to the report too, because CI tools read only the report.
       if (error instanceof InputError && format !== 'text')
-        output.data(printFindings([unreadPath(error.message)], format, version))
+        output.writeStdout(printFindings([unreadablePathFinding(error.message)], format, version))
       throw error
     }
   },
@@ -74,18 +74,18 @@ export const command: CliCommand = defineCommand({
 type LintInvocation = Omit<Invocation<typeof flags>, 'args'>
 
 async function runLint(
-  { values: flagValues, given, output }: LintInvocation,
+  { values: flagValues, explicitFlags, output }: LintInvocation,
   format: FindingsFormat,
 ): Promise<ExitCode> {
-  const environments = chosenEnvironments(flagValues, { takesAll: true })
-  const values = withSettings(flagValues, given, environments[0]?.config)
+  const environments = selectEnvironments(flagValues, { takesAll: true })
+  const values = withLintSettings(flagValues, explicitFlags, environments[0]?.config)
   const failingSeverities = severitiesAtLeast(values['fail-on'])
   const isFiltered = Boolean(values.namespace || values.selector)
   if (values['update-baseline'] && (values.baseline === '' || isFiltered))
     throw new UsageError(
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
-  const { results, renderErrors } = await lintEnvironments(environments, { values, given, output })
+  const { results, renderErrors } = await lintEnvironments(environments, { values, explicitFlags, output })
   const allFindings = results.flatMap((result) => result.findings)
   const problems = results.flatMap((result) => result.problems)
   const isRelevant = ({ suppression, severity }: RuleFinding): boolean => {
@@ -95,7 +95,7 @@ async function runLint(
   }
   // Only these findings are matched with the baseline or can fail the run.
   const relevantFindings = allFindings.filter(isRelevant)
-  const baselined = baselinedFindings(values, relevantFindings, new Set(renderErrors.keys()), output)
+  const baselined = applyBaseline(values, relevantFindings, new Set(renderErrors.keys()), output)
   // The report shows a finding of the baseline as suppressed, with no expiry date (`until`).
   const reportedFindings = allFindings.map((finding) =>
     baselined.has(finding)
@@ -104,13 +104,15 @@ async function runLint(
   )
   // Machine-readable reports also list unreadable input as findings. With text output, standard error shows it.
   const inputErrorFindings = [
-    ...unreadFindings(problems),
-    ...[...renderErrors.values()].map((message) => unreadPath(message)),
+    ...inputProblemFindings(problems),
+    ...[...renderErrors.values()].map((message) => unreadablePathFinding(message)),
   ]
-  output.data(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...reportedFindings], format, version))
+  output.writeStdout(
+    printFindings([...(format === 'text' ? [] : inputErrorFindings), ...reportedFindings], format, version),
+  )
   const code = reportProblems(output, problems)
   const suppressedCount = allFindings.filter(({ suppression }) => suppression !== undefined).length
-  noteLines(output, [
+  writeStderrLines(output, [
     ...(suppressedCount === 0 ? [] : [`findings suppressed by annotations: ${suppressedCount}`]),
     ...results.flatMap((result) => result.notes),
     ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
@@ -119,19 +121,19 @@ async function runLint(
   const hasFailingFinding = relevantFindings.some(
     (finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity),
   )
-  // `isRejection` is true for an error, and for an unknown field, for which kubectl would reject the object.
-  const fails = problems.some(isRejection) || hasFailingFinding
-  return code === exitCode.fine && fails ? exitCode.findings : code
+  // `isFailingProblem` is true for an error, and for an unknown field, for which kubectl would reject the object.
+  const fails = problems.some(isFailingProblem) || hasFailingFinding
+  return code === exitCode.ok && fails ? exitCode.findings : code
 }
 
 /**
  * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The rules that the file
  * skips are added to `--skip`, except those named by `--only`.
  */
-function withSettings(
+function withLintSettings(
   values: LintInvocation['values'],
   given: ReadonlySet<string>,
-  config: Config | undefined,
+  config: RepositoryConfig | undefined,
 ): LintInvocation['values'] {
   const { failOn, baseline, skip = [] } = config?.settings.lint ?? {}
   return {
@@ -162,14 +164,14 @@ interface LintRun {
  */
 async function lintEnvironments(
   environments: readonly Environment[],
-  { values, given, output }: LintInvocation,
+  { values, explicitFlags, output }: LintInvocation,
 ): Promise<LintRun> {
   const results: LintResult[] = []
   const renderErrors = new Map<string | undefined, string>()
   for (const environment of environments.length > 0 ? environments : [undefined]) {
     try {
-      const environmentValues = inEnvironment(values, given, environment)
-      results.push(await lintEnvironment({ values: environmentValues, given, output }, environment?.name))
+      const environmentValues = withEnvironmentFlags(values, explicitFlags, environment)
+      results.push(await lintEnvironment({ values: environmentValues, explicitFlags, output }, environment?.name))
     } catch (error) {
       if (!(error instanceof InputError) || environments.length < 2) throw error
       renderErrors.set(environment?.name, error.message)
@@ -179,7 +181,7 @@ async function lintEnvironments(
 }
 
 async function lintEnvironment(
-  { values, given, output }: LintInvocation,
+  { values, explicitFlags, output }: LintInvocation,
   environment: string | undefined,
 ): Promise<LintResult> {
   // `isAccessPolicy` matches vendor policies that restrict access. Passing it keeps their kinds from being reported as
@@ -188,9 +190,9 @@ async function lintEnvironment(
     only: values.only,
     skip: values.skip,
     isComplete: values.complete,
-    ingress: ingressOptionsOf(values, given),
+    ingress: ingressOptionsOf(values, explicitFlags),
     today: new Date().toISOString().slice(0, 10),
-    onRule: (id) => output.progress?.(`checking ${id}`),
+    onRule: (id) => output.showProgress?.(`checking ${id}`),
   })
   if (environment === undefined) return result
   const withEnvironmentPrefix = (text: string): string => `in ${environment}: ${text}`
@@ -207,7 +209,7 @@ async function lintEnvironment(
 }
 
 /** Returns the findings that the baseline file lists, after rewriting the file if `--update-baseline` is given. */
-function baselinedFindings(
+function applyBaseline(
   values: LintInvocation['values'],
   findings: readonly RuleFinding[],
   unreadEnvironments: ReadonlySet<string | undefined>,
@@ -223,9 +225,9 @@ function baselinedFindings(
     !skip.includes(rule) &&
     (only.length === 0 || only.includes(rule))
   if (values['update-baseline']) updateBaseline(baseline, findings, wasChecked)
-  const { known: baselined, stale } = matchBaseline(baseline, findings, wasChecked)
-  noteLines(output, [
-    `known findings in ${baseline}: ${baselined.size}${stale > 0 ? `; ${stale} more are gone, and --update-baseline removes them` : ''}`,
+  const { baselined, staleEntryCount } = matchBaseline(baseline, findings, wasChecked)
+  writeStderrLines(output, [
+    `known findings in ${baseline}: ${baselined.size}${staleEntryCount > 0 ? `; ${staleEntryCount} more are gone, and --update-baseline removes them` : ''}`,
   ])
   return baselined
 }

@@ -3,17 +3,17 @@
 
 import { compareProxy } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
-import { comparisonFlags, comparisonReporter, readDump } from '../compare/compare-command.ts'
+import { comparisonFlags, createComparisonReporter, readDump } from '../compare/compare-command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
+import { nftablesLayoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 
 const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...proxyFlags,
-  ...layoutFlags,
+  ...nftablesLayoutFlags,
   node: { kind: 'string', default: '', help: 'the node on which the rules were saved' },
   rules: {
     kind: 'string',
@@ -27,16 +27,16 @@ export const command: CliCommand = defineCommand({
   usage: '--rules FILE --node NAME (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, output }) => {
-    const report = comparisonReporter(values.output, output)
+    const report = createComparisonReporter(values.output, output)
     if (values.node === '') throw new UsageError('expected --node NAME')
     // `values.filename` (`-f`) is passed to check that the two flags do not both read standard input.
-    const rules = await readDump('--rules', values.rules, values.filename, output)
+    const savedRules = await readDump('--rules', values.rules, values.filename, output)
     const settings = await readProxySettings(values, output)
     const input = await readInput(values, output)
     // A filtered input has only some of the Services, so destinations that appear only in the dump are not compared.
-    const isPartial = values.namespace !== '' || values.selector !== ''
-    const progress = (text: string): void => output.progress?.(text)
-    const running = { rules, configFile: values.config, runningVersion: values['running-version'] }
-    return report(compareProxy(input, { ...settings, ...running, isPartial, progress }), input.problems)
+    const hasPartialInput = values.namespace !== '' || values.selector !== ''
+    const progress = (text: string): void => output.showProgress?.(text)
+    const running = { savedRules, configFile: values.config, runningVersion: values['running-version'] }
+    return report(compareProxy(input, { ...settings, ...running, hasPartialInput, progress }), input.problems)
   },
 })

@@ -15,7 +15,7 @@ export const command: CliCommand = defineCommand({
   takesArguments: true,
   // An environment is a named set of manifests in kubewire.yaml, such as `staging`. `runDiff` selects the environments,
   // and calls the function below once for each, with that environment's settings applied to the flag values.
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: async (invocation) => {
     const { values, output } = invocation
@@ -23,7 +23,7 @@ export const command: CliCommand = defineCommand({
     const settings = await readProxySettings(values, output)
     return runDiff(invocation, (before, after, environmentValues) => {
       if (lacksNeededNode(before.snapshot) || lacksNeededNode(after.snapshot))
-        output.note('no Node among the objects: packets are traced on a node that has no endpoint\n')
+        output.writeStderr('no Node among the objects: packets are traced on a node that has no endpoint\n')
       return diffProxy(before, after, { ...settings, clusterCidrs: environmentValues['cluster-cidr'] })
     })
   },

@@ -5,16 +5,16 @@ import { explainProxy } from '@kubewire/analysis'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
-import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { inputFlags, pathsOf, readInput } from '../input/read-input.ts'
-import { readText } from '../input/read-text.ts'
-import { noteLines, reportExplained } from '../output/output.ts'
+import { nftablesLayoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
+import { inputFlags, inputPathsOf, readInput } from '../input/read-input.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
+import { reportTraceAndProblems, writeStderrLines } from '../output/output.ts'
 
 const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...proxyFlags,
-  ...layoutFlags,
+  ...nftablesLayoutFlags,
   from: {
     kind: 'string',
     default: '',
@@ -47,10 +47,10 @@ export const command: CliCommand = defineCommand({
       throw new UsageError('expected standard input to be used once, found --rules - and -f -')
     }
     // With `--rules`, objects are optional: they are read only if the command line names manifests or a cluster.
-    const needsObjects = values.rules === '' || pathsOf(values).length > 0 || selectsCluster(values)
+    const needsObjects = values.rules === '' || inputPathsOf(values).length > 0 || selectsCluster(values)
     const input = needsObjects ? await readInput(values, output) : []
     const rules =
-      values.rules === '' ? undefined : { text: await readText(values.rules, output), fileName: values.rules }
+      values.rules === '' ? undefined : { text: await readFileOrStdin(values.rules, output), fileName: values.rules }
     const { explanation, problems, notes } = explainProxy(input, {
       ...values,
       ...(await readProxySettings(values, output)),
@@ -58,9 +58,9 @@ export const command: CliCommand = defineCommand({
       nodeAddresses: values['node-address'],
       inInterface: values['in-interface'],
       outInterface: values['out-interface'],
-      ipSets: values.ipsets === '' ? '' : await readText(values.ipsets, output),
+      ipSets: values.ipsets === '' ? '' : await readFileOrStdin(values.ipsets, output),
     })
-    noteLines(output, notes)
-    return reportExplained(output, values.output, explanation, problems)
+    writeStderrLines(output, notes)
+    return reportTraceAndProblems(output, values.output, explanation, problems)
   },
 })

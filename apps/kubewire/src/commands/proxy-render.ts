@@ -1,13 +1,13 @@
 // `kubewire proxy render` prints the iptables or nftables rules that kube-proxy would install for the objects, first
 // for IPv4 and then for IPv6.
 
-import { checkNode, nftOptionsOf, printJson, usesNftables } from '@kubewire/analysis/internal'
+import { checkNodeName, nftOptionsOf, printJson, usesNftables } from '@kubewire/analysis/internal'
 import { buildNftTable, buildRuleset, planNftLoad, printRestore, printSave } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { clusterFlags } from '../input/cluster-flags.ts'
-import { layoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
+import { nftablesLayoutFlags, proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
 import { inputFlags, readInput } from '../input/read-input.ts'
 import { reportWithoutFailing } from '../output/output.ts'
 
@@ -15,7 +15,7 @@ const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...proxyFlags,
-  ...layoutFlags,
+  ...nftablesLayoutFlags,
   family: { kind: 'string', default: 'all', help: 'ipv4, ipv6 or all' },
   output: {
     kind: 'string',
@@ -29,14 +29,14 @@ export const command: CliCommand = defineCommand({
   usage: '-f FILE [flags]',
   flags,
   run: async ({ values, output }) => {
-    const families = familiesOf(values.family)
+    const families = parseFamilyFlag(values.family)
     if (!['text', 'save', 'nft', 'json'].includes(values.output)) {
       throw new UsageError('expected -o text, save, nft or json')
     }
     const input = await readInput(values, output)
     const settings = await readProxySettings(values, output)
     // Throws if the input has Nodes and `--node` names none of them.
-    checkNode([input.snapshot], settings)
+    checkNodeName([input.snapshot], settings)
     if (settings.nftablesLayout !== undefined && ['save', 'json'].includes(values.output))
       throw new UsageError(`-o ${values.output} prints iptables rules and cannot be used with --nftables-layout`)
     // `buildRuleset` returns the iptables rules, and also the Service ports from which the nftables rules are built.
@@ -46,22 +46,22 @@ export const command: CliCommand = defineCommand({
       return { ...buildRuleset(input.snapshot, options), options }
     })
     if (values.output === 'json') {
-      output.data(printJson(built.map(({ ruleset }) => jsonRuleset(ruleset))))
+      output.writeStdout(printJson(built.map(({ ruleset }) => jsonRuleset(ruleset))))
     } else if (values.output === 'nft' || (values.output === 'text' && usesNftables(settings))) {
       const tables = built.map(({ ports, options }) => buildNftTable(ports, options))
       // `undefined` means that no installed table is known, so the script loads the whole table, not a difference.
-      output.data(tables.map((table) => planNftLoad(undefined, table)).join(''))
+      output.writeStdout(tables.map((table) => planNftLoad(undefined, table)).join(''))
     } else {
       const print = values.output === 'save' ? printSave : printRestore
       const heading = (family: IpFamily): string => (built.length > 1 ? `# IPv${family}\n` : '')
-      output.data(built.map(({ ruleset }) => heading(ruleset.family) + print(ruleset)).join(''))
+      output.writeStdout(built.map(({ ruleset }) => heading(ruleset.family) + print(ruleset)).join(''))
     }
     // Errors in objects are printed, but do not fail the command. Unreadable input does.
     return reportWithoutFailing(output, [...input.problems, ...built.flatMap(({ problems }) => problems)])
   },
 })
 
-function familiesOf(text: string): readonly IpFamily[] {
+function parseFamilyFlag(text: string): readonly IpFamily[] {
   if (text === 'all') return [4, 6]
   if (text === 'ipv4') return [4]
   if (text === 'ipv6') return [6]

@@ -57,10 +57,10 @@ async function run(line: string): Promise<{ readonly code: number; readonly data
   let data = ''
   let notes = ''
   const output: Output = {
-    data: (text) => {
+    writeStdout: (text) => {
       data += text
     },
-    note: (text) => {
+    writeStderr: (text) => {
       notes += text
     },
     readStdin: async () => shop,

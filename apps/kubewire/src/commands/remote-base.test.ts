@@ -30,7 +30,7 @@ it.skipIf(!isInstalled('kubectl')).each([
 ])('%s with a remote %s exits %i', async (flags, file, code, isFetched) => {
   writeFileSync(join(directory, 'kustomization.yaml'), `resources: ["http://127.0.0.1:${port}/${file}"]`)
   const zone = []
-  const output = { data: (text) => zone.push(text), note: () => {} }
+  const output = { writeStdout: (text) => zone.push(text), writeStderr: () => {} }
   expect(await runCli(['dns', 'render', ...flags.split(' '), directory], output)).toBe(code)
   expect(zone.join('').includes('wiki.default')).toBe(isFetched)
 })

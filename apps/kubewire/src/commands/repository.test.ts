@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
-import { readDocument } from '../ui/serve/read-document.ts'
+import { readClusterDocument } from '../ui/serve/read-document.ts'
 import { commands } from './registry.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
@@ -21,8 +21,8 @@ async function run(line, files = {}, more = {}) {
   }
   const [data, notes] = [[], []]
   const code = await runCli(line.replaceAll('@', dir).split(' '), {
-    data: (text) => data.push(text),
-    note: (text) => notes.push(text),
+    writeStdout: (text) => data.push(text),
+    writeStderr: (text) => notes.push(text),
     ...more,
   })
   return { code, data: data.join(''), all: [...data, ...notes].join('') }
@@ -80,7 +80,10 @@ it.each([
   ['a Secret', app + ingress('nginx', '~auth-type: basic, ~auth-secret: users')],
   ['the main Ingress', app + ingress('nginx', '~canary: "true"')],
 ])('%s that may be defined elsewhere: a note, and a fault only with --complete', async (_, text) => {
-  expect(await run('lint -f @', { 'a.yaml': text })).toMatchObject({ code: 0, data: expect.stringContaining('note:') })
+  expect(await run('lint -f @', { 'a.yaml': text })).toMatchObject({
+    code: 0,
+    data: expect.stringContaining('note:'),
+  })
   expect((await run('lint --complete -f @', { 'a.yaml': text })).code).toBe(1)
 })
 
@@ -210,7 +213,7 @@ it('an assertion that was not evaluated fails unless skips are allowed', async (
 
 it('the page gets the findings of lint', async () => {
   const values = { filename: ['examples/shared-host'], context: '', kubeconfig: '', namespace: '', selector: '' }
-  const { findings } = await readDocument(values, {}, { note: () => {} })
+  const { findings } = await readClusterDocument(values, {}, { writeStderr: () => {} })
   expect(findings).not.toEqual([])
   expect(findings).toEqual(JSON.parse((await run('lint -f examples/shared-host -o json')).data))
 })

@@ -37,10 +37,10 @@ test.each([
   let printed = ''
   let noted = ''
   const output = {
-    data: (text: string) => {
+    writeStdout: (text: string) => {
       printed += text
     },
-    note: (text: string) => {
+    writeStderr: (text: string) => {
       noted += text
     },
     readStdin: async () => '',
@@ -60,7 +60,7 @@ test.each([
   const file = join(folder, `${kind}.json`)
   await writeFile(file, JSON.stringify({ apiVersion, kind, metadata: { name: 'db', namespace: 'shop' }, spec: {} }))
   const printed = []
-  const output = { data: (text) => printed.push(text), note: () => {} }
+  const output = { writeStdout: (text) => printed.push(text), writeStderr: () => {} }
   expect(await runCli(['diff', '--live', file, '--kubeconfig', join(folder, 'config')], output)).toBe(1)
   expect(
     printed

@@ -8,16 +8,16 @@
 // value is called "harmless".
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
-import { isUnreadable, titledListLines } from '@kubewire/analysis/internal'
+import { isUnreadableInput, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
-import type { DiffSides, SideValues } from '../input/diff-sides.ts'
-import { inEnvironment } from '../input/environment-values.ts'
+import type { DiffSides, SideFlagValues } from '../input/diff-sides.ts'
+import { withEnvironmentFlags } from '../input/environment-values.ts'
 import { directoryFlags } from '../input/read-input.ts'
 import { readSides } from '../input/read-sides.ts'
-import { noteLines, type Output, reportProblems } from '../output/output.ts'
+import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
 
-const ownFlags = {
+const diffOnlyFlags = {
   kustomize: {
     kind: 'bool',
     default: false,
@@ -29,15 +29,15 @@ const ownFlags = {
 } as const
 
 /** The flags of every diff command, other than the cluster flags. */
-export const diffFlags: typeof ownFlags & typeof directoryFlags = { ...ownFlags, ...directoryFlags }
+export const diffFlags: typeof diffOnlyFlags & typeof directoryFlags = { ...diffOnlyFlags, ...directoryFlags }
 
-type DiffValues = SideValues & { readonly output: string }
+type DiffFlagValues = SideFlagValues & { readonly output: string }
 
 /** The parsed command line of a diff command. */
 interface DiffInvocation<Values> {
   readonly values: Values
   /** The names of the flags that the user set explicitly. */
-  readonly given: ReadonlySet<string>
+  readonly explicitFlags: ReadonlySet<string>
   readonly args: readonly string[]
   readonly output: Output
 }
@@ -49,7 +49,7 @@ interface EnvironmentResult<Result> {
 }
 
 /** The merged results of all environments. */
-interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
+interface MergedDiff<Result> extends Required<Omit<DiffResult, 'changes'>> {
   readonly sides: DiffSides
   readonly format: 'text' | 'markdown' | 'json'
   /** Suggested `diff.harmlessValues` patterns for the edited values whose effect could not be compared. */
@@ -60,7 +60,7 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
    * Concatenates the list that `select` returns for each environment's result, and labels each change with its
    * environment.
    */
-  changesIn(select: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
+  collectChanges(select: (result: Result) => readonly EffectChange[]): readonly EffectChange[]
 }
 
 /**
@@ -68,35 +68,35 @@ interface Compared<Result> extends Required<Omit<DiffResult, 'changes'>> {
  * values.
  */
 export async function compareSides<
-  Values extends DiffValues,
+  Values extends DiffFlagValues,
   Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues' | 'uncomparedChanges'>,
 >(
-  { values, given, args, output }: DiffInvocation<Values>,
+  { values, explicitFlags, args, output }: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => Result | Promise<Result>,
-): Promise<Compared<Result>> {
+): Promise<MergedDiff<Result>> {
   const format: string = values.output
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
-  const { pairs } = sides
+  const { inputPairs } = sides
   // Some edits show in no environment's objects, such as an edit of a file that no environment reads.
   const {
-    differing: unrenderedEdits = [],
+    mayAffectAccess: unrenderedEdits = [],
     harmless: harmlessEdits = [],
-    paths: suggestedPatterns = [],
+    suggestedHarmlessPaths: suggestedPatterns = [],
   } = sides.outsideChanges ?? {}
-  output.progress?.('comparing', true)
+  output.showProgress?.('comparing', true)
   const results: EnvironmentResult<Result>[] = []
-  for (const { before, after, environment } of pairs)
+  for (const { before, after, environment } of inputPairs)
     results.push({
       name: environment?.name,
-      result: await compare(before, after, inEnvironment(values, given, environment)),
+      result: await compare(before, after, withEnvironmentFlags(values, explicitFlags, environment)),
     })
   // A diff's `problems` are about input that could not be read, on either side.
   const problems = results.flatMap(({ result }) => result.problems)
   // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
   // than as errors.
-  const isNewSideReadable = !pairs.some(({ after }) => after.problems.some(isUnreadable))
+  const isNewSideReadable = !inputPairs.some(({ after }) => after.problems.some(isUnreadableInput))
   const repairedFiles = isNewSideReadable
     ? problems.map(({ position, object }) => position?.file ?? printRef(object))
     : []
@@ -111,7 +111,7 @@ export async function compareSides<
     uncomparedValues: [
       ...new Set([...suggestedPatterns, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])]),
     ],
-    changesIn: (select) =>
+    collectChanges: (select) =>
       results.flatMap(({ name, result }) =>
         select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
       ),
@@ -139,18 +139,21 @@ function mergedLines<Result>(
  * Compares both sides and prints the differences. The exit code is 1 if there are any, even uncompared ones, and 3 if
  * the new side has unreadable input.
  */
-export async function runDiff<Values extends DiffValues>(
+export async function runDiff<Values extends DiffFlagValues>(
   invocation: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => DiffResult | Promise<DiffResult>,
 ): Promise<ExitCode> {
   const { output } = invocation
-  const { format, changesIn, notCompared, hasUncomparedChanges, problems } = await compareSides(invocation, compare)
-  const changes = changesIn((result) => result.changes)
-  output.data(printChanges(changes, format, notCompared))
-  noteLines(
+  const { format, collectChanges, notCompared, hasUncomparedChanges, problems } = await compareSides(
+    invocation,
+    compare,
+  )
+  const changes = collectChanges((result) => result.changes)
+  output.writeStdout(printChanges(changes, format, notCompared))
+  writeStderrLines(
     output,
     notCompared.map((line) => `not compared: ${line}`),
   )
   if (problems.length > 0) return reportProblems(output, problems)
-  return changes.length > 0 || hasUncomparedChanges ? exitCode.findings : exitCode.fine
+  return changes.length > 0 || hasUncomparedChanges ? exitCode.findings : exitCode.ok
 }

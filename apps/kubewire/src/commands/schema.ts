@@ -25,7 +25,7 @@ export const command: CliCommand = defineCommand({
     const schema = schemas.get(args.join(' '))
     if (schema === undefined) throw new UsageError(`expected ${[...schemas.keys()].join(' or ')}`)
     // Custom checks and transformations are skipped, because JSON Schema cannot express them.
-    output.data(printJson(toJsonSchema(schema, { typeMode: 'output', ignoreActions: ['check', 'transform'] })))
-    return exitCode.fine
+    output.writeStdout(printJson(toJsonSchema(schema, { typeMode: 'output', ignoreActions: ['check', 'transform'] })))
+    return exitCode.ok
   },
 })

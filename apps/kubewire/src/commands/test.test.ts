@@ -15,10 +15,10 @@ afterEach(() => rm(dir, { recursive: true }))
 async function run(...words: readonly string[]): Promise<{ code: number; data: string; notes: string }> {
   const found = { data: '', notes: '' }
   const code = await runCli(words, {
-    data: (text) => {
+    writeStdout: (text) => {
       found.data += text
     },
-    note: (text) => {
+    writeStderr: (text) => {
       found.notes += text
     },
     readStdin: async () => '',

@@ -4,16 +4,21 @@
 
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type CaseResult, countProbes, isCasesFormat, printCases } from '@kubewire/analysis/internal'
+import {
+  countProbes,
+  isScenarioReportFormat,
+  printScenarioResults,
+  type ScenarioFileResult,
+} from '@kubewire/analysis/internal'
 import { exampleFiles } from '../cases/example-files.ts'
 import { findCaseFiles } from '../cases/find-case-files.ts'
-import { readCase } from '../cases/read-case.ts'
+import { parseCase } from '../cases/read-case.ts'
 import { runCase } from '../cases/run-case.ts'
 import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
-import { readText } from '../input/read-text.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
 import type { Output } from '../output/output.ts'
-import { noteLines } from '../output/output.ts'
+import { writeStderrLines } from '../output/output.ts'
 
 const flags = {
   init: { kind: 'bool', default: false, help: 'create example scenarios in DIR (default kubewire-tests)' },
@@ -30,14 +35,14 @@ export const command: CliCommand = defineCommand({
   usage: '[DIR…] [flags]',
   takesArguments: true,
   // This command applies `--env` itself, per scenario, so the CLI must not select an environment for it.
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: async ({ values, args, output }) => {
     const format = values.output
-    if (!isCasesFormat(format)) throw new UsageError('expected -o tap, junit or json')
+    if (!isScenarioReportFormat(format)) throw new UsageError('expected -o tap, junit or json')
     const paths = args.length === 0 ? [defaultDirectory] : args
     if (values.init) return writeExampleFiles(paths, output)
-    const results: CaseResult[] = []
+    const results: ScenarioFileResult[] = []
     let hasInvalidFiles = false
     let usesEnv = false
     for (const path of await findCaseFiles(paths)) {
@@ -49,15 +54,17 @@ export const command: CliCommand = defineCommand({
     // An invalid file might have used `--env`, so the flag is reported as unused only if all files are valid.
     if (values.env !== '' && !usesEnv && !hasInvalidFiles)
       throw new UsageError('--env applies to no scenario: each names its own manifests or environment')
-    output.data(printCases(results, format))
+    output.writeStdout(printScenarioResults(results, format))
     if (hasInvalidFiles) return exitCode.unreadable
     const { passed, failed, skipped } = countProbes(results)
     if (passed + failed + skipped === 0)
       throw new InputError(`found no scenario in ${paths.join(', ')}; --init creates example scenarios`)
     const failsOnSkips = skipped > 0 && !values['allow-skips']
     if (failsOnSkips)
-      output.note(`assertions that were not evaluated: ${skipped}; this fails the run unless --allow-skips is given\n`)
-    return failed > 0 || failsOnSkips ? exitCode.findings : exitCode.fine
+      output.writeStderr(
+        `assertions that were not evaluated: ${skipped}; this fails the run unless --allow-skips is given\n`,
+      )
+    return failed > 0 || failsOnSkips ? exitCode.findings : exitCode.ok
   },
 })
 
@@ -65,7 +72,7 @@ const defaultDirectory = 'kubewire-tests'
 
 interface FileRun {
   /** Absent if the file is a Kubernetes manifest rather than a scenario. */
-  readonly result?: CaseResult
+  readonly result?: ScenarioFileResult
   /** Whether the scenario is invalid, or its manifests could not be read. */
   readonly isInvalid: boolean
   /** Whether `--env` applied, because the scenario names neither manifests nor an environment. */
@@ -73,25 +80,25 @@ interface FileRun {
 }
 
 async function runFile(path: string, env: string, output: Output): Promise<FileRun> {
-  output.progress?.(`running ${path}`)
-  const text = await readText(path, output)
+  output.showProgress?.(`running ${path}`)
+  const text = await readFileOrStdin(path, output)
   if (isManifest(text)) return { isInvalid: false }
-  const scenario = readCase(path, text)
+  const scenario = parseCase(path, text)
   if ('errors' in scenario) {
-    noteLines(output, scenario.errors)
-    return { result: failedFile(path, scenario.errors.join('\n')), isInvalid: true }
+    writeStderrLines(output, scenario.errors)
+    return { result: failedFileResult(path, scenario.errors.join('\n')), isInvalid: true }
   }
   try {
-    const usesEnv = env !== '' && scenario.manifests.length === 0 && scenario.environment === undefined
+    const usesEnv = env !== '' && scenario.manifestPaths.length === 0 && scenario.environmentName === undefined
     return {
-      result: await runCase(usesEnv ? { ...scenario, environment: env } : scenario, output),
+      result: await runCase(usesEnv ? { ...scenario, environmentName: env } : scenario, output),
       isInvalid: false,
       usesEnv,
     }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
-    noteLines(output, [error.message])
-    return { result: failedFile(path, error.message), isInvalid: true }
+    writeStderrLines(output, [error.message])
+    return { result: failedFileResult(path, error.message), isInvalid: true }
   }
 }
 
@@ -100,7 +107,7 @@ function isManifest(text: string): boolean {
   return /^apiVersion:/m.test(text) && /^kind:/m.test(text)
 }
 
-function failedFile(path: string, detail: string): CaseResult {
+function failedFileResult(path: string, detail: string): ScenarioFileResult {
   return { path, probes: [{ probe: 'file', outcome: 'failed', detail }], durationMs: 0 }
 }
 
@@ -114,8 +121,8 @@ async function writeExampleFiles(paths: readonly string[], output: Output): Prom
       if (error.code === 'EEXIST') throw new UsageError(`${path} already exists; --init does not overwrite files`)
       throw error
     })
-    output.data(`${path}\n`)
+    output.writeStdout(`${path}\n`)
   }
-  output.note(`run them with: kubewire test ${dir}\n`)
-  return exitCode.fine
+  output.writeStderr(`run them with: kubewire test ${dir}\n`)
+  return exitCode.ok
 }

@@ -8,15 +8,15 @@ import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags } from '../input/proxy-flags.ts'
-import { inputFlags, pathsOf } from '../input/read-input.ts'
-import { readText } from '../input/read-text.ts'
+import { inputFlags, inputPathsOf } from '../input/read-input.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
 import type { DocumentFlags } from '../ui/cluster-document.ts'
 import { type PageFile, readPageFiles } from '../ui/serve/page-files.ts'
-import { readDocument } from '../ui/serve/read-document.ts'
+import { readClusterDocument } from '../ui/serve/read-document.ts'
 import { type PageServer, servePage } from '../ui/serve/serve-page.ts'
 import { createUiSource, type UiSource } from '../ui/serve/ui-source.ts'
 import { watchPaths } from '../ui/serve/watch-paths.ts'
-import { untilSignal } from '../up/until-signal.ts'
+import { watchShutdownSignals } from '../up/until-signal.ts'
 
 // Three kube-proxy flags are omitted: `--node`, because the user chooses the node in the page, and `--config` and
 // `--proxy-mode-override`, because the page does not support a KubeProxyConfiguration.
@@ -34,14 +34,14 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '[-f FILE] [flags]',
   flags,
-  run: async ({ values, given, output }) => {
+  run: async ({ values, explicitFlags, output }) => {
     if (values.port < 0 || values.port > 65_535)
       throw new UsageError(`expected --port from 0 to 65535, found ${values.port}`)
     const files = await readPageFiles()
-    const isLiveCluster = pathsOf(values).length === 0
+    const isLiveCluster = inputPathsOf(values).length === 0
     // The browser computes the traces. It receives a "document": the Kubernetes objects, plus the flags below.
     // The option `keyMatches` is a function that needs the private keys of TLS Secrets, so it cannot be sent.
-    const { keyMatches: _keyMatches, ...ingressOptions } = ingressOptionsOf(values, given)
+    const { keyMatches: _keyMatches, ...ingressOptions } = ingressOptionsOf(values, explicitFlags)
     // The Helm values of `--set` are not sent either, because they may contain secrets.
     const documentFlags: DocumentFlags = {
       ingress: { ...values, set: [], environment: undefined },
@@ -50,28 +50,28 @@ export const command: CliCommand = defineCommand({
       'masquerade-all': values['masquerade-all'],
       ...(values.corefile === ''
         ? {}
-        : { corefile: { text: await readText(values.corefile, output), fileName: values.corefile } }),
+        : { corefile: { text: await readFileOrStdin(values.corefile, output), fileName: values.corefile } }),
     }
     const source = await createUiSource({
-      read: () => readDocument(values, documentFlags, output),
-      changes: isLiveCluster ? NEVER : await watchPaths(pathsOf(values), values.recursive),
+      read: () => readClusterDocument(values, documentFlags, output),
+      changes: isLiveCluster ? NEVER : await watchPaths(inputPathsOf(values), values.recursive),
       // Only files are watched, so a live cluster is read again when the page requests it.
-      isAlwaysRead: isLiveCluster,
+      rereadsOnEveryRequest: isLiveCluster,
     })
     try {
       const server = await listen(files, source, values.port)
-      const shutdown = untilSignal()
-      output.data(`${server.url}\n`)
-      output.note('open this URL in a browser on this machine; press Ctrl-C to stop\n')
+      const shutdown = watchShutdownSignals()
+      output.writeStdout(`${server.url}\n`)
+      output.writeStderr('open this URL in a browser on this machine; press Ctrl-C to stop\n')
       await shutdown.signalled
       // End the page's long polls first, or `server.close()` would wait for them.
       source.close()
       await server.close()
-      shutdown.forget()
+      shutdown.removeHandlers()
     } finally {
       source.close()
     }
-    return exitCode.fine
+    return exitCode.ok
   },
 })
 

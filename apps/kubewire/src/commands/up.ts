@@ -10,15 +10,15 @@ import { type CliCommand, defineCommand } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { editedFile } from '../up/checks/changes.ts'
-import { checksFor } from '../up/checks/registry.ts'
-import { type Demo, startDemo } from '../up/demo.ts'
+import { selectChecks } from '../up/checks/registry.ts'
+import { type Demo, startFullDemo } from '../up/demo.ts'
 import { startHighPortDemo } from '../up/high-port-demo.ts'
 import { DemoError } from '../up/netns.ts'
-import { planDemo } from '../up/plan.ts'
+import { buildDemoLayout } from '../up/plan.ts'
 import { runChecks } from '../up/run-checks.ts'
 import { printTour } from '../up/tour.ts'
-import { untilSignal } from '../up/until-signal.ts'
-import { whyNoDemo, whyNoIngress } from '../up/why-no-demo.ts'
+import { watchShutdownSignals } from '../up/until-signal.ts'
+import { whyFullDemoCannotRun, whyIngressCannotRun } from '../up/why-no-demo.ts'
 
 const flags = {
   filename: {
@@ -35,7 +35,7 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '-f PATH [--once]',
   // This command interprets `--env` itself, so the CLI's shared handling of that flag does not apply.
-  choosesEnvironments: true,
+  handlesEnvFlag: true,
   flags,
   run: async ({ values, output }) => {
     const [path] = values.filename
@@ -47,34 +47,39 @@ export const command: CliCommand = defineCommand({
     const name = values.name || defaultName
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
     // Each `whyNo…` function returns a message about what this machine lacks, or `undefined` if it lacks nothing.
-    const whyNoNamespaces = whyNoDemo()
-    const missingPrerequisite = whyNoNamespaces ?? whyNoIngress()
-    const startVariant = whyNoNamespaces === undefined ? startDemo : startHighPortDemo
-    const start: Start = (manifests, signal) =>
-      startVariant(planDemo(name), { path: manifests, env: values.env }, (text) => output.note(`${text}\n`), signal)
+    const whyNoNamespaces = whyFullDemoCannotRun()
+    const missingPrerequisite = whyNoNamespaces ?? whyIngressCannotRun()
+    const startVariant = whyNoNamespaces === undefined ? startFullDemo : startHighPortDemo
+    const start: StartDemo = (manifests, signal) =>
+      startVariant(
+        buildDemoLayout(name),
+        { path: manifests, env: values.env },
+        (text) => output.writeStderr(`${text}\n`),
+        signal,
+      )
     if (!values.once)
-      return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, missingPrerequisite))
-    if (missingPrerequisite !== undefined) output.note(`${missingPrerequisite}\n`)
-    return reportingDemoErrors(output, () => runOnce(start, path, output))
+      return withDemoErrorReporting(output, () => runUntilSignal(start, resolve(path), output, missingPrerequisite))
+    if (missingPrerequisite !== undefined) output.writeStderr(`${missingPrerequisite}\n`)
+    return withDemoErrorReporting(output, () => runOnce(start, path, output))
   },
 })
 
-type Start = (manifests: string, signal: AbortSignal) => Promise<Demo>
+type StartDemo = (manifests: string, signal: AbortSignal) => Promise<Demo>
 
 /** Runs `run`, and turns a DemoError into a message and exit code 1. */
-async function reportingDemoErrors(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
+async function withDemoErrorReporting(output: Output, run: () => Promise<ExitCode>): Promise<ExitCode> {
   try {
     return await run()
   } catch (error) {
     if (!(error instanceof DemoError)) throw error
-    output.note(`kubewire up: ${error.message}\n`)
+    output.writeStderr(`kubewire up: ${error.message}\n`)
     return exitCode.findings
   }
 }
 
-async function runOnce(start: Start, path: string, output: Output): Promise<ExitCode> {
+async function runOnce(start: StartDemo, path: string, output: Output): Promise<ExitCode> {
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
-  const shutdown = untilSignal()
+  const shutdown = watchShutdownSignals()
   try {
     // The checks for the bundled examples/shop edit one of its manifests, `editedFile`. A directory that has this file
     // is therefore copied first. Other input is used in place, because it may refer to files outside its directory.
@@ -83,34 +88,34 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
     const demo = await start(runsFromCopy ? copy : path, shutdown.signal)
     const stopped = Promise.race([demo.crashed, shutdown.signalled])
     try {
-      return await runChecks(await checksFor(demo), demo.context, output, stopped)
+      return await runChecks(await selectChecks(demo), demo.context, output, stopped)
     } finally {
       await demo.close()
     }
   } finally {
     // Remove the signal handlers.
-    shutdown.forget()
+    shutdown.removeHandlers()
     await rm(copy, { recursive: true, force: true })
   }
 }
 
 /** Starts the demo, prints the "tour" (commands for the user to try), and waits for a signal or a crash. */
 async function runUntilSignal(
-  start: Start,
+  start: StartDemo,
   path: string,
   output: Output,
   missingPrerequisite: string | undefined,
 ): Promise<ExitCode> {
-  const shutdown = untilSignal()
+  const shutdown = watchShutdownSignals()
   const demo = await start(path, shutdown.signal)
   try {
     await printTour(demo, output, missingPrerequisite)
     const reason = await Promise.race([demo.crashed, shutdown.signalled])
-    output.note(`\n${reason}; cleaning up the demo\n`)
+    output.writeStderr(`\n${reason}; cleaning up the demo\n`)
     // A signal is the normal way to stop. Otherwise a daemon has crashed, which gives exit code 1.
-    return shutdown.signal.aborted ? exitCode.fine : exitCode.findings
+    return shutdown.signal.aborted ? exitCode.ok : exitCode.findings
   } finally {
     await demo.close()
-    shutdown.forget()
+    shutdown.removeHandlers()
   }
 }

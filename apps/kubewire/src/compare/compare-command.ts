@@ -4,7 +4,7 @@
 import { type Comparison, printComparison } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
-import { readText } from '../input/read-text.ts'
+import { readFileOrStdin } from '../input/read-text.ts'
 import { type Output, reportWithoutFailing } from '../output/output.ts'
 
 /** The flags of every `compare` command. */
@@ -20,21 +20,21 @@ export const comparisonFlags = {
  *
  * @throws UsageError when the format is unknown
  */
-export function comparisonReporter(
+export function createComparisonReporter(
   format: string,
   output: Output,
 ): (result: Comparison, problems: readonly Problem[]) => ExitCode {
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   return (result, problems) => {
-    output.data(printComparison(result, format, output.isVerbose))
+    output.writeStdout(printComparison(result, format, output.isVerbose))
     // Errors in objects are printed, but only unreadable input makes `code` a failure.
     const code = reportWithoutFailing(output, problems)
     // `changes` lists the known differences between the running version and Kubewire. One with a `setting` needs a
     // ConfigMap key or a flag to keep the old behaviour.
     const needsSetting = result.changes.some(({ setting }) => setting)
     const differs = result.counts.different > 0 || result.counts.notCompared > 0 || needsSetting
-    return code === exitCode.fine && differs ? exitCode.findings : code
+    return code === exitCode.ok && differs ? exitCode.findings : code
   }
 }
 
@@ -53,5 +53,5 @@ export async function readDump(
   if (fileName === '') throw new UsageError(`expected ${flag} FILE`)
   if (fileName === '-' && objectFiles.includes('-'))
     throw new UsageError(`expected standard input to be used once, found ${flag} - and -f -`)
-  return { text: await readText(fileName, output), fileName }
+  return { text: await readFileOrStdin(fileName, output), fileName }
 }

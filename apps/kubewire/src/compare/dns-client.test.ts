@@ -2,13 +2,13 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
 import { runCli } from '../run-cli.ts'
-import { pacer } from './dns-client.ts'
+import { createRateLimiter } from './dns-client.ts'
 
 async function compare(...words) {
   const notes = []
   const output = {
-    data() {},
-    note: (text) => notes.push(text),
+    writeStdout() {},
+    writeStderr: (text) => notes.push(text),
     readStdin: async () => '{apiVersion: v1, kind: Namespace, metadata: {name: shop}}',
   }
   return [await runCli(['dns', 'compare', '-f', '-', ...words], output), notes.join('')]
@@ -17,7 +17,7 @@ async function compare(...words) {
 it('spaces queries evenly, also after a pause', async () => {
   let nowMs = 0
   const waits = []
-  const turn = pacer(100, { nowMs: () => nowMs, sleep: async (ms) => waits.push(ms) })
+  const turn = createRateLimiter(100, { nowMs: () => nowMs, sleep: async (ms) => waits.push(ms) })
   await Promise.all([turn(), turn(), turn()])
   nowMs = 5000
   await Promise.all([turn(), turn()])

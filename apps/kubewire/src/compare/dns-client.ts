@@ -25,7 +25,7 @@ export interface DnsClient {
    * @throws ClusterError when a query fails before the server has ever replied, ten queries in a row fail, or the
    * client has been closed
    */
-  ask(query: Query): Promise<Reply | string>
+  sendQuery(query: Query): Promise<Reply | string>
   close(): void
 }
 
@@ -37,13 +37,13 @@ const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
 /** Creates a client. No socket is opened until the first query. */
 export function createDnsClient(options: DnsClientOptions): DnsClient {
-  const pools = { udp: poolOf('udp', options), tcp: poolOf('tcp', options) }
-  const waitForTurn = pacer(options.queriesPerSecond)
-  // Counts down with each failed query, and `ask` throws when it reaches 0. It starts at 1, so that a wrong address
+  const pools = { udp: createPool('udp', options), tcp: createPool('tcp', options) }
+  const waitForTurn = createRateLimiter(options.queriesPerSecond)
+  // Counts down with each failed query, and `sendQuery` throws when it reaches 0. It starts at 1, so that a wrong address
   // throws on the first query. Each reply resets it to `maxFailuresInARow`.
   let failedQueriesLeft = 1
   return {
-    async ask(query) {
+    async sendQuery(query) {
       let network: keyof typeof pools = options.usesTcp ? 'tcp' : 'udp'
       let error = ''
       // The retry over TCP after a truncated reply does not count as a failed attempt.
@@ -79,7 +79,7 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
  * Returns a function that waits until the next of `perSecond` evenly spaced turns. Unused turns are not saved up, so
  * there is no burst after a pause.
  */
-export function pacer(
+export function createRateLimiter(
   perSecond: number,
   clock = { nowMs: () => performance.now(), sleep: (ms: number): Promise<unknown> => sleep(ms) },
 ): () => Promise<void> {
@@ -92,7 +92,7 @@ export function pacer(
   }
 }
 
-function poolOf(network: 'udp' | 'tcp', options: DnsClientOptions): ConnectionPool {
+function createPool(network: 'udp' | 'tcp', options: DnsClientOptions): ConnectionPool {
   return new ConnectionPool(
     {
       network,

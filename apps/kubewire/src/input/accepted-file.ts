@@ -31,18 +31,18 @@ export type AcceptedEntry = v.InferOutput<typeof entrySchema>
 /** The file of accepted changes, as read from the old and the new side of a diff. */
 export interface AcceptedFile {
   /** The file's path, relative to the directory of each side. */
-  readonly name: string
+  readonly relativePath: string
   /** `.gitignore` patterns that keep the file from being read as a manifest. */
-  readonly patterns: readonly string[]
+  readonly excludePatterns: readonly string[]
   /** The entries of the old side, or why they cannot be read. */
-  readonly old: readonly AcceptedEntry[] | InputError
+  readonly oldEntries: readonly AcceptedEntry[] | InputError
   /** The entries that the new side adds, including further copies. Empty if those of the old side cannot be read. */
-  readonly added: readonly AcceptedEntry[]
+  readonly addedEntries: readonly AcceptedEntry[]
   /**
    * The prefixes (a revision or directory) of the sides' file names in messages, except `./`. They are removed from a
    * finding's text before it is matched or recorded.
    */
-  readonly prefixes: readonly string[]
+  readonly sidePrefixes: readonly string[]
 }
 
 /**
@@ -59,7 +59,7 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
  * @throws InputError when the file of the new side is invalid
  * @throws UsageError when `configuredPath` is absolute
  */
-export function acceptedFileOf(
+export function readAcceptedFile(
   sides: readonly DiffSide[],
   configuredPath: string | undefined,
 ): AcceptedFile | undefined {
@@ -67,22 +67,22 @@ export function acceptedFileOf(
   if (configuredPath === undefined || before === undefined || after === undefined) return undefined
   // With an absolute path, both sides would read the same file, and no entry would count as added.
   if (isAbsolute(configuredPath)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
-  const name = normalize(configuredPath)
-  const newEntries = readEntries(join(after, name))
-  const old = entriesOrError(join(before, name))
+  const relativePath = normalize(configuredPath)
+  const newEntries = readEntries(join(after, relativePath))
+  const old = entriesOrError(join(before, relativePath))
   // The new side's entries that the old side already has. If the old file is unreadable, all count as existing, so
   // that nothing is accepted.
   const existingEntries =
     old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
   return {
-    name,
+    relativePath,
     // Anchor the name and escape its glob characters. A file outside the side's directory needs no pattern.
-    patterns: name.startsWith('..') ? [] : [`/${name.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
-    // `displayPaths` replaces the path of a revision's temporary checkout with `REVISION:PATH`.
-    old: old instanceof InputError ? new InputError(sides[0]?.displayPaths(old.message) ?? '') : old,
-    added: newEntries.filter((entry) => !existingEntries.has(entry)),
-    prefixes: [before, after]
-      .map((directory, index) => sides[index]?.displayPaths(join(directory, '/')) ?? '')
+    excludePatterns: relativePath.startsWith('..') ? [] : [`/${relativePath.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
+    // `toDisplayPaths` replaces the path of a revision's temporary checkout with `REVISION:PATH`.
+    oldEntries: old instanceof InputError ? new InputError(sides[0]?.toDisplayPaths(old.message) ?? '') : old,
+    addedEntries: newEntries.filter((entry) => !existingEntries.has(entry)),
+    sidePrefixes: [before, after]
+      .map((directory, index) => sides[index]?.toDisplayPaths(join(directory, '/')) ?? '')
       .filter((prefix) => prefix !== './'),
   }
 }

@@ -19,7 +19,7 @@ export const baselineSchema = mapping({ findings: sequenceOf(entrySchema) }, { c
  * upgrade of kubewire would break CI. To prevent that, all findings of such a rule count as known until
  * `updateBaseline` adds the rule to the file's `covers`.
  */
-const rulesNewerThanFormat = [
+const rulesAddedAfterBaselines = [
   'auth-service-unreachable',
   'auth-signin-loop',
   'cors-credentials-for-any-origin',
@@ -42,25 +42,25 @@ const keyOf = ({ environment, rule, object, path }: Entry): string => JSON.strin
  * the file is not a valid baseline.
  */
 export function updateBaseline(file: string, findings: readonly RuleFinding[], wasChecked: WasChecked): void {
-  const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: rulesNewerThanFormat }
+  const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: rulesAddedAfterBaselines }
   const kept = old.findings.filter((entry) => !wasChecked(entry))
-  const covers = rulesNewerThanFormat.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
+  const covers = rulesAddedAfterBaselines.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
   writeEntryFile(file, { findings: sortedEntries([...kept, ...findings.map(entryOf)], keyOf), covers })
 }
 
 /**
- * Compares findings with the baseline. A finding is `known` if it matches an entry, or if its rule is in
- * `rulesNewerThanFormat` but not in the file's `covers`. Each entry matches at most one finding. `stale` counts the
+ * Compares findings with the baseline. A finding is `baselined` if it matches an entry, or if its rule is in
+ * `rulesAddedAfterBaselines` but not in the file's `covers`. Each entry matches at most one finding. `staleEntryCount` counts the
  * entries that this run checked and that match no finding.
  */
 export function matchBaseline(
   file: string,
   findings: readonly RuleFinding[],
   wasChecked: WasChecked,
-): { readonly known: ReadonlySet<RuleFinding>; readonly stale: number } {
+): { readonly baselined: ReadonlySet<RuleFinding>; readonly staleEntryCount: number } {
   const { findings: allEntries, covers = [] } = readYamlFile(baselineSchema, file)
   const entries = allEntries.filter(wasChecked)
   const listed = matchEntries(findings, (finding) => keyOf(entryOf(finding)), entries.map(keyOf))
-  const uncovered = findings.filter(({ rule }) => rulesNewerThanFormat.includes(rule) && !covers.includes(rule))
-  return { known: new Set([...listed, ...uncovered]), stale: entries.length - listed.size }
+  const uncovered = findings.filter(({ rule }) => rulesAddedAfterBaselines.includes(rule) && !covers.includes(rule))
+  return { baselined: new Set([...listed, ...uncovered]), staleEntryCount: entries.length - listed.size }
 }

@@ -20,7 +20,7 @@ export const clusterFlags = {
 } as const
 
 /** The values of `clusterFlags`. A flag that was not given is `''`. */
-export interface ClusterValues {
+export interface ClusterFlagValues {
   readonly context: string
   readonly kubeconfig: string
   readonly namespace: string
@@ -28,6 +28,6 @@ export interface ClusterValues {
 }
 
 /** Reports whether the command line selects a cluster with `--context` or `--kubeconfig`. */
-export function selectsCluster(values: ClusterValues): boolean {
+export function selectsCluster(values: ClusterFlagValues): boolean {
   return values.context !== '' || values.kubeconfig !== ''
 }

@@ -5,16 +5,16 @@
 // instead of as an error.
 
 import { type Input, readManifests } from '@kubewire/analysis'
-import { type EditedField, editedFields, selectInputs } from '@kubewire/analysis/internal'
+import { type EditedField, findEditedFields, selectInputs } from '@kubewire/analysis/internal'
 import type { Environment, ProjectSettings } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import type { AcceptedFile } from './accepted-file.ts'
 import type { DiffSide } from './git-revision.ts'
 import type { InputValues } from './read-input.ts'
-import type { OutsideChanges } from './unread-changes.ts'
+import type { UncomparedChanges } from './unread-changes.ts'
 
 /** The flag values that determine what a diff reads. */
-export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> {
+export interface SideFlagValues extends Omit<InputValues, 'filename' | 'kustomize'> {
   readonly kustomize: boolean
   readonly live: boolean
   readonly env: string
@@ -35,16 +35,20 @@ export interface InputPair {
 
 /** Everything that a diff compares. */
 export interface DiffSides {
-  readonly pairs: readonly InputPair[]
+  readonly inputPairs: readonly InputPair[]
   /** The differences that no pair shows, such as edits of files that no environment reads. */
-  readonly outsideChanges?: OutsideChanges
-  readonly accepted?: AcceptedFile | undefined
+  readonly outsideChanges?: UncomparedChanges
+  readonly acceptedFile?: AcceptedFile | undefined
   /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
-  readonly settings?: ProjectSettings['diff']
+  readonly diffSettings?: ProjectSettings['diff']
 }
 
 /** Applies the filters `-n` and `-l` to the old and the new input. */
-export function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): InputPair {
+export function buildInputPair(
+  inputs: readonly Input[],
+  values: SideFlagValues,
+  environment: Environment | undefined,
+): InputPair {
   const [before, after] = selectInputs(inputs, values)
   if (before === undefined || after === undefined) throw new Error('two inputs are compared')
   return { before, after, environment }
@@ -56,8 +60,8 @@ export function pairOf(inputs: readonly Input[], values: SideValues, environment
  */
 export function describeRepair(oldSide: DiffSide, error: unknown): string {
   if (!(error instanceof InputError)) throw error
-  return `what only the new side renders: ${oldSide.displayPaths(error.message)}`
+  return `what only the new side renders: ${oldSide.toDisplayPaths(error.message)}`
 }
 
 /** Returns every field of the input as an edit, by comparing it with an empty input. */
-export const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
+export const allFieldsAsEdits = (input: Input): readonly EditedField[] => findEditedFields(readManifests([]), input)

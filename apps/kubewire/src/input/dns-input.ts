@@ -4,12 +4,12 @@
 
 import { pathToFileURL } from 'node:url'
 import { type Corefile, InputError } from '@kubewire/analysis'
-import { type ClusterDns, corefileOf, startClusterDns } from '@kubewire/analysis/internal'
+import { type ClusterDns, corefileOf, createClusterDns } from '@kubewire/analysis/internal'
 import { describeImportError } from '@kubewire/daemon-kit/internal'
 import { createPlugins } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
-import { readText } from './read-text.ts'
+import { readFileOrStdin } from './read-text.ts'
 
 /** The flags of every dns command. */
 export const dnsFlags = {
@@ -32,23 +32,31 @@ export const pluginFlags = {
   },
 } as const
 
-type DnsValues = { readonly corefile: string; readonly extension: string }
+type DnsFlagValues = { readonly corefile: string; readonly extension: string }
 
 /**
  * Reads the Corefile, and starts its plugins on the objects of the snapshot.
  *
  * @throws InputError when the Corefile is invalid; the message lists every problem
  */
-export async function dnsInput(snapshot: ClusterSnapshot, values: DnsValues, output: Output): Promise<ClusterDns> {
-  return startClusterDns(snapshot, await corefileFor(snapshot, values, output))
+export async function startDnsSimulation(
+  snapshot: ClusterSnapshot,
+  values: DnsFlagValues,
+  output: Output,
+): Promise<ClusterDns> {
+  return createClusterDns(snapshot, await readCorefileWithPlugins(snapshot, values, output))
 }
 
 /**
  * Returns the Corefile together with the plugins of `--extension`. The Corefile is the file of `--corefile`, or else
  * the snapshot's ConfigMap kube-system/coredns, or else kubeadm's default.
  */
-export async function corefileFor(snapshot: ClusterSnapshot, values: DnsValues, output: Output): Promise<Corefile> {
-  return { ...((await readCorefile(values, output)) ?? corefileOf(snapshot)), plugins: await readPlugins(values) }
+export async function readCorefileWithPlugins(
+  snapshot: ClusterSnapshot,
+  values: DnsFlagValues,
+  output: Output,
+): Promise<Corefile> {
+  return { ...((await readCorefileFlag(values, output)) ?? corefileOf(snapshot)), plugins: await loadPlugins(values) }
 }
 
 /**
@@ -56,7 +64,7 @@ export async function corefileFor(snapshot: ClusterSnapshot, values: DnsValues, 
  *
  * @throws InputError when the module cannot be loaded
  */
-export async function readPlugins({ extension }: Pick<DnsValues, 'extension'>): Promise<Corefile['plugins']> {
+export async function loadPlugins({ extension }: Pick<DnsFlagValues, 'extension'>): Promise<Corefile['plugins']> {
   if (extension === '') return undefined
   try {
     const module = (await import(pathToFileURL(extension).href)) as { readonly default?: unknown }
@@ -67,9 +75,9 @@ export async function readPlugins({ extension }: Pick<DnsValues, 'extension'>): 
 }
 
 /** Reads the file of `--corefile`. Returns `undefined` without that flag. */
-export async function readCorefile(
+export async function readCorefileFlag(
   { corefile }: { readonly corefile: string },
   output: Output,
 ): Promise<Corefile | undefined> {
-  return corefile === '' ? undefined : { text: await readText(corefile, output), fileName: corefile }
+  return corefile === '' ? undefined : { text: await readFileOrStdin(corefile, output), fileName: corefile }
 }

@@ -1,20 +1,20 @@
 // Decides whether a command reads environments of kubewire.yaml (named sets of charts and manifests, such as `prod`),
 // and translates an environment into flag values.
 import {
-  checkChartValues,
   chooseEnvironment,
-  configAbove,
-  configAt,
   declaredPaths,
   type Environment,
   environmentsOf,
-  type FileValues,
+  type FileFlags,
+  readConfigAt,
+  readNearestConfig,
+  rejectUnusedHelmOptions,
 } from '@kubewire/manifests/internal'
 import { UsageError } from '../exit-code.ts'
-import type { ClusterValues } from './cluster-flags.ts'
+import type { ClusterFlagValues } from './cluster-flags.ts'
 
 /** The flags that say where objects come from. */
-export interface OriginValues extends FileValues, Partial<ClusterValues> {
+export interface InputSourceFlagValues extends FileFlags, Partial<ClusterFlagValues> {
   /** The name of an environment, or `''` if none was chosen. */
   readonly env: string
   /** Whether to make real connections in a running cluster. */
@@ -32,12 +32,16 @@ export interface OriginValues extends FileValues, Partial<ClusterValues> {
  * @throws ArgumentError (or its subclass UsageError) when a flag cannot apply to the input, or when `--env` is needed
  *   to choose among several environments
  */
-export function chosenEnvironments(values: OriginValues, { takesAll = false } = {}): readonly Environment[] {
+export function selectEnvironments(
+  values: InputSourceFlagValues,
+  { takesAll: defaultsToAll = false } = {},
+): readonly Environment[] {
   const { env } = values
   const config = selectsOtherInput(values) ? undefined : findConfig(values.filename[0])
   // Reject `--values`, `--set` and `--release` unless `-f` names a Helm chart. kubewire.yaml sets its own values.
-  checkChartValues(values, config ? [] : values.filename)
-  if (config !== undefined) return takesAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
+  rejectUnusedHelmOptions(values, config ? [] : values.filename)
+  if (config !== undefined)
+    return defaultsToAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
   if (env !== '') throw new UsageError('--env needs a kubewire.yaml, and no other files or cluster; see kubewire init')
   return []
 }
@@ -51,15 +55,15 @@ function selectsOtherInput({
   probe,
   rules,
   env,
-}: OriginValues): boolean {
+}: InputSourceFlagValues): boolean {
   if (filename.length > 1 || kustomize.length > 0) return true
   const readsCluster = Boolean(context || kubeconfig || probe)
   const readsOnlySavedRules = Boolean(rules) && !env && !filename[0]
   return readsCluster || readsOnlySavedRules
 }
 
-function findConfig(path: string | undefined): ReturnType<typeof configAt> {
-  return path === undefined ? configAbove('.') : configAt(path)
+function findConfig(path: string | undefined): ReturnType<typeof readConfigAt> {
+  return path === undefined ? readNearestConfig('.') : readConfigAt(path)
 }
 
 /**
@@ -68,9 +72,9 @@ function findConfig(path: string | undefined): ReturnType<typeof configAt> {
  *
  * @param given - the names of the flags that the user set
  */
-export function inEnvironment<T extends object>(
+export function withEnvironmentFlags<T extends object>(
   values: T,
-  given: ReadonlySet<string>,
+  explicitFlags: ReadonlySet<string>,
   environment: Environment | undefined,
 ): T {
   if (environment === undefined) return values
@@ -79,7 +83,7 @@ export function inEnvironment<T extends object>(
     environment,
     filename: declaredPaths(environment),
     recursive: true,
-    ...(!given.has('complete') && { complete: environment.complete === true }),
-    ...(!given.has('cluster-cidr') && { 'cluster-cidr': environment.networks?.pods ?? [] }),
+    ...(!explicitFlags.has('complete') && { complete: environment.complete === true }),
+    ...(!explicitFlags.has('cluster-cidr') && { 'cluster-cidr': environment.networks?.pods ?? [] }),
   }
 }

@@ -19,20 +19,20 @@ export interface DiffSide {
   /** The path to read: the given path, or its location in the temporary checkout. */
   readonly path: string
   /** The corresponding path in the work tree. */
-  readonly inWorkTree: string
+  readonly workTreePath: string
   /**
    * Maps a file of the work tree to this side's version of it, or to `undefined` if the revision lacks it. A file that
    * the revision lacks and git does not track is returned unchanged. A side given as a path returns every file
    * unchanged.
    */
-  versionOf(file: string): string | undefined
+  resolveFile(file: string): string | undefined
   /**
    * Calls `load`, replaces temporary paths in the result with `REVISION:PATH`, and records absent submodules as
    * skipped.
    */
   read(load: () => Input | Promise<Input>): Promise<Input>
   /** Replaces temporary paths in a message with `REVISION:PATH`. */
-  displayPaths(text: string): string
+  toDisplayPaths(text: string): string
   /** The submodules whose files are not available on this machine. */
   readonly absentSubmodules: readonly Submodule[]
   /** Removes the temporary checkout, if there is one. */
@@ -53,16 +53,18 @@ export function openSide(argument: string): DiffSide {
 
 /** Opens a side that is already on disk. A submodule is absent if its directory is missing or empty. */
 function openPath(argument: string): DiffSide {
-  const absentSubmodules = submodulesIn(isDirectory(argument) ? gitOutput(['ls-files', '--stage', '-z'], argument) : '')
+  const absentSubmodules = parseSubmodules(
+    isDirectory(argument) ? gitOutput(['ls-files', '--stage', '-z'], argument) : '',
+  )
     .map(({ path, commit }) => ({ path: join(argument, path), commit }))
     .filter(({ path }) => !isDirectory(path) || readdirSync(path).length === 0)
   return {
     path: argument,
-    inWorkTree: argument,
+    workTreePath: argument,
     absentSubmodules,
-    versionOf: (file) => file,
-    read: async (load) => withSubmodules(await load(), argument, absentSubmodules),
-    displayPaths: (text) => text,
+    resolveFile: (file) => file,
+    read: async (load) => withAbsentSubmodules(await load(), argument, absentSubmodules),
+    toDisplayPaths: (text) => text,
     close: () => {},
   }
 }
@@ -78,20 +80,20 @@ function openRevision(argument: string): DiffSide {
   const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
   const checkout = join(scratch, 'tree')
   const close = (): void => rmSync(scratch, { recursive: true, force: true })
-  const displayPaths = (text: string): string =>
+  const toDisplayPaths = (text: string): string =>
     text.replaceAll(`${checkout}/`, `${revision}:`).replaceAll(checkout, revision)
   try {
     // Check out the whole tree, because a kustomization may refer to any part of it. The empty `.git` marks the
     // repository root, which Flux and Argo CD paths are relative to.
     mkdirSync(join(checkout, '.git'), { recursive: true })
     const repositoryRoot = gitOutput(['rev-parse', '--show-toplevel']) ?? '.'
-    const { absentSubmodules, failure } = unpack(repositoryRoot, tree, checkout, join(scratch, 'index'))
+    const { absentSubmodules, failure } = checkOutTree(repositoryRoot, tree, checkout, join(scratch, 'index'))
     if (failure !== undefined)
       throw new InputError(`git cannot unpack revision ${revision}: ${failure.replaceAll(`${checkout}/`, '')}`)
     const sidePath = join(checkout, gitOutput(['rev-parse', '--show-prefix']) ?? '', path)
     if (!existsSync(sidePath))
       throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
-    const versionOf = (file: string): string | undefined => {
+    const resolveFile = (file: string): string | undefined => {
       const name = relative(repositoryRoot, file)
       // A file outside the repository, or a URL, is the same for both sides.
       if (name.startsWith('../') || file.includes('://')) return file
@@ -101,12 +103,13 @@ function openRevision(argument: string): DiffSide {
     }
     return {
       path: sidePath,
-      inWorkTree: path || '.',
+      workTreePath: path || '.',
       absentSubmodules,
-      versionOf,
-      displayPaths,
+      resolveFile,
+      toDisplayPaths,
       close,
-      read: async (load) => withDisplayPaths(withSubmodules(await load(), sidePath, absentSubmodules), displayPaths),
+      read: async (load) =>
+        withDisplayPaths(withAbsentSubmodules(await load(), sidePath, absentSubmodules), toDisplayPaths),
     }
   } catch (error) {
     close()
@@ -120,7 +123,7 @@ function openRevision(argument: string): DiffSide {
  *
  * @throws InputError when there is no merge base, or git cannot write the tree
  */
-export function pullRequestSides(target: string): readonly [string, string] {
+export function writePullRequestRevisions(target: string): readonly [string, string] {
   const base = target.startsWith('-') ? undefined : gitOutput(['merge-base', target, 'HEAD'])
   if (base === undefined)
     throw new InputError(`expected a directory, or a git revision that shares history with HEAD, at ${target}`)
@@ -141,7 +144,7 @@ export function pullRequestSides(target: string): readonly [string, string] {
 }
 
 /** Replaces the paths of the temporary checkout with `REVISION:PATH` in the parts of the input that users see. */
-function withDisplayPaths(input: Input, displayPaths: DiffSide['displayPaths']): Input {
+function withDisplayPaths(input: Input, displayPaths: DiffSide['toDisplayPaths']): Input {
   const { directories } = input
   return {
     ...input,
@@ -176,14 +179,14 @@ function gitOutput(args: readonly string[], cwd?: string): string | undefined {
 }
 
 /** Parses the submodules (mode 160000) from the output of `git ls-files --stage -z`. */
-function submodulesIn(listing = ''): readonly Submodule[] {
+function parseSubmodules(listing = ''): readonly Submodule[] {
   return listing.split('\0').flatMap((line) => {
     const [, commit, path = ''] = /^160000 (\w+) \d\t(.*)$/s.exec(line) ?? []
     return commit === undefined ? [] : { path, commit }
   })
 }
 
-interface UnpackResult {
+interface CheckoutResult {
   /** The submodules that are not initialized, or whose commits could not be checked out. */
   readonly absentSubmodules: readonly Submodule[]
   /** git's message, if the checkout failed. */
@@ -194,7 +197,7 @@ interface UnpackResult {
  * Checks out a commit or tree, with its submodules, into `target`. It uses the temporary index `indexFile`, and leaves
  * Git LFS files as pointers. `git archive` is not used because it would omit files marked `export-ignore`.
  */
-function unpack(repository: string, commit: string, target: string, indexFile: string): UnpackResult {
+function checkOutTree(repository: string, commit: string, target: string, indexFile: string): CheckoutResult {
   const run = (args: readonly string[]): SpawnSyncReturns<string> =>
     runGit(['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false', ...args], repository, {
       GIT_INDEX_FILE: indexFile,
@@ -208,11 +211,13 @@ function unpack(repository: string, commit: string, target: string, indexFile: s
     if (status !== 0) return { absentSubmodules: [], failure: error?.message ?? stderr.trim().split('\n')[0] ?? '' }
   }
   const absentSubmodules: Submodule[] = []
-  for (const submodule of submodulesIn(run(['ls-files', '--stage', '-z']).stdout)) {
+  for (const submodule of parseSubmodules(run(['ls-files', '--stage', '-z']).stdout)) {
     const submoduleRepository = join(repository, submodule.path)
     const submoduleTarget = join(target, submodule.path)
     const isInitialized = existsSync(join(submoduleRepository, '.git'))
-    const nested = isInitialized ? unpack(submoduleRepository, submodule.commit, submoduleTarget, indexFile) : undefined
+    const nested = isInitialized
+      ? checkOutTree(submoduleRepository, submodule.commit, submoduleTarget, indexFile)
+      : undefined
     if (nested === undefined || nested.failure !== undefined)
       absentSubmodules.push({ ...submodule, path: submoduleTarget })
     else absentSubmodules.push(...nested.absentSubmodules)
@@ -224,7 +229,7 @@ function unpack(repository: string, commit: string, target: string, indexFile: s
  * Adds the absent submodules below `directory` to `input.skipped`, the list of what was not read. A submodule's commit
  * serves as the digest of its content.
  */
-function withSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
+function withAbsentSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
   const skipped = absentSubmodules.map(
     ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
   )

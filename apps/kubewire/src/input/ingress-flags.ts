@@ -42,16 +42,16 @@ export const ignoredControllerFlags: object = Object.fromEntries(
 )
 
 /**
- * Returns the controller options. The flags on the command line (`given` has their names) override the options in
+ * Returns the controller options. The flags on the command line (`givenFlagNames` has their names) override the options in
  * `values.environment`, which is the selected environment of the project file kubewire.yaml. Other options stay unset,
  * so that they can be taken from the arguments of the controller's workload, if the manifests include it.
  */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },
-  given: ReadonlySet<string>,
+  givenFlagNames: ReadonlySet<string>,
 ): IngressOptions {
   const flags = Object.fromEntries(
-    offeredFlagNames.filter((name) => given.has(name)).map((name) => [name, (values as IngressFlags)[name]]),
+    offeredFlagNames.filter((name) => givenFlagNames.has(name)).map((name) => [name, (values as IngressFlags)[name]]),
   )
   const gateway = {
     controllerName: defaultGatewayController,
@@ -60,7 +60,7 @@ export function ingressOptionsOf(
   return {
     ...(values.environment && controllerOptionsIn(values.environment)),
     ...toControllerOptions(flags),
-    ...(given.has('gateway-class') ? { gateway } : {}),
+    ...(givenFlagNames.has('gateway-class') ? { gateway } : {}),
     // Checks that the private key of a TLS Secret matches its certificate.
     keyMatches: createKeyMatcher(crypto),
   }

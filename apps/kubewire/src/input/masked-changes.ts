@@ -10,35 +10,35 @@ import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { diff, type Input } from '@kubewire/analysis'
 import {
+  canSuggestAsHarmless,
   type EditedField,
-  editedFields,
-  editedValues,
   failingSections,
+  findEditedFields,
+  findEditedValues,
   leafDigests,
-  mayBeHarmless,
-  parseOrText,
+  parseYamlOrKeepText,
 } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
-  type Config,
+  buildExclusionFilter,
   controllerOptionsIn,
   type Environment,
   environmentsOf,
-  excludedBy,
   type FileIndex,
   isChart,
+  type RepositoryConfig,
   readFileText,
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
 /** The old or the new side of the diff: its kubewire.yaml, and an index that computes digests of its files. */
 interface IndexedConfig {
-  readonly config: Config
-  readonly index: FileIndex
+  readonly config: RepositoryConfig
+  readonly fileIndex: FileIndex
 }
 
 /** An environment of kubewire.yaml, rendered from the old and the new files (the two sides of the diff). */
-interface Rendered {
+interface EnvironmentPair {
   readonly before: Input
   readonly after: Input
   readonly environment?: Environment | undefined
@@ -48,9 +48,9 @@ interface Rendered {
 interface Layering {
   readonly environment: Environment
   readonly chart: string
-  readonly values: readonly string[]
+  readonly valuesFiles: readonly string[]
   /** The environment's remaining values files, which this layering omits. */
-  readonly overrides: readonly string[]
+  readonly omittedValuesFiles: readonly string[]
 }
 
 /** A layering that may show a masked change. */
@@ -64,7 +64,7 @@ interface Candidate {
 
 /** The chart or values file whose change is masked, and the fields that the change would edit. */
 export interface MaskedChange {
-  readonly name: string
+  readonly sourceName: string
   readonly edits: readonly EditedField[]
 }
 
@@ -72,44 +72,44 @@ export interface MaskedChange {
  * Returns the masked changes that can affect network access. A values file that matches `exclude` in the old side's
  * kubewire.yaml is not checked. `pairs` holds the old and the new objects of each real environment.
  */
-export function maskedChanges(
+export function findMaskedChanges(
   sides: readonly [IndexedConfig, IndexedConfig],
-  pairs: readonly Rendered[],
+  pairs: readonly EnvironmentPair[],
   render: (environment: Environment) => Input,
 ): readonly MaskedChange[] {
   const candidates = findCandidates(sides, pairs)
   if (candidates.length === 0) return []
   // Object names differ between environments, so edits are matched only by field path and values.
   const keyOfEdit = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
-  const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOfEdit))
+  const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => findEditedFields(before, after)).map(keyOfEdit))
   const maskedEditsOf = (candidate: Candidate): readonly EditedField[] => {
     const [before, after] = candidate.environments.map((environment) => tryRender(render, environment))
     if (before === undefined || after === undefined)
       return maskedValueEdits(sides, candidate, { hasNoEffect: effectiveEdits.size === 0 })
-    const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOfEdit(edit)))
+    const edits = findEditedFields(before, after).filter((edit) => !effectiveEdits.has(keyOfEdit(edit)))
     return edits.length > 0 && affectsAccess(before, after, candidate.layering.environment) ? edits : []
   }
   return candidates
-    .map((candidate) => ({ name: nameOf(candidate.layering), edits: maskedEditsOf(candidate) }))
+    .map((candidate) => ({ sourceName: describeLayering(candidate.layering), edits: maskedEditsOf(candidate) }))
     .filter(({ edits }) => edits.length > 0)
 }
 
 /** Returns the layerings that no environment deploys as they are, and whose files differ between the sides. */
 function findCandidates(
   [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
-  pairs: readonly Rendered[],
+  pairs: readonly EnvironmentPair[],
 ): readonly Candidate[] {
   const { config } = oldSide
-  const isExcluded = excludedBy(config)
+  const isExcluded = buildExclusionFilter(config)
   const layerings = pairs.flatMap((pair) => layeringsOf(pair, config))
-  const byChartAndValues = groupBy(layerings, ({ chart, values }) => JSON.stringify([chart, values]))
+  const byChartAndValues = groupBy(layerings, ({ chart, valuesFiles }) => JSON.stringify([chart, valuesFiles]))
   return [...byChartAndValues.values()].flatMap((sameLayerings): Candidate[] => {
     const [layering] = sameLayerings
     if (layering === undefined || isDeployedAsIs(layering, config)) return []
     if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
     const before = environmentDeploying(layering, oldSide.config)
     const after = environmentDeploying(layering, newSide.config)
-    if (oldSide.index.digestOf(before) === newSide.index.digestOf(after)) return []
+    if (oldSide.fileIndex.environmentDigestOf(before) === newSide.fileIndex.environmentDigestOf(after)) return []
     return [{ layering, sameLayerings, environments: [before, after] }]
   })
 }
@@ -121,15 +121,18 @@ function affectsAccess(before: Input, after: Input, environment: Environment): b
   return sections.some((section) => section !== 'changes')
 }
 
-function nameOf(layering: Layering): string {
-  return layering.values.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
+function describeLayering(layering: Layering): string {
+  return layering.valuesFiles.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
 }
 
 /**
  * Returns the layerings of every chart in an environment. For a chart that Flux or Argo CD deploys, the values files
  * are not known here, so its only layering is the chart's defaults.
  */
-function layeringsOf({ environment, before, after }: Rendered, { directory, root }: Config): readonly Layering[] {
+function layeringsOf(
+  { environment, before, after }: EnvironmentPair,
+  { directory, root }: RepositoryConfig,
+): readonly Layering[] {
   if (environment === undefined) return []
   const declared = environment.sources.flatMap(({ chart, values = [] }) => {
     if (chart === undefined) return []
@@ -139,8 +142,8 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
       environment,
       // `join` normalizes the path, so that `./web/` equals `web`.
       chart: join(chart, '.'),
-      values: values.slice(0, count),
-      overrides: values.slice(count),
+      valuesFiles: values.slice(0, count),
+      omittedValuesFiles: values.slice(count),
     }))
   })
   // A chart that both sides read, although no source names it, was reached through a Flux or Argo CD object.
@@ -148,22 +151,25 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
     .filter((path) => after.readPaths?.includes(path) && isChart(join(root, path)))
     .map((path) => relative(directory, resolve(root, path)) || '.')
     .filter((chart) => !declared.some((layering) => layering.chart === chart))
-  return [...declared, ...gitOpsCharts.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
+  return [
+    ...declared,
+    ...gitOpsCharts.map((chart) => ({ environment, chart, valuesFiles: [], omittedValuesFiles: [] })),
+  ]
 }
 
 /** Reports whether some environment deploys the chart with exactly these values files and no Helm `--set`. */
-function isDeployedAsIs({ chart, values }: Layering, config: Config): boolean {
+function isDeployedAsIs({ chart, valuesFiles }: Layering, config: RepositoryConfig): boolean {
   return environmentsOf(config)
     .flatMap(({ sources }) => sources)
     .filter((source) => source.chart && join(source.chart, '.') === chart)
-    .some((source) => !source.set && String(source.values ?? []) === String(values))
+    .some((source) => !source.set && String(source.values ?? []) === String(valuesFiles))
 }
 
 /** Returns the layering's values file with the highest precedence. */
-const lastValuesFile = ({ chart, values }: Layering): string => values.at(-1) ?? join(chart, 'values.yaml')
+const lastValuesFile = ({ chart, valuesFiles }: Layering): string => valuesFiles.at(-1) ?? join(chart, 'values.yaml')
 
-function environmentDeploying({ environment, chart, values }: Layering, config: Config): Environment {
-  return { ...environment, config, sources: [{ chart, values: [...values] }] }
+function environmentDeploying({ environment, chart, valuesFiles }: Layering, config: RepositoryConfig): Environment {
+  return { ...environment, config, sources: [{ chart, values: [...valuesFiles] }] }
 }
 
 function tryRender(render: (environment: Environment) => Input, environment: Environment): Input | undefined {
@@ -186,24 +192,28 @@ function maskedValueEdits(
   { hasNoEffect }: { readonly hasNoEffect: boolean },
 ): readonly EditedField[] {
   // Returns a digest of each value in the file, by its path, such as `ingress.hosts[0]`.
-  const valuesIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
+  const valueDigestsIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
     const path = join(config.directory, file)
-    return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
+    return existsSync(path) ? leafDigests(parseYamlOrKeepText(readFileText(path))) : {}
   }
   // Helm replaces a list as a whole, so all its items share one key: `ingress.hosts[0].host` gives `ingress.hosts`.
   const overrideKeyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
   const overriddenKeysByEnvironment = sameLayerings.map(
-    ({ overrides }) =>
-      new Set(overrides.flatMap((overrideFile) => Object.keys(valuesIn(newSide, overrideFile))).map(overrideKeyOf)),
+    ({ omittedValuesFiles }) =>
+      new Set(
+        omittedValuesFiles
+          .flatMap((overrideFile) => Object.keys(valueDigestsIn(newSide, overrideFile)))
+          .map(overrideKeyOf),
+      ),
   )
   const isOverriddenEverywhere = (path: string): boolean =>
     overriddenKeysByEnvironment.every((keys) => keys.has(overrideKeyOf(path)))
   const file = lastValuesFile(layering)
-  return editedValues(
-    [[file, valuesIn(oldSide, file)]],
-    [[file, valuesIn(newSide, file)]],
+  return findEditedValues(
+    [[file, valueDigestsIn(oldSide, file)]],
+    [[file, valueDigestsIn(newSide, file)]],
     oldSide.config.settings.diff?.harmlessValues,
   )
-    .filter(({ path }) => !mayBeHarmless(path))
+    .filter(({ path }) => !canSuggestAsHarmless(path))
     .filter(({ path }) => hasNoEffect || isOverriddenEverywhere(path))
 }

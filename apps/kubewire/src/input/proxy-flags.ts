@@ -8,7 +8,7 @@ import { printProblem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { InputError, UsageError } from '../exit-code.ts'
 import { type Output, reportProblems } from '../output/output.ts'
-import { readText } from './read-text.ts'
+import { readFileOrStdin } from './read-text.ts'
 
 /** Returns the validated value of `--proxy-mode-override`, or `undefined` without that flag. */
 export function modeOverrideOf(values: {
@@ -45,7 +45,7 @@ export const proxyFlags = {
 } as const
 
 /** The flag that selects how generated nftables rules are arranged in chains and maps. */
-export const layoutFlags = {
+export const nftablesLayoutFlags = {
   'nftables-layout': {
     kind: 'string',
     default: '',
@@ -53,7 +53,7 @@ export const layoutFlags = {
   },
 } as const
 
-/** The values of `proxyFlags` and `layoutFlags`. */
+/** The values of `proxyFlags` and `nftablesLayoutFlags`. */
 interface ProxyFlagValues {
   readonly config: string
   readonly 'proxy-mode-override'?: string
@@ -84,8 +84,8 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
   const mode = modeOverrideOf(values)
   if (mode !== undefined && values.config === '') throw new UsageError('--proxy-mode-override needs --config')
   if (values.config === '') return settings
-  const fileText = await readText(values.config, output)
-  const parsed = parseConfiguration(configurationText(fileText, values.config), values.config)
+  const fileText = await readFileOrStdin(values.config, output)
+  const parsed = parseConfiguration(extractProxyConfiguration(fileText, values.config), values.config)
   // `parsed.values` maps each field to its value, and is `undefined` if the file could not be parsed.
   const configuration =
     parsed.values && withDefaults(mode ? new Map([...parsed.values, ['mode', mode]]) : parsed.values)
@@ -107,7 +107,7 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
  *
  * @throws InputError when there are ConfigMaps, but none holds a KubeProxyConfiguration
  */
-function configurationText(text: string, fileName: string): string {
+function extractProxyConfiguration(text: string, fileName: string): string {
   const configMaps = parseManifests(text, '').objects.filter(
     (object): object is ConfigMap => object.kind === 'ConfigMap',
   )

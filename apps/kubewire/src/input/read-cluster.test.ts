@@ -9,9 +9,9 @@ import { createMiniApiServer, type MiniApiServer } from '@kubewire/mini-apiserve
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
-import { readCluster, readClusterInput } from './read-cluster.ts'
+import { readClusterInput, readClusterObjects } from './read-cluster.ts'
 
-const output: Output = { data: () => {}, note: () => {}, readStdin: async () => '', hasColour: false }
+const output: Output = { writeStdout: () => {}, writeStderr: () => {}, readStdin: async () => '', hasColour: false }
 const everything = { context: '', kubeconfig: '', namespace: '', selector: '' }
 
 let folder = ''
@@ -36,7 +36,7 @@ afterAll(async () => {
 })
 
 async function keys(values: Partial<typeof everything>): Promise<string[]> {
-  const objects = await readCluster({ ...everything, kubeconfig, ...values }, output)
+  const objects = await readClusterObjects({ ...everything, kubeconfig, ...values }, output)
   return objects.map((object) => `${object.kind} ${keyOf(object)}`)
 }
 
@@ -60,8 +60,12 @@ test('a namespace narrows what is read', async () => {
 test('a cluster that is not there is an error of its own', async () => {
   const elsewhere = join(folder, 'elsewhere')
   await writeFile(elsewhere, server.kubeconfig().replace(/server: .*/, 'server: https://127.0.0.1:1'))
-  await expect(readCluster({ ...everything, kubeconfig: elsewhere }, output)).rejects.toBeInstanceOf(ClusterError)
-  await expect(readCluster({ ...everything, context: 'none', kubeconfig }, output)).rejects.toBeInstanceOf(ClusterError)
+  await expect(readClusterObjects({ ...everything, kubeconfig: elsewhere }, output)).rejects.toBeInstanceOf(
+    ClusterError,
+  )
+  await expect(readClusterObjects({ ...everything, context: 'none', kubeconfig }, output)).rejects.toBeInstanceOf(
+    ClusterError,
+  )
 })
 
 test('Opaque Secrets are read only if a live or planned Ingress references them', async () => {
@@ -77,7 +81,9 @@ test('Opaque Secrets are read only if a live or planned Ingress references them'
     metadata: { name, namespace: 'vault' },
   }))
   server.apply(...secrets, guarded('users', 'auth-secret', 'certificate'))
-  const objects = await readCluster({ ...everything, kubeconfig }, output, [guarded('ca', 'auth-tls-secret', 'absent')])
+  const objects = await readClusterObjects({ ...everything, kubeconfig }, output, [
+    guarded('ca', 'auth-tls-secret', 'absent'),
+  ])
   expect(
     objects
       .filter(({ kind }) => kind === 'Secret')
@@ -110,7 +116,7 @@ test.each([
   const notes: string[] = []
   const input = await readClusterInput(
     { ...everything, kubeconfig: path },
-    { ...output, note: (text) => void notes.push(text) },
+    { ...output, writeStderr: (text) => void notes.push(text) },
   )
   expect(input.partial?.['HTTPRoute']).toEqual(namespaces)
   expect(notes).toEqual(expectedNotes)

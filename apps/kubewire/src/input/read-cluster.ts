@@ -4,14 +4,14 @@
 
 import { clusterInput, type Input } from '@kubewire/analysis'
 import {
+  gatewayRoutesOf,
   missingSecrets,
   otherPolicyKinds,
-  routesOf,
   type SecretName,
   vendorRouteKinds,
 } from '@kubewire/analysis/internal'
 import { connectCluster } from '@kubewire/daemon-kit'
-import { clientIdentity } from '@kubewire/daemon-kit/internal'
+import { apiClientOptions } from '@kubewire/daemon-kit/internal'
 import { type Cluster, discoverGatewayKinds, type Resource, resourcePath, WatchError } from '@kubewire/informer'
 import { readKubeconfig } from '@kubewire/informer/kubeconfig'
 import {
@@ -32,12 +32,12 @@ import { type GatewaySnapshot, gatewayKindOf, gatewayKinds, routeServices } from
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
-import type { ClusterValues } from './cluster-flags.ts'
+import type { ClusterFlagValues } from './cluster-flags.ts'
 
 /** Options that extend what is read. */
 export interface ReadClusterOptions {
   /** Objects that are about to be applied. The Secrets that they reference are read too. */
-  readonly planned?: readonly KubeObject[]
+  readonly objectsToApply?: readonly KubeObject[]
   /**
    * The namespaces to list one by one if a cluster-wide list is forbidden. The namespace of the kubeconfig context is
    * always tried too.
@@ -49,14 +49,14 @@ export interface ReadClusterOptions {
 
 interface ReadContext {
   readonly cluster: Cluster
-  readonly values: ClusterValues
+  readonly values: ClusterFlagValues
   readonly output: Output
   readonly fallbackNamespaces: readonly string[]
   /**
    * For each kind that was not listed cluster-wide, the namespaces in which it was listed, as in `{ Pod: ['shop'] }`.
    * The key of a third-party kind is `KIND.GROUP`. Filled while reading.
    */
-  readonly partial: { [kind: string]: string[] }
+  readonly listedNamespacesByKind: { [kind: string]: string[] }
 }
 
 const namespacedResource = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
@@ -98,16 +98,16 @@ const allNamespaces = ''
  * @throws ClusterError when the cluster is not configured or does not respond
  */
 export async function readClusterInput(
-  values: ClusterValues,
+  values: ClusterFlagValues,
   output: Output,
   options: ReadClusterOptions = {},
 ): Promise<Input> {
-  const { planned = [], fallbackNamespaces = [], readsWorkloads = false } = options
+  const { objectsToApply = [], fallbackNamespaces = [], readsWorkloads = false } = options
   let cluster: Cluster | undefined
   try {
     const contextOption = values.context === '' ? {} : { context: values.context }
     cluster = await connectCluster({
-      ...clientIdentity('kubewire', version, { warn: (text) => output.note(`${text}\n`) }),
+      ...apiClientOptions('kubewire', version, { warn: (text) => output.writeStderr(`${text}\n`) }),
       ...(values.kubeconfig === '' ? {} : { kubeconfig: values.kubeconfig }),
       ...contextOption,
     })
@@ -119,23 +119,25 @@ export async function readClusterInput(
       values,
       output,
       fallbackNamespaces: [...new Set([namespace, ...fallbackNamespaces])],
-      partial: {},
+      listedNamespacesByKind: {},
     }
     const objects: KubeObject[] = []
     const builtIn = [...baseKinds, ...(readsWorkloads ? workloadKinds : [])]
-    for (const resource of [...builtIn, ...(await servedThirdPartyKinds(cluster))])
-      for (const object of await listAllowed(readContext, resource)) objects.push(object)
+    for (const resource of [...builtIn, ...(await discoverThirdPartyKinds(cluster))])
+      for (const object of await listWherePermitted(readContext, resource)) objects.push(object)
     for (const object of await listGatewayApi(readContext)) objects.push(object)
     // Only Secrets of type kubernetes.io/tls were listed. Fetch any other referenced Secret by name. A planned Secret
     // is left out of `referrers`, so it does not keep the cluster's current version from being fetched.
-    const referrers = [...objects, ...planned.filter(({ kind }) => kind !== 'Secret')]
+    const referrers = [...objects, ...objectsToApply.filter(({ kind }) => kind !== 'Secret')]
     for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
     return {
       ...clusterInput(objects),
       namespace,
       // Lets a caller tell an object that does not exist from one that was merely not listed.
       wasAskedFor: (object) => wasListed(object, [...builtIn, ...thirdPartyKinds], readContext),
-      ...(Object.keys(readContext.partial).length > 0 ? { partial: readContext.partial } : {}),
+      ...(Object.keys(readContext.listedNamespacesByKind).length > 0
+        ? { partial: readContext.listedNamespacesByKind }
+        : {}),
     }
   } catch (error) {
     if (error instanceof WatchError) throw new ClusterError(error.message, { cause: error })
@@ -146,27 +148,27 @@ export async function readClusterInput(
 }
 
 /** Like `readClusterInput`, but returns only the objects. */
-export async function readCluster(
-  values: ClusterValues,
+export async function readClusterObjects(
+  values: ClusterFlagValues,
   output: Output,
-  planned: readonly KubeObject[] = [],
+  objectsToApply: readonly KubeObject[] = [],
 ): Promise<readonly KubeObject[]> {
-  return (await readClusterInput(values, output, { planned })).objects
+  return (await readClusterInput(values, output, { objectsToApply })).objects
 }
 
 /** Reports whether the list requests covered the object's kind and namespace. */
 function wasListed(
   object: KubeObject,
   kinds: readonly Pick<Resource<KubeObject>, 'group' | 'kind'>[],
-  { partial }: ReadContext,
+  { listedNamespacesByKind }: ReadContext,
 ): boolean {
   const { apiVersion = '', kind = '', metadata } = withDefaultNamespace(object)
   // `apps/v1` gives `apps`, and `v1` gives the empty core group.
   const group = apiVersion.replace(/\/?[^/]*$/, '')
-  const isListed =
+  const isKindListed =
     gatewayKindOf(object) !== undefined || kinds.some((resource) => resource.kind === kind && resource.group === group)
-  if (!isListed) return false
-  const listedNamespaces = partial[partialKey(group, kind)]
+  if (!isKindListed) return false
+  const listedNamespaces = listedNamespacesByKind[qualifiedKindName(group, kind)]
   return listedNamespaces === undefined || listedNamespaces.includes(metadata?.namespace ?? '')
 }
 
@@ -174,32 +176,32 @@ function wasListed(
  * Returns a kind's key in `partial`. Third-party kinds include their API group, because some share a name with a
  * built-in kind.
  */
-function partialKey(group: string, kind: string): string {
+function qualifiedKindName(group: string, kind: string): string {
   return thirdPartyKinds.some((resource) => resource.group === group) ? `${kind}.${group}` : kind
 }
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
-async function servedThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
+async function discoverThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
   type Groups = {
     readonly groups?: readonly { readonly name: string; readonly versions?: readonly { readonly version: string }[] }[]
   }
   const { groups = [] } = await cluster.request<Groups>({ method: 'GET', path: '/apis' })
-  const found: Resource<KubeObject>[] = []
+  const servedKinds: Resource<KubeObject>[] = []
   for (const { name, versions = [] } of groups) {
-    const wanted = new Set(thirdPartyKinds.filter(({ group }) => group === name))
-    if (wanted.size === 0) continue
+    const undiscoveredKinds = new Set(thirdPartyKinds.filter(({ group }) => group === name))
+    if (undiscoveredKinds.size === 0) continue
     for (const { version } of versions) {
       const { resources: served = [] } = await cluster.request<{
         readonly resources?: readonly { readonly name: string }[]
       }>({ method: 'GET', path: `/apis/${name}/${version}` })
-      for (const kind of wanted) {
+      for (const kind of undiscoveredKinds) {
         if (!served.some((resource) => resource.name === kind.plural)) continue
-        wanted.delete(kind)
-        found.push({ ...kind, version })
+        undiscoveredKinds.delete(kind)
+        servedKinds.push({ ...kind, version })
       }
     }
   }
-  return found
+  return servedKinds
 }
 
 /**
@@ -207,18 +209,18 @@ async function servedThirdPartyKinds(cluster: Cluster): Promise<readonly Resourc
  * lists the Services, EndpointSlices, ConfigMaps, and all Gateway API kinds except routes.
  */
 async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
-  const { cluster, values, output, partial } = readContext
+  const { cluster, values, output, listedNamespacesByKind } = readContext
   const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
     if (!(error instanceof WatchError) || error.status?.code !== 403) throw error
-    output.note('no permission to discover Gateway API resources; continuing without them\n')
-    for (const kind of Object.keys(gatewayKinds)) partial[kind] = []
+    output.writeStderr('no permission to discover Gateway API resources; continuing without them\n')
+    for (const kind of Object.keys(gatewayKinds)) listedNamespacesByKind[kind] = []
     return []
   })
   const served = [...kinds].map(([kind, version]) => gatewayResource(kind, version))
   const objects: KubeObject[] = []
-  for (const resource of served) objects.push(...(await listAllowed(readContext, resource)))
+  for (const resource of served) objects.push(...(await listWherePermitted(readContext, resource)))
   if (values.namespace === '') return objects
-  const needed = [
+  const crossNamespaceKinds = [
     Services,
     EndpointSlices,
     ConfigMaps,
@@ -226,8 +228,8 @@ async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeOb
   ]
   for (const namespace of referencedNamespaces(objects)) {
     if (namespace === values.namespace) continue
-    for (const resource of needed)
-      objects.push(...(await listAllowed({ ...readContext, values: { ...values, namespace } }, resource)))
+    for (const resource of crossNamespaceKinds)
+      objects.push(...(await listWherePermitted({ ...readContext, values: { ...values, namespace } }, resource)))
   }
   return objects
 }
@@ -235,7 +237,10 @@ async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeOb
 /** Returns the namespaces that routes name for their parents and backends, and ListenerSets for their Gateways. */
 function referencedNamespaces(objects: readonly KubeObject[]): ReadonlySet<string> {
   const snapshot = snapshotOf(objects)
-  const routeRefs = routesOf(snapshot).flatMap((route) => [...(route.spec?.parentRefs ?? []), ...routeServices(route)])
+  const routeRefs = gatewayRoutesOf(snapshot).flatMap((route) => [
+    ...(route.spec?.parentRefs ?? []),
+    ...routeServices(route),
+  ])
   const listenerSets = [...((snapshot as GatewaySnapshot).listenerSets ?? [])]
   const gatewayRefs = listenerSets.flatMap(({ spec }) => spec?.parentRef ?? [])
   return new Set([...routeRefs, ...gatewayRefs].flatMap((reference) => reference.namespace ?? []))
@@ -246,21 +251,24 @@ function referencedNamespaces(objects: readonly KubeObject[]): ReadonlySet<strin
  * fallback namespace. Unless the kind was listed cluster-wide, the namespaces that could be listed are added to
  * `partial`.
  */
-async function listAllowed(readContext: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
-  const { values, fallbackNamespaces, partial, output } = readContext
+async function listWherePermitted(
+  readContext: ReadContext,
+  resource: Resource<KubeObject>,
+): Promise<readonly KubeObject[]> {
+  const { values, fallbackNamespaces, listedNamespacesByKind, output } = readContext
   const { kind, group, plural, isNamespaced } = resource
-  const key = partialKey(group, kind)
+  const key = qualifiedKindName(group, kind)
   const hasNamespaceFlag = values.namespace !== ''
   if (!hasNamespaceFlag || !isNamespaced) {
-    const clusterWide = await listAll(readContext, resource, allNamespaces)
+    const clusterWide = await listAllPages(readContext, resource, allNamespaces)
     if (clusterWide !== undefined) return clusterWide
   }
   const lists: (readonly KubeObject[])[] = []
-  const listedNamespaces = partial[key] ?? []
-  partial[key] = listedNamespaces
+  const listedNamespaces = listedNamespacesByKind[key] ?? []
+  listedNamespacesByKind[key] = listedNamespaces
   const namespaces = hasNamespaceFlag ? [values.namespace] : fallbackNamespaces
   for (const namespace of isNamespaced ? namespaces : []) {
-    const objects = await listAll(readContext, resource, namespace)
+    const objects = await listAllPages(readContext, resource, namespace)
     if (objects !== undefined) listedNamespaces.push(namespace)
     lists.push(objects ?? [])
   }
@@ -268,13 +276,13 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
   // `values.namespace` is empty and never matches.
   if (!listedNamespaces.includes(values.namespace)) {
     const exceptions = listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`
-    output.note(`no permission to list ${plural}${exceptions}; continuing without them\n`)
+    output.writeStderr(`no permission to list ${plural}${exceptions}; continuing without them\n`)
   }
   return lists.flat()
 }
 
 /** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
-async function listAll(
+async function listAllPages(
   { cluster, output }: ReadContext,
   resource: Resource<KubeObject>,
   namespace: string,
@@ -293,7 +301,7 @@ async function listAll(
     do {
       const page = await source.list({ limit: 500, ...(token === undefined ? {} : { continue: token }) }, signal)
       for await (const object of page.items) objects.push(object)
-      output.progress?.(`listing ${plural}: ${objects.length}`)
+      output.showProgress?.(`listing ${plural}: ${objects.length}`)
       token = page.continue
     } while (token !== undefined && token !== '')
   } catch (error) {
@@ -306,12 +314,13 @@ async function listAll(
 /** Returns the Secret as a list of one, or an empty list if it does not exist or the user may not read it. */
 async function getSecret(cluster: Cluster, secret: SecretName, output: Output): Promise<readonly KubeObject[]> {
   const key = `${secret.namespace}/${secret.name}`
-  output.progress?.(`reading Secret ${key}`)
+  output.showProgress?.(`reading Secret ${key}`)
   try {
     return [await cluster.request<KubeObject>({ method: 'GET', path: resourcePath(Secrets, secret) })]
   } catch (error) {
     const code = error instanceof WatchError ? error.status?.code : undefined
-    if (code === 403) output.note(`no permission to get Secret ${key}; it is treated as missing, though it may exist\n`)
+    if (code === 403)
+      output.writeStderr(`no permission to get Secret ${key}; it is treated as missing, though it may exist\n`)
     else if (code !== 404) throw error
     return []
   }

@@ -9,8 +9,8 @@ import { readInput } from './read-input.ts'
 const object = (kind: string, name: string): string => `apiVersion: v1\nkind: ${kind}\nmetadata: {name: ${name}}\n`
 const notes: string[] = []
 const output: Output = {
-  data: () => {},
-  note: (text) => notes.push(text),
+  writeStdout: () => {},
+  writeStderr: (text) => notes.push(text),
   readStdin: async () => object('Service', 'from-stdin'),
   hasColour: false,
 }

@@ -3,20 +3,20 @@
 // from a running cluster.
 
 import type { Input } from '@kubewire/analysis'
-import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
+import { describeSkipped, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
 import { groupBy, type KubeObject, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayKinds } from '@kubewire/kube-model/gateway'
 import {
   type Environment,
-  type FileValues,
+  type FileFlags,
   isDirectory,
+  loadEnvironmentStrictly,
   loadFiles,
-  loadWholeEnvironment,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
-import { noteLines, type Output } from '../output/output.ts'
-import { type ClusterValues, selectsCluster } from './cluster-flags.ts'
-import { readText } from './read-text.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
+import { type ClusterFlagValues, selectsCluster } from './cluster-flags.ts'
+import { readFileOrStdin } from './read-text.ts'
 
 /** The flags that control how directories and charts are read. */
 export const directoryFlags = {
@@ -63,20 +63,20 @@ const fileFlags = {
 export const inputFlags: typeof fileFlags & typeof directoryFlags = { ...fileFlags, ...directoryFlags }
 
 /** The values of all flags that select the input. */
-export type InputValues = ClusterValues & SourceValues
+export type InputValues = ClusterFlagValues & SourceValues
 
 /** The flag values that select files. If `environment` is set, `filename` lists that environment's sources. */
-export type SourceValues = FileValues & { readonly var?: readonly string[]; readonly environment?: Environment }
+export type SourceValues = FileFlags & { readonly var?: readonly string[]; readonly environment?: Environment }
 
 /** Returns the paths of `-f` and `-k`. */
-export function pathsOf({ filename, kustomize = [] }: FileValues): readonly string[] {
+export function inputPathsOf({ filename, kustomize = [] }: FileFlags): readonly string[] {
   return [...filename, ...kustomize]
 }
 
 /**
  * Reads the files or the cluster, and filters the objects by `-n` and `-l`.
  *
- * @param isAlsoRead - for files, a note lists the kinds that kubewire does not analyse (`isReadKind` is false); this
+ * @param isAlsoRead - for files, a note lists the kinds that kubewire does not analyse (`isAnalysedKind` is false); this
  * predicate keeps objects out of that note, for a command that uses them anyway
  * @throws UsageError when both files and a cluster are named, or neither; InputError when a path cannot be read or
  * there is no object; ClusterError when the API server does not respond
@@ -84,9 +84,9 @@ export function pathsOf({ filename, kustomize = [] }: FileValues): readonly stri
 export async function readInput(
   values: InputValues,
   output: Output,
-  isAlsoRead?: (object: KubeObject) => boolean,
+  isUsedByCommand?: (object: KubeObject) => boolean,
 ): Promise<Input> {
-  const hasFiles = pathsOf(values).length > 0
+  const hasFiles = inputPathsOf(values).length > 0
   if (selectsCluster(values)) {
     if (hasFiles) throw new UsageError('expected files or a cluster, found both')
     // Imported on demand, because reading files does not need the API client.
@@ -100,12 +100,12 @@ export async function readInput(
   const input = await readFiles(values, output)
   // An invalid object is already reported as a problem, so it is not listed as skipped too.
   const skipped = (input.skipped ?? []).filter(({ reason }) => reason !== 'invalid')
-  noteLines(output, [
+  writeStderrLines(output, [
     // Without `--verbose`, name at most three skipped items for each reason.
     ...describeSkipped(skipped, output.isVerbose ? Number.POSITIVE_INFINITY : 3),
-    ...ignoredKindsNote(input.objects.filter((object) => !isReadKind(object) && !isAlsoRead?.(object))),
+    ...ignoredKindsNote(input.objects.filter((object) => !isAnalysedKind(object) && !isUsedByCommand?.(object))),
   ])
-  output.progress?.(`analysing ${input.objects.length} objects`, input.objects.length > manyObjects)
+  output.showProgress?.(`analysing ${input.objects.length} objects`, input.objects.length > slowAnalysisObjectCount)
   return selectInput(input, values)
 }
 
@@ -113,21 +113,21 @@ export async function readInput(
  * With more objects than this, the analysis may block the event loop for seconds. Its progress message is then shown at
  * once, instead of after the usual delay.
  */
-export const manyObjects = 2000
+export const slowAnalysisObjectCount = 2000
 
 /** Converts the flags that also apply to an environment into options for loading it. */
-export function environmentOptions(
+export function environmentLoadOptions(
   values: Omit<SourceValues, 'filename' | 'kustomize'>,
-): NonNullable<Parameters<typeof loadWholeEnvironment>[1]> {
+): NonNullable<Parameters<typeof loadEnvironmentStrictly>[1]> {
   return {
     allowsDownloads: values['allow-downloads'],
     exclude: values.exclude,
     namespace: values.namespace,
-    variables: variablesOf(values.var),
+    variables: parseVarFlags(values.var),
   }
 }
 
-function variablesOf(assignments: readonly string[] = []): { readonly [name: string]: string } {
+function parseVarFlags(assignments: readonly string[] = []): { readonly [name: string]: string } {
   const pairs = assignments.map((pair) => {
     const [, name, value = ''] = /^(\w+)=(.*)$/s.exec(pair) ?? []
     if (name === undefined) throw new UsageError('expected --var NAME=VALUE')
@@ -138,13 +138,14 @@ function variablesOf(assignments: readonly string[] = []): { readonly [name: str
 
 /** Reads the environment, or every path of `-f` and `-k`. */
 export async function readFiles(values: SourceValues, output: Output): Promise<Input> {
-  const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
+  const onProgress = (text: string, isSlow?: boolean): void => output.showProgress?.(text, isSlow)
   if (values.environment !== undefined)
-    return loadWholeEnvironment(values.environment, environmentOptions(values), { progress })
+    return loadEnvironmentStrictly(values.environment, environmentLoadOptions(values), { onProgress })
   // Read single files and standard input here, because that is asynchronous. `loadFiles` reads the directories.
-  const texts = new Map<string, string>()
-  for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
-  const input = loadFiles({ ...values, variables: variablesOf(values.var) }, { texts, progress })
+  const preloadedTexts = new Map<string, string>()
+  for (const path of values.filename)
+    if (!isDirectory(path)) preloadedTexts.set(path, await readFileOrStdin(path, output))
+  const input = loadFiles({ ...values, variables: parseVarFlags(values.var) }, { preloadedTexts, onProgress })
   // Like kubectl, `-k` fetches remote bases unless the user passes `--allow-downloads=false`. In that case a skipped
   // remote base is an error, and not just a note.
   const remote = input.skipped?.find(({ reason }) => reason === 'remote')

@@ -7,31 +7,35 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { isReadKind, isUnreadable, overlayObjects, titledListLines } from '@kubewire/analysis/internal'
+import { isAnalysedKind, isUnreadableInput, simulateKubectlApply, titledListLines } from '@kubewire/analysis/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
 import {
-  borrowedConfig,
-  type Config,
-  checkChartValues,
+  adaptConfigToCheckout,
   chooseEnvironment,
-  configAt,
-  configName,
+  configFileName,
   type Environment,
   environmentsOf,
   pathOfSource,
+  type RepositoryConfig,
+  readConfigAt,
+  rejectUnusedHelmOptions,
 } from '@kubewire/manifests/internal'
 import { InputError, UsageError } from '../exit-code.ts'
-import { noteLines, type Output } from '../output/output.ts'
-import { acceptedFileOf } from './accepted-file.ts'
-import { type ClusterValues, selectsCluster } from './cluster-flags.ts'
-import { allFieldsOf, type DiffSides, describeRepair, pairOf, type SideValues } from './diff-sides.ts'
+import { type Output, writeStderrLines } from '../output/output.ts'
+import { readAcceptedFile } from './accepted-file.ts'
+import { type ClusterFlagValues, selectsCluster } from './cluster-flags.ts'
+import { allFieldsAsEdits, buildInputPair, type DiffSides, describeRepair, type SideFlagValues } from './diff-sides.ts'
 import { type DiffSide, openSide } from './git-revision.ts'
 import { type ConfiguredSide, readEnvironments } from './read-environments.ts'
 import { readFiles } from './read-input.ts'
 
 /** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
-export async function readSides(args: readonly string[], flagValues: SideValues, output: Output): Promise<DiffSides> {
+export async function readSides(
+  args: readonly string[],
+  flagValues: SideFlagValues,
+  output: Output,
+): Promise<DiffSides> {
   if (args.length !== (flagValues.live ? 1 : 2))
     throw new UsageError(
       flagValues.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW',
@@ -41,21 +45,21 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
   const sides: DiffSide[] = []
   try {
     for (const argument of args) sides.push(openSide(argument))
-    const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => readConfigAt(path))
     // The file of accepted changes is not a manifest, so it is excluded from the input.
     const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
-    const accepted = acceptedFileOf(sides, acceptedPath)
+    const acceptedFile = readAcceptedFile(sides, acceptedPath)
     const values = {
       ...flagValues,
-      accepted: accepted?.name ?? '',
-      exclude: [...(flagValues.exclude ?? []), ...(accepted?.patterns ?? [])],
+      accepted: acceptedFile?.relativePath ?? '',
+      exclude: [...(flagValues.exclude ?? []), ...(acceptedFile?.excludePatterns ?? [])],
     }
     const triesWorkTree = !values.kustomize && !ownConfigs.some(Boolean)
-    const configs = triesWorkTree ? configsOfWorkTree(sides, output) : ownConfigs
+    const configs = triesWorkTree ? readWorkTreeConfigs(sides, output) : ownConfigs
     // The old side's kubewire.yaml, or else the new side's.
     const firstConfig = configs.find(Boolean)
     // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
-    checkChartValues(values, firstConfig || values.kustomize ? [] : sides.map(({ path }) => path))
+    rejectUnusedHelmOptions(values, firstConfig || values.kustomize ? [] : sides.map(({ path }) => path))
     if (firstConfig === undefined && values.env !== '')
       throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
     const [oldSide, newSide] = sides
@@ -64,20 +68,20 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
       const environment = firstConfig && chooseEnvironment(firstConfig, values.env)
       return {
         ...(await readOnePair(sides, values, environment, output)),
-        settings: firstConfig?.settings.diff,
-        accepted,
+        diffSettings: firstConfig?.settings.diff,
+        acceptedFile,
       }
     }
     const withConfig = (side: DiffSide, index: number): ConfiguredSide => ({
       side,
-      config: configs[index] ?? borrowedConfig(firstConfig, side.path),
+      config: configs[index] ?? adaptConfigToCheckout(firstConfig, side.path),
       ownSettings: ownConfigs[index]?.settings,
-      isBorrowed: configs[index] === undefined,
+      usesOtherSideConfig: configs[index] === undefined,
     })
-    return { ...(await readEnvironments(withConfig(oldSide, 0), withConfig(newSide, 1), values, output)), accepted }
+    return { ...(await readEnvironments(withConfig(oldSide, 0), withConfig(newSide, 1), values, output)), acceptedFile }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
-    const message = sides.reduce((text, side) => side.displayPaths(text), error.message)
+    const message = sides.reduce((text, side) => side.toDisplayPaths(text), error.message)
     throw new InputError(message, { cause: error })
   } finally {
     for (const side of sides) side.close()
@@ -88,37 +92,41 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
  * Returns the work tree's kubewire.yaml for both sides. It is used when neither side has its own, so that a team can
  * try kubewire on older revisions.
  */
-function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly Config[] {
-  const current = configAt(sides.at(-1)?.inWorkTree ?? '')
-  if (current === undefined) return []
-  const sources = new Set(environmentsOf(current).flatMap((environment) => environment.sources.map(pathOfSource)))
-  const absent = [...sources].filter((source) => !sides.some(({ path }) => existsSync(join(path, source))))
-  if (absent.length === sources.size)
-    throw new InputError(`neither side has a source of the work tree's ${configName}, such as ${absent[0]}`)
-  noteLines(output, [
-    `no side has a ${configName}, so that of the work tree is used`,
-    ...titledListLines('its sources that neither side has', absent),
+function readWorkTreeConfigs(sides: readonly DiffSide[], output: Output): readonly RepositoryConfig[] {
+  const workTreeConfig = readConfigAt(sides.at(-1)?.workTreePath ?? '')
+  if (workTreeConfig === undefined) return []
+  const sources = new Set(
+    environmentsOf(workTreeConfig).flatMap((environment) => environment.sources.map(pathOfSource)),
+  )
+  const absentSources = [...sources].filter((source) => !sides.some(({ path }) => existsSync(join(path, source))))
+  if (absentSources.length === sources.size)
+    throw new InputError(`neither side has a source of the work tree's ${configFileName}, such as ${absentSources[0]}`)
+  writeStderrLines(output, [
+    `no side has a ${configFileName}, so that of the work tree is used`,
+    ...titledListLines('its sources that neither side has', absentSources),
   ])
   return sides.map(({ path }) => {
-    // `borrowedConfig` keeps only environments and exclusions, so add the other settings, such as `diff`, again.
-    const borrowed = borrowedConfig(current, path)
-    return { ...borrowed, settings: { ...current.settings, ...borrowed.settings } }
+    // `adaptConfigToCheckout` keeps only environments and exclusions, so add the other settings, such as `diff`, again.
+    const borrowed = adaptConfigToCheckout(workTreeConfig, path)
+    return { ...borrowed, settings: { ...workTreeConfig.settings, ...borrowed.settings } }
   })
 }
 
 /**
- * Rejects a Helm values file (`--values`) that no side has, and warns of those that both sides share. `versionOf`
+ * Rejects a Helm values file (`--values`) that no side has, and warns of those that both sides share. `resolveFile`
  * returns the path of a side's copy of a file, or `undefined` if its revision lacks the file.
  */
 function checkValuesFiles(valuesFiles: readonly string[], sides: readonly DiffSide[], output: Output): void {
-  const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
+  const missingValuesFile = valuesFiles.find((file) =>
+    sides.every(({ resolveFile }) => resolveFile(file) === undefined),
+  )
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
   // If the path is unchanged for both sides, as for a file that git does not track, they read the very same file.
   const commonValuesFiles = valuesFiles.filter(
-    (file) => sides.length > 1 && sides.every(({ versionOf }) => versionOf(file) === file),
+    (file) => sides.length > 1 && sides.every(({ resolveFile }) => resolveFile(file) === file),
   )
-  noteLines(
+  writeStderrLines(
     output,
     commonValuesFiles.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
   )
@@ -129,7 +137,7 @@ function checkValuesFiles(valuesFiles: readonly string[], sides: readonly DiffSi
  */
 async function readOnePair(
   sides: readonly DiffSide[],
-  values: SideValues,
+  values: SideFlagValues,
   environment: Environment | undefined,
   output: Output,
 ): Promise<DiffSides> {
@@ -139,12 +147,12 @@ async function readOnePair(
   const inputs: Input[] = []
   // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
   for (const side of sides.toReversed()) {
-    const { path, versionOf, read } = side
+    const { path, resolveFile, read } = side
     const paths = { filename: values.kustomize ? [] : [path], kustomize: values.kustomize ? [path] : [] }
     const source = {
       ...values,
       ...paths,
-      values: valuesFiles.flatMap((file) => versionOf(file) ?? []),
+      values: valuesFiles.flatMap((file) => resolveFile(file) ?? []),
       ...(environment && { environment }),
     }
     try {
@@ -153,36 +161,44 @@ async function readOnePair(
       const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
       // This is `undefined` if the new side is the one that failed.
       const [newInput] = inputs
-      const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadable)
+      const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadableInput)
       if (!needsRendering || !isNewSideReadable) throw error
       return {
-        pairs: [],
+        inputPairs: [],
         outsideChanges: {
-          differing: [describeRepair(side, error)],
+          mayAffectAccess: [describeRepair(side, error)],
           harmless: [],
-          paths: [],
-          edits: allFieldsOf(newInput),
+          suggestedHarmlessPaths: [],
+          edits: allFieldsAsEdits(newInput),
         },
       }
     }
   }
-  return { pairs: [pairOf(values.live ? await liveInputs(inputs, values, output) : inputs, values, environment)] }
+  return {
+    inputPairs: [
+      buildInputPair(values.live ? await readLiveInputs(inputs, values, output) : inputs, values, environment),
+    ],
+  }
 }
 
 /** Returns two inputs: the cluster as it is, and the cluster with the files applied. */
-async function liveInputs(files: readonly Input[], values: ClusterValues, output: Output): Promise<readonly Input[]> {
+async function readLiveInputs(
+  fileInputs: readonly Input[],
+  values: ClusterFlagValues,
+  output: Output,
+): Promise<readonly Input[]> {
   const { readClusterInput } = await import('./read-cluster.ts')
-  const planned = files.flatMap(({ objects }) => objects)
-  // `isReadKind` selects the kinds of objects that kubewire analyses.
+  const objectsToApply = fileInputs.flatMap(({ objects }) => objects)
+  // `isAnalysedKind` selects the kinds of objects that kubewire analyses.
   const { objects: live, wasAskedFor } = await readClusterInput(values, output, {
-    planned: planned.filter(isReadKind),
+    objectsToApply: objectsToApply.filter(isAnalysedKind),
     readsWorkloads: true,
   })
-  const applied = overlayObjects(live, planned)
+  const applied = simulateKubectlApply(live, objectsToApply)
   const inputOf = (objects: Input['objects']): Input => ({
     objects,
     // Fill in what a cluster would add: API defaults, addresses and endpoints.
-    snapshot: snapshotOf(assumeObjects(objects.filter(isReadKind).map(withApiDefaults)).objects),
+    snapshot: snapshotOf(assumeObjects(objects.filter(isAnalysedKind).map(withApiDefaults)).objects),
     problems: [],
     skipped: [],
     positions: new Map(),
@@ -191,9 +207,9 @@ async function liveInputs(files: readonly Input[], values: ClusterValues, output
   const before = { ...inputOf(live), ...(wasAskedFor && { wasAskedFor }) }
   const after = {
     ...inputOf(applied),
-    problems: files.flatMap(({ problems }) => problems.filter(isUnreadable)),
+    problems: fileInputs.flatMap(({ problems }) => problems.filter(isUnreadableInput)),
     // Keep the parts of the files that were not rendered, because they may differ from the cluster.
-    skipped: files.flatMap(({ skipped = [] }) => skipped),
+    skipped: fileInputs.flatMap(({ skipped = [] }) => skipped),
   }
   return [before, after]
 }

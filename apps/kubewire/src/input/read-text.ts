@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { decodeText } from '@kubewire/kube-model/manifest'
-import { checkSize, unreadable } from '@kubewire/manifests/internal'
+import { checkManifestSize, unreadablePathError } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { readStream } from '../read-stream.ts'
@@ -13,14 +13,14 @@ import { readStream } from '../read-stream.ts'
  *
  * @throws InputError when it cannot be read or is too large
  */
-export async function readText(path: string, output: Output): Promise<string> {
+export async function readFileOrStdin(path: string, output: Output): Promise<string> {
   if (path === '-') return output.readStdin()
   try {
     const info = await stat(path)
-    checkSize(info.size, path)
+    checkManifestSize(info.size, path)
     // The size of a pipe is not known in advance, so it is checked while reading.
     return info.isFile() ? decodeText(await readFile(path)) : await readStream(createReadStream(path), path)
   } catch (cause) {
-    throw cause instanceof InputError ? cause : unreadable(path, cause)
+    throw cause instanceof InputError ? cause : unreadablePathError(path, cause)
   }
 }

@@ -8,96 +8,100 @@ import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
 import {
   type ChangedValues,
-  changedTemplates,
-  changedValues,
+  classifyChangedTemplates,
+  compareDigests,
+  describeUnrenderedChanges,
   digestOf,
   type EditedField,
-  editedValues,
+  findEditedValues,
   leafDigests,
   networkingKindsIn,
-  parseOrText,
+  parseYamlOrKeepText,
   titledListLines,
-  unrenderedChanges,
 } from '@kubewire/analysis/internal'
 import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
 
 /**
- * The files of the old or the new side. `unread` lists those that no environment reads. A file's `id` is its path,
+ * The files of the old or the new side. `unreadFiles` lists those that no environment reads. A file's `id` is its path,
  * relative to the repository root.
  */
 export interface SideFiles {
-  readonly index: Pick<FileIndex, 'hashOf'>
-  readonly unread: readonly UnreadFile[]
+  readonly fileIndex: Pick<FileIndex, 'fileHashOf'>
+  readonly unreadFiles: readonly UnreadFile[]
   readonly templates: NonNullable<Input['templates']>
   /**
    * Whether this side has no kubewire.yaml and uses the other side's environments. A file that those environments do
    * not read may then still have been deployed.
    */
-  readonly isBorrowed: boolean
+  readonly usesOtherSideConfig: boolean
 }
 
 /**
  * The differences outside the compared objects.
  *
- * - `differing`: report lines for the changes that may affect which clients can reach what.
+ * - `mayAffectAccess`: report lines for the changes that may affect which clients can reach what.
  * - `harmless`: report lines for the other changes, such as of values listed in `diff.harmlessValues` of kubewire.yaml.
- * - `paths`: suggested additions to `diff.harmlessValues`.
+ * - `suggestedHarmlessPaths`: suggested additions to `diff.harmlessValues`.
  * - `edits`: the edited fields. A hash of them identifies the change, so that a user can record it as intended.
  */
-export interface OutsideChanges extends ChangedValues {
+export interface UncomparedChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
 }
 
 /** Lists the templates without output and the unread files that differ between the sides. */
-export function unreadChanges(
+export function findUncomparedChanges(
   oldSide: SideFiles,
   newSide: SideFiles,
   settings: ProjectSettings['diff'],
-): OutsideChanges {
+): UncomparedChanges {
   // The paths of the removed files that are reported as harmless instead of being compared.
   const harmlessRemovals = new Set(
-    oldSide.unread.filter((file) => isHarmlessRemoval(file, oldSide, newSide)).map(({ id }) => id),
+    oldSide.unreadFiles.filter((file) => isHarmlessRemoval(file, oldSide, newSide)).map(({ id }) => id),
   )
-  // Compare content hashes, not the two `unread` lists. An unchanged file is on only one of those lists if an
+  // Compare content hashes, not the two `unreadFiles` lists. An unchanged file is on only one of those lists if an
   // environment started or stopped reading it.
   const isEdited = ({ id }: { readonly id: string }): boolean =>
-    oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !harmlessRemovals.has(id)
+    oldSide.fileIndex.fileHashOf(id) !== newSide.fileIndex.fileHashOf(id) && !harmlessRemovals.has(id)
   // A changed Helm values file is compared value by value. Every other unread file is compared like a template that has
   // no output.
   const editedValuesFiles = new Set(
-    [...oldSide.unread, ...newSide.unread].filter((file) => isEdited(file) && file.isValues()).map(({ id }) => id),
+    [...oldSide.unreadFiles, ...newSide.unreadFiles]
+      .filter((file) => isEdited(file) && file.looksLikeHelmValues())
+      .map(({ id }) => id),
   )
-  const editedTemplatesOf = ({ templates, unread }: SideFiles): Input['templates'] => {
-    const unreadAsTemplates = unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))
+  const editedTemplatesOf = ({ templates, unreadFiles }: SideFiles): Input['templates'] => {
+    const unreadAsTemplates = unreadFiles.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))
     return [...templates, ...unreadAsTemplates]
       .filter((file) => isEdited(file) || file.includes?.some(isEdited))
       .filter((file) => !editedValuesFiles.has(file.id))
   }
   // Pairs each values file with a hash of each of its values, keyed by a path such as `ingress.hosts[0]`.
-  const valueDigestsOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
-    unread.filter(({ id }) => editedValuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
+  const valueDigestsOf = ({ unreadFiles }: SideFiles): Parameters<typeof compareDigests>[0] =>
+    unreadFiles
+      .filter(({ id }) => editedValuesFiles.has(id))
+      .map(({ id, text }) => [id, leafDigests(parseYamlOrKeepText(text))])
   const [oldTemplates, newTemplates] = [editedTemplatesOf(oldSide), editedTemplatesOf(newSide)]
   const [oldValues, newValues] = [valueDigestsOf(oldSide), valueDigestsOf(newSide)]
-  const templateChanges = unrenderedChanges([oldTemplates, newTemplates])
-  const valueChanges = changedValues(oldValues, newValues, settings?.harmlessValues)
+  const templateChanges = describeUnrenderedChanges([oldTemplates, newTemplates])
+  const valueChanges = compareDigests(oldValues, newValues, settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
   return {
-    differing: [...templateChanges.differing, ...titledListLines(title, valueChanges.differing)],
+    mayAffectAccess: [...templateChanges.mayAffectAccess, ...titledListLines(title, valueChanges.mayAffectAccess)],
     harmless: [
       ...templateChanges.harmless,
       ...titledListLines(`${title}, with harmless changes`, valueChanges.harmless),
       ...titledListLines('removed files that no environment deployed', [...harmlessRemovals]),
     ],
-    paths: valueChanges.paths,
+    suggestedHarmlessPaths: valueChanges.suggestedHarmlessPaths,
     edits: [
       // A template is not compared value by value, so its edit has the empty path, which means the whole content.
-      ...changedTemplates(oldTemplates, newTemplates).differing.map((id) => ({
+      ...classifyChangedTemplates(oldTemplates, newTemplates).mayAffectAccess.map((id) => ({
         name: id,
         path: '',
         before: digestWithIncludes(oldSide, id),
         after: digestWithIncludes(newSide, id),
       })),
-      ...editedValues(oldValues, newValues, settings?.harmlessValues),
+      ...findEditedValues(oldValues, newValues, settings?.harmlessValues),
     ],
   }
 }
@@ -108,23 +112,23 @@ export function unreadChanges(
  *
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
  * - a values file, unless its enclosing chart was removed too, because a remaining chart falls back to its defaults;
- * - any file, if the old side has no kubewire.yaml (`isBorrowed`), because what it deployed is then unknown.
+ * - any file, if the old side has no kubewire.yaml (`usesOtherSideConfig`), because what it deployed is then unknown.
  */
 function isHarmlessRemoval(file: UnreadFile, oldSide: SideFiles, newSide: SideFiles): boolean {
   const isRemoved = (id: string): boolean =>
-    oldSide.index.hashOf(id) !== undefined && newSide.index.hashOf(id) === undefined
+    oldSide.fileIndex.fileHashOf(id) !== undefined && newSide.fileIndex.fileHashOf(id) === undefined
   const isInRemovedChart = (path: string): boolean => {
     const parent = dirname(path)
     if (parent === path) return false
     return isRemoved(join(parent, 'Chart.yaml')) || isInRemovedChart(parent)
   }
-  if (oldSide.isBorrowed || !isRemoved(file.id)) return false
+  if (oldSide.usesOtherSideConfig || !isRemoved(file.id)) return false
   if (networkingKindsIn(file.text).some((kind) => kind !== 'Service')) return false
-  return isInRemovedChart(file.id) || !file.isValues()
+  return isInRemovedChart(file.id) || !file.looksLikeHelmValues()
 }
 
 /** Returns a digest of a file and the named templates that it includes, or `undefined` if the side lacks the file. */
-function digestWithIncludes({ index, templates }: SideFiles, id: string): string | undefined {
-  const hash = index.hashOf(id)
+function digestWithIncludes({ fileIndex, templates }: SideFiles, id: string): string | undefined {
+  const hash = fileIndex.fileHashOf(id)
   return hash && digestOf([hash, templates.find((file) => file.id === id)?.includes ?? []])
 }

@@ -21,7 +21,7 @@ export function exitForWriteError({ code = '', message }: NodeJS.ErrnoException)
 }
 
 /** Installs the error handlers on this process's standard output and standard error. */
-export function watchStreams(): void {
+export function handleStdioErrors(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     const { exitCode, message = '' } = exitForWriteError(error)
     if (message === '') process.exit(exitCode)

@@ -1,6 +1,6 @@
 import type { Explanation, Problem } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { type Output, reportExplained, reportProblems } from './output.ts'
+import { type Output, reportProblems, reportTraceAndProblems } from './output.ts'
 
 function outputOf(isVerbose = false): Output & { readonly notes: string[]; readonly texts: string[] } {
   const notes: string[] = []
@@ -8,8 +8,8 @@ function outputOf(isVerbose = false): Output & { readonly notes: string[]; reado
   return {
     notes,
     texts,
-    data: (text) => void texts.push(text),
-    note: (text) => void notes.push(text.trimEnd()),
+    writeStdout: (text) => void texts.push(text),
+    writeStderr: (text) => void notes.push(text.trimEnd()),
     readStdin: async () => '',
     hasColour: false,
     isVerbose,
@@ -60,7 +60,7 @@ describe('an explanation', () => {
   it('leaves out problems of other objects, and says how many', () => {
     const output = outputOf()
     const others = ['1', '2', '3', '4', '5', '6'].map((name) => about(name, 'NGX_X'))
-    expect(reportExplained(output, 'text', explanation, [about('b', 'NGX_Y'), ...others])).toBe(0)
+    expect(reportTraceAndProblems(output, 'text', explanation, [about('b', 'NGX_Y'), ...others])).toBe(0)
     expect(output.notes).toEqual([
       'warning: Service shop/b: m (NGX_Y)',
       '6 problems of other objects are not shown (-v lists them)',
@@ -70,7 +70,7 @@ describe('an explanation', () => {
   it('tells what was left out of the input, and what concerns every object', () => {
     const output = outputOf()
     const settings: Problem = { ...about('x', 'NGX_X'), object: { kind: 'ConfigMap', namespace: 'a', name: 'b' } }
-    reportExplained(output, 'text', explanation, [about('1', 'CLI_OBJECT_SHAPE'), settings, about('2', 'NGX_X')])
+    reportTraceAndProblems(output, 'text', explanation, [about('1', 'CLI_OBJECT_SHAPE'), settings, about('2', 'NGX_X')])
     expect(output.notes).toEqual([
       'warning: Service shop/1: m (CLI_OBJECT_SHAPE)',
       'warning: ConfigMap a/b: m (NGX_X)',
@@ -93,13 +93,13 @@ describe('an explanation', () => {
       ],
     }
     const output = outputOf()
-    reportExplained(output, 'text', chain, [])
-    reportExplained(output, 'json', chain, [])
+    reportTraceAndProblems(output, 'text', chain, [])
+    reportTraceAndProblems(output, 'json', chain, [])
     expect(output.texts[0]).toBe('dns://:53: A x.: NXDOMAIN\n  plugin errors > cache: NXDOMAIN\n')
     expect(JSON.parse(output.texts[1] ?? '')).toEqual(chain)
   })
 
   it('has two formats', () => {
-    expect(() => reportExplained(outputOf(), 'yaml', explanation, [])).toThrow(/expected -o text or -o json/)
+    expect(() => reportTraceAndProblems(outputOf(), 'yaml', explanation, [])).toThrow(/expected -o text or -o json/)
   })
 })

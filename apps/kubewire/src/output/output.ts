@@ -4,7 +4,7 @@
 // A `Problem` is an error or warning about the input. An "assumption" is a problem that says that kubewire made up the
 // addresses or endpoints of a Service, because manifests lack the values that a cluster would assign.
 
-import { isUnreadable } from '@kubewire/analysis/internal'
+import { isUnreadableInput } from '@kubewire/analysis/internal'
 import {
   type Explanation,
   escapeLine,
@@ -22,14 +22,14 @@ import { printTextOrJson } from './text-or-json.ts'
 /** A command's standard streams. Tests pass their own implementation. */
 export interface Output {
   /** Writes the command's result to standard output. */
-  data(text: string): void
+  writeStdout(text: string): void
   /** Writes problems and hints to standard error. */
-  note(text: string): void
+  writeStderr(text: string): void
   /**
-   * Shows the current step on a temporary line, on a terminal only. `isSlow` shows it at once instead of after a
+   * Shows the current step on a temporary line, on a terminal only. `showsAtOnce` shows it at once instead of after a
    * second.
    */
-  progress?(text: string, isSlow?: boolean): void
+  showProgress?(text: string, showsAtOnce?: boolean): void
   readStdin(): Promise<string>
   /** Whether standard error may be coloured. */
   readonly hasColour: boolean
@@ -38,7 +38,7 @@ export interface Output {
 }
 
 /** Returns an `Output` for the standard streams of this process. */
-export function processOutput(): Output {
+export function createProcessOutput(): Output {
   const line = createProgressLine({
     isTerminal: process.stderr.isTTY === true,
     write: (text) => void process.stderr.write(text),
@@ -49,22 +49,22 @@ export function processOutput(): Output {
     stream.write(text)
   }
   return {
-    data: (text) => write(process.stdout, text),
-    note: (text) => write(process.stderr, text),
-    progress: line.show,
+    writeStdout: (text) => write(process.stdout, text),
+    writeStderr: (text) => write(process.stderr, text),
+    showProgress: line.show,
     readStdin: () => readStream(process.stdin, 'standard input'),
     hasColour: process.stderr.isTTY === true && (process.env['NO_COLOR'] ?? '') === '',
   }
 }
 
 /** Writes lines to standard error, escaping control characters because the lines may contain text from the input. */
-export function noteLines(output: Output, lines: readonly string[]): void {
-  for (const line of lines) output.note(`${escapeLine(line)}\n`)
+export function writeStderrLines(output: Output, lines: readonly string[]): void {
+  for (const line of lines) output.writeStderr(`${escapeLine(line)}\n`)
 }
 
 /**
  * Writes problems to standard error, one per line. Returns the exit code: `unreadable` (3) if some input could not be
- * read, `findings` (1) if a problem is an error, and otherwise `fine` (0).
+ * read, `findings` (1) if a problem is an error, and otherwise `ok` (0).
  *
  * Assumptions are summarized in one line, unless there are few or `-v` is given.
  *
@@ -77,10 +77,10 @@ export function reportProblems(
   relatedObjects: ReadonlySet<string> = new Set(),
 ): ExitCode {
   const { listed, summarized } = splitAssumptions(problems, relatedObjects, output.isVerbose === true)
-  for (const problem of listed) output.note(`${colourProblem(output, problem)}\n`)
-  if (summarized.length > 0) output.note(`${summarizeAssumptions(summarized)}\n`)
-  if (problems.some(isUnreadable)) return exitCode.unreadable
-  return problems.some((problem) => problem.severity === 'error') ? exitCode.findings : exitCode.fine
+  for (const problem of listed) output.writeStderr(`${colourProblem(output, problem)}\n`)
+  if (summarized.length > 0) output.writeStderr(`${summarizeAssumptions(summarized)}\n`)
+  if (problems.some(isUnreadableInput)) return exitCode.unreadable
+  return problems.some((problem) => problem.severity === 'error') ? exitCode.findings : exitCode.ok
 }
 
 /**
@@ -89,7 +89,7 @@ export function reportProblems(
  */
 export function reportWithoutFailing(output: Output, problems: readonly Problem[]): ExitCode {
   const code = reportProblems(output, problems)
-  return code === exitCode.findings ? exitCode.fine : code
+  return code === exitCode.findings ? exitCode.ok : code
 }
 
 /** The problem codes of assumptions, each with the word that the summary line uses for the assumed values. */
@@ -129,13 +129,13 @@ function summarizeAssumptions(summarized: readonly Problem[]): string {
  * objects that the trace does not mention are only counted, unless `-v` is given, or they are assumptions or can affect
  * any trace. Errors in objects do not give exit code 1, because the trace was still produced.
  */
-export function reportExplained(
+export function reportTraceAndProblems(
   output: Output,
   format: string,
   explanation: Explanation,
   problems: readonly Problem[],
 ): ExitCode {
-  output.data(
+  output.writeStdout(
     printTextOrJson(
       format,
       () => printExplanation(output.isVerbose === true ? explanation : shortenExplanation(explanation)),
@@ -151,8 +151,8 @@ export function reportExplained(
   const shown = problems.filter(isShown)
   const code = reportProblems(output, shown, relatedObjects)
   const hiddenCount = problems.length - shown.length
-  if (hiddenCount > 0) output.note(hiddenProblemsNote(hiddenCount))
-  return code === exitCode.findings ? exitCode.fine : code
+  if (hiddenCount > 0) output.writeStderr(hiddenProblemsNote(hiddenCount))
+  return code === exitCode.findings ? exitCode.ok : code
 }
 
 function hiddenProblemsNote(count: number): string {
@@ -165,7 +165,7 @@ function hiddenProblemsNote(count: number): string {
  * Reports whether a problem can affect any trace, because it concerns a whole file, a ConfigMap or unreadable input.
  */
 function affectsEveryTrace(problem: Problem): boolean {
-  return isUnreadable(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)
+  return isUnreadableInput(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)
 }
 
 /** Returns the objects that an explanation and its nested steps refer to, formatted by `printRef`. */

@@ -27,11 +27,13 @@ export function printRoutes(config: RoutedConfig, host: string | undefined): str
   const staticHosts = config.hosts.flatMap((plan) =>
     plan.kind === 'static' && (host === undefined || plan.host === host) ? [plan] : [],
   )
-  const classes = new Set(entries.flatMap(({ entry }) => classesOf(entry.kind === 'alias' ? lookup(entry.of) : entry)))
+  const settingsClasses = new Set(
+    entries.flatMap(({ entry }) => settingsClassesOf(entry.kind === 'alias' ? lookup(entry.of) : entry)),
+  )
   return [
     ...entries.map(({ name, entry }) => printHost(name, entry)),
     ...staticHosts.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
-    ...blocksToPrint(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) =>
+    ...blocksToPrint(config.tree, settingsClasses, new Set(staticHosts.map((plan) => plan.host))).map((node) =>
       printConfig([node]),
     ),
   ].join('\n')
@@ -39,13 +41,13 @@ export function printRoutes(config: RoutedConfig, host: string | undefined): str
 
 function printHost(name: string, entry: HostEntry): string {
   if (entry.kind === 'alias') return `${name}: as ${entry.of}\n`
-  if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printParts(entry.target)}\n`
+  if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printTemplate(entry.target)}\n`
   // `exact`, `prefix`, `odd` and `patterns` refer to a route by its index in `routes`. `odd` has the prefixes that do
   // not end in a slash.
   const { redirects, exact, prefix, odd: prefixesWithoutSlash, patterns, routes } = entry
   // Each row has the modifier that an nginx `location` would have, the path, and what happens to the request.
   const rows = [
-    ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printParts(target)}`]),
+    ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printTemplate(target)}`]),
     ...Object.entries(exact).map(([path, at]) => ['=', path, printRoute(routes[at])]),
     ...Object.entries(prefix).map(([path, at]) => ['', path, printRoute(routes[at])]),
     ...prefixesWithoutSlash.map(([path, at]) => ['', path, printRoute(routes[at])]),
@@ -59,7 +61,7 @@ function printHost(name: string, entry: HostEntry): string {
 }
 
 /** The nginx variables that identify a route's Ingress and Service. They are not printed as `name=value`. */
-const standardVariables = [
+const identityVariables = [
   'namespace',
   'ingress_name',
   'service_name',
@@ -81,15 +83,15 @@ function printRoute(route: RouteEntry | undefined): string {
   const variables: string[] = []
   for (let i = 0; i < set.length; i += 2) {
     const name = set[i] ?? ''
-    if (!standardVariables.includes(name)) variables.push(`${name}=${set[i + 1]}`)
+    if (!identityVariables.includes(name)) variables.push(`${name}=${set[i + 1]}`)
   }
   // `route.fill` has the variables whose values are computed for each request.
-  for (const { variable, parts } of route.fill ?? []) variables.push(`${variable}=${printParts(parts)}`)
+  for (const { variable, parts } of route.fill ?? []) variables.push(`${variable}=${printTemplate(parts)}`)
   return [upstream, route.class, ...variables].join('  ')
 }
 
 /** Prints a template of literal text, nginx variables and regex capture groups. */
-function printParts(parts: HostRoutes['redirects'][number]['target']): string {
+function printTemplate(parts: HostRoutes['redirects'][number]['target']): string {
   return parts
     .map((part) => {
       if (typeof part === 'string') return part
@@ -98,22 +100,22 @@ function printParts(parts: HostRoutes['redirects'][number]['target']): string {
     .join('')
 }
 
-function classesOf(entry: HostEntry | undefined): readonly string[] {
+function settingsClassesOf(entry: HostEntry | undefined): readonly string[] {
   return entry?.kind === 'host' ? entry.routes.map((route) => route.class) : []
 }
 
-// Returns the nginx blocks to print: the location of each settings class in `classes`, and the server block of each
+// Returns the nginx blocks to print: the location of each settings class in `settingsClasses`, and the server block of each
 // host in `staticHosts`.
 function blocksToPrint(
   tree: ConfigTree,
-  classes: ReadonlySet<string>,
+  settingsClasses: ReadonlySet<string>,
   staticHosts: ReadonlySet<string>,
 ): readonly ConfigNode[] {
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const servers = inHttp.filter((node) => node.kind === 'block' && node.name === 'server')
   const locations = servers
     .flatMap((node) => (node.kind === 'block' ? node.children : []))
-    .filter((node) => node.kind === 'block' && node.name === 'location' && classes.has(firstArgument(node)))
+    .filter((node) => node.kind === 'block' && node.name === 'location' && settingsClasses.has(firstArgument(node)))
   return [...locations, ...servers.filter((node) => staticHosts.has(serverNameOf(node)))]
 }
 

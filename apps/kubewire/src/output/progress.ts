@@ -12,8 +12,8 @@ export interface ProgressPorts {
 
 /** A single line that is overwritten in place. */
 export interface ProgressLine {
-  /** Shows `text`, but not in the first second or within 100 ms of the last update. `isSlow` bypasses both limits. */
-  show(text: string, isSlow?: boolean): void
+  /** Shows `text`, but not in the first second or within 100 ms of the last update. `showsAtOnce` bypasses both limits. */
+  show(text: string, showsAtOnce?: boolean): void
   /** Erases the line. Call it before writing anything else. */
   clear(): void
 }
@@ -23,16 +23,16 @@ const minIntervalMs = 100
 
 /** Creates a progress line. Its initial delay of one second starts now. */
 export function createProgressLine({ isTerminal, write, nowMs }: ProgressPorts): ProgressLine {
-  const beginMs = nowMs()
-  let shownMs = 0
+  const createdAtMs = nowMs()
+  let lastShownAtMs = 0
   let isShown = false
   return {
-    show(text, isSlow = false) {
+    show(text, showsAtOnce = false) {
       const now = nowMs()
       if (!isTerminal) return
-      const isTooSoon = now - beginMs < initialDelayMs || now - shownMs < minIntervalMs
-      if (isTooSoon && !isSlow) return
-      shownMs = now
+      const isTooSoon = now - createdAtMs < initialDelayMs || now - lastShownAtMs < minIntervalMs
+      if (isTooSoon && !showsAtOnce) return
+      lastShownAtMs = now
       isShown = true
       // Return to the start of the line and erase it. The text is cut so that it does not wrap on an 80-column
       // terminal.

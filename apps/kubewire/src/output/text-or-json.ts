@@ -3,7 +3,7 @@
 import { printJson } from '@kubewire/analysis/internal'
 import { UsageError } from '../exit-code.ts'
 
-export const textOrJson = {
+export const textOrJsonFlags = {
   output: { kind: 'string', default: 'text', help: 'text or json', shorthand: 'o' },
 } as const
 

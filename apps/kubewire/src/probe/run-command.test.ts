@@ -10,7 +10,7 @@ import { clusterInput, explain } from '@kubewire/analysis'
 import { planProbe, probe } from '@kubewire/analysis/internal'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { runCli } from '../run-cli.ts'
-import { commandRunner } from './run-command.ts'
+import { createCommandRunner } from './run-command.ts'
 import { scripts } from './scripts.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
@@ -30,7 +30,7 @@ function install(kubectl, ...programs) {
 
 const runsHere = 'while [ "$1" != -- ]; do shift; done; shift; exec "$@"'
 
-async function probeHere(question, run = commandRunner()) {
+async function probeHere(question, run = createCommandRunner()) {
   const input = clusterInput([
     {
       apiVersion: 'v1',
@@ -88,7 +88,7 @@ it.for([
     ).listen(0, '127.0.0.1')
     await once(server, 'listening')
     const { port } = server.address()
-    const run = commandRunner()
+    const run = createCommandRunner()
     await probeHere({ from, to: `https://127.0.0.1:${port}/`, headers: ['Host: shop.test'] }, run)
     const toAddress = hellos.splice(0)
     await probeHere({ from, to: `https://shop.test:${port}/`, resolve: `shop.test:${port}:127.0.0.1` }, run)
@@ -104,25 +104,25 @@ it.each([
 ])('after %i ms, ends a kubectl that hangs within %i, even if its child keeps the pipes', async (spentMs, leftMs) => {
   const dir = install('sleep 2 & while :; do sleep 1; done')
   vi.useFakeTimers({ toFake: ['setTimeout'] })
-  const run = commandRunner(spentMs)
-  const hanging = run({ kubectl: [] })
+  const run = createCommandRunner(spentMs)
+  const hanging = run({ kubectlArgs: [] })
   vi.advanceTimersByTime(leftMs)
   vi.useRealTimers()
   expect(await hanging).toMatchObject({ failure: 'deadline' })
   rmSync(join(dir, 'kubectl'))
-  expect(await run({ kubectl: [] })).toMatchObject({ failure: 'deadline' })
+  expect(await run({ kubectlArgs: [] })).toMatchObject({ failure: 'deadline' })
 })
 
 it('gives Node the port of a port-forward, and then ends it', async () => {
   const dir = install('echo $$ > "$0.pid"; echo "Forwarding from 127.0.0.1:4321 -> 80"; exec sleep 600')
-  const result = await commandRunner()({ kubectl: [], node: (port) => ['-p', `'HTTP/' + ${port}`] })
+  const result = await createCommandRunner()({ kubectlArgs: [], node: (port) => ['-p', `'HTTP/' + ${port}`] })
   expect(result).toEqual({ stdout: 'HTTP/4321\n', stderr: '' })
   expect(() => process.kill(Number(readFileSync(join(dir, 'kubectl.pid'), 'utf8')), 0)).toThrow('ESRCH')
 })
 
 it('says when there is no kubectl', async () => {
   install('')
-  expect(await commandRunner()({ kubectl: [] })).toMatchObject({ failure: 'no-kubectl' })
+  expect(await createCommandRunner()({ kubectlArgs: [] })).toMatchObject({ failure: 'no-kubectl' })
 })
 
 it.each([
@@ -134,6 +134,6 @@ it.each([
 ])('explain %s is a usage error', async (line, message) => {
   const notes = []
   const args = ['explain', ...line.split(' '), '--kubeconfig', join(scratch, 'none')]
-  expect(await runCli(args, { data: () => {}, note: (text) => notes.push(text) })).toBe(2)
+  expect(await runCli(args, { writeStdout: () => {}, writeStderr: (text) => notes.push(text) })).toBe(2)
   expect(notes.join('')).toContain(message)
 })

@@ -16,13 +16,13 @@ const maxOutputCharacters = 1_000_000
  * How long to wait for the error message of `kubectl port-forward`. It reports a refused connection only after closing
  * the local one.
  */
-const forwardErrorMs = 1500
+const portForwardErrorWaitMs = 1500
 
 /**
  * Returns a function that runs commands under one shared deadline. At the deadline, running programs are killed and no
  * others start. `spentMs` is the time that kubewire has already used.
  */
-export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
+export function createCommandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
   // Every running program listens for the deadline. 0 removes the limit above which Node.js warns of a listener leak.
   setMaxListeners(0, deadline.signal)
@@ -37,33 +37,34 @@ export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<P
 }
 
 /**
- * Runs kubectl, Node.js or both. `kubectl` is the argument list of kubectl, and `node` is a function that returns the
+ * Runs kubectl, Node.js or both. `kubectlArgs` is the argument list of kubectl, and `node` is a function that returns the
  * argument list of Node.js. If both are set, kubectl is a port-forward, and `node` is called with its local port. The
  * result then has the standard output of Node.js and the standard error of kubectl.
  */
-async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
-  if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
-  if (node === undefined) return start('kubectl', kubectl, deadline).ended
+async function runCommand({ kubectlArgs, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
+  if (kubectlArgs === undefined) return startProgram(process.execPath, node?.() ?? [], deadline).ended
+  if (node === undefined) return startProgram('kubectl', kubectlArgs, deadline).ended
   let onListening: (port: string) => void
   const listening = new Promise<string>((resolve) => {
     onListening = resolve
   })
-  const forward = start('kubectl', kubectl, deadline, (stdout) => {
+  const portForward = startProgram('kubectl', kubectlArgs, deadline, (stdout) => {
     const port = /^Forwarding from 127\.0\.0\.1:(\d+) /m.exec(stdout)?.[1]
     if (port !== undefined) onListening(port)
   })
-  const portOrResult = await Promise.race([listening, forward.ended])
+  const portOrResult = await Promise.race([listening, portForward.ended])
   // kubectl ended before it listened.
   if (typeof portOrResult !== 'string') return portOrResult
-  const result = await start(process.execPath, node(portOrResult), deadline).ended
+  const result = await startProgram(process.execPath, node(portOrResult), deadline).ended
   // Without an HTTP response, kubectl may be about to print the reason.
-  if (!/^HTTP\//m.test(result.stdout)) await Promise.race([forward.ended, delay(forwardErrorMs, 0, { ref: false })])
-  forward.stop()
-  return { ...result, stderr: (await forward.ended).stderr }
+  if (!/^HTTP\//m.test(result.stdout))
+    await Promise.race([portForward.ended, delay(portForwardErrorWaitMs, 0, { ref: false })])
+  portForward.stop()
+  return { ...result, stderr: (await portForward.ended).stderr }
 }
 
 /** Starts a program. `onOutput` receives all of its standard output so far, whenever it prints something. */
-function start(
+function startProgram(
   program: string,
   args: readonly string[],
   deadline: AbortSignal,

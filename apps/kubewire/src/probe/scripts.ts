@@ -6,7 +6,7 @@
 // The connection goes to ADDRESS and PORT. HOST is the Host header, SERVER_NAME is the name for SNI and certificate
 // verification, and HEADERS has one header per line.
 
-import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
+import { checkTimeoutSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
 /**
  * A script for `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It must not
@@ -24,7 +24,7 @@ const end = (why) => {
   const isFrame = /^\0\0[^]\x04\0{5}/.test(got)
   process.stdout.write([why, isFrame ? "HTTP/2 frame" : /^\x15\x03/.test(got) ? "TLS alert" : got.slice(0, ${maxOutputBytes}), ""].join("\n"), () => process.exit())
 }
-setTimeout(end, ${checkSeconds * 1000}, "timed out")
+setTimeout(end, ${checkTimeoutSeconds * 1000}, "timed out")
 if (kind === "resolve") require("dns").lookup(address, { all: true }, (error, all) => end(error ? "exit 2" : all.map((one) => one.address + " STREAM").join("\n")))
 else {
   const to = { host: address, port: Number(port) }
@@ -56,7 +56,7 @@ else {
  * - `https`: curl, openssl, Node.js. Without any of them, the check prints `no tool` and continues as a `tcp` check.
  *
  * After a certificate error (exit status 51, 60 or 77), curl runs again without verification. `limit` runs a command in
- * the background, with its standard input preserved through descriptor 3, and kills it after `checkSeconds`.
+ * the background, with its standard input preserved through descriptor 3, and kills it after `checkTimeoutSeconds`.
  *
  * The checks count against the container's memory limit, so only the first check may start Node.js. wget is not used,
  * because BusyBox's wget always follows redirects. `timeout` is not used, because BusyBox's `timeout` leaves a zombie
@@ -67,7 +67,7 @@ set -f; export LC_ALL=C; unset NODE_OPTIONS; method=$1 headers=$2; shift 2; IFS=
 '
 has() { command -v "$1" >/dev/null 2>&1; }
 limit() {
-  { "$@" <&3 & } 3<&0; pid=$! left=${checkSeconds}
+  { "$@" <&3 & } 3<&0; pid=$! left=${checkTimeoutSeconds}
   while kill -0 $pid 2>/dev/null; do
     [ $left = 0 ] && { kill $pid; wait $pid; printf '\ntimed out\n'; return; }
     sleep 1; left=$((left - 1))
@@ -80,7 +80,7 @@ request() {
 by_curl() {
   for header in $headers; do set -- "$@" -H "$header"; done
   [ "$method" = HEAD ] && set -- "$@" -I
-  curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkSeconds} "$@" -H "Host: $host" --connect-to "::$peer" "$kind://$site$path"
+  curl -q -sSvgN --noproxy '*' --http1.1 --path-as-is --connect-timeout 4 -m ${checkTimeoutSeconds} "$@" -H "Host: $host" --connect-to "::$peer" "$kind://$site$path"
 }
 check() {
   kind=$1 address=$2 port=$3 host=$4 path=$5 name=$6 peer=$2:$3 site=$6

@@ -1,16 +1,16 @@
 // The advice that `kubewire init` prints about files and settings that need the user's attention. `init` writes
-// kubewire.yaml (`Config`), which lists a repository's environments: named sets of manifests, kustomizations and Helm
+// kubewire.yaml (`RepositoryConfig`), which lists a repository's environments: named sets of manifests, kustomizations and Helm
 // charts. An `Input` is the result of rendering one environment. `kubewire diff` compares those results between
 // revisions, so it cannot judge a change to anything that is not rendered.
 
 import type { Input } from '@kubewire/analysis'
-import { controllersOf, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
+import { inferControllers, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
-  type Config,
   controllerOptionsIn,
+  createFileIndex,
   type Environment,
-  indexFiles,
+  type RepositoryConfig,
   type UnreadFile,
 } from '@kubewire/manifests/internal'
 
@@ -21,7 +21,7 @@ const remoteVersionAdvice =
  * Returns messages about what `kubewire diff` will be unable to compare (files in no environment, templates without
  * output, remote charts), and what to do about it.
  */
-export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
+export function adviceOnDiffCoverage(config: RepositoryConfig, inputs: readonly Input[]): readonly string[] {
   return [
     ...adviceOnUnreadFiles(config, inputs),
     ...adviceOnTemplates(inputs.flatMap(({ templates = [] }) => templates)),
@@ -30,25 +30,25 @@ export function adviceOn(config: Config, inputs: readonly Input[]): readonly str
 }
 
 /** Lists the repository's YAML files that no environment read, grouped by the reason. */
-function adviceOnUnreadFiles(config: Config, inputs: readonly Input[]): readonly string[] {
+function adviceOnUnreadFiles(config: RepositoryConfig, inputs: readonly Input[]): readonly string[] {
   const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
   const anyPath = (): boolean => true
-  const unread = indexFiles(config).unread(readPaths, anyPath).filter(mayAffectNetworking)
+  const unread = createFileIndex(config).findUnreadFiles(readPaths, anyPath).filter(mayAffectNetworking)
   return [...groupBy(unread, whyUnread)].flatMap(([reason, files]) => {
     const paths = files.map(({ id }) => id)
     return titledListLines(`in no environment, since ${reason}`, paths)
   })
 }
 
-function whyUnread({ id: path, isValues: looksLikeHelmValues }: UnreadFile): string {
+function whyUnread({ id: path, looksLikeHelmValues }: UnreadFile): string {
   // Directories that start with `.helm` or `.k8s` do not count as hidden.
   if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(path))
     return 'their directory is hidden, vendored or for tests'
   return looksLikeHelmValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
 }
 
-function mayAffectNetworking({ id, text, isValues }: UnreadFile): boolean {
-  return /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || isValues()
+function mayAffectNetworking({ id, text, looksLikeHelmValues }: UnreadFile): boolean {
+  return /kustomization\.ya?ml$/.test(id) || networkingKindsIn(text).length > 0 || looksLikeHelmValues()
 }
 
 type Template = NonNullable<Input['templates']>[number]
@@ -72,17 +72,22 @@ function hasRemoteVersions(inputs: readonly Input[]): boolean {
 }
 
 /** The ConfigMap entries under which ingress-nginx accepts snippets. */
-export const snippetSettings = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } as const
+export const allowSnippetsConfigMapData = {
+  'allow-snippet-annotations': 'true',
+  'annotations-risk-level': 'Critical',
+} as const
 
 /**
- * Reports whether an environment should be given `snippetSettings`. That is so if the default settings reject a snippet
+ * Reports whether an environment should be given `allowSnippetsConfigMapData`. That is so if the default settings reject a snippet
  * annotation, and the controller's real settings are unknown because neither its ConfigMap nor its arguments are given.
  */
-export function needsSnippetSettings(environment: Environment, input: Input): boolean {
+export function needsSnippetsAllowed(environment: Environment, input: Input): boolean {
   // `watchWithoutClass` includes the Ingresses that name no IngressClass.
-  const controllers = controllersOf(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
+  const controllers = inferControllers(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
   return (
-    controllers.every(({ options, args }) => options.configMap === undefined && args === undefined) &&
+    controllers.every(
+      ({ options, optionsFromArgs }) => options.configMap === undefined && optionsFromArgs === undefined,
+    ) &&
     // `needsSetting` is the ConfigMap key that would allow a rejected value. `path` is that value's field, such as
     // `metadata.annotations["nginx.ingress.kubernetes.io/server-snippet"]`.
     controllers.some(({ translation }) =>

@@ -4,10 +4,16 @@
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { type Config, isDirectory, readFileText } from '@kubewire/manifests/internal'
-import { bundleFiles, isCopyOf } from './copy-bundle.ts'
-import { type PlannedTests, passesLint, planTests, type Rendered, testsDirectory } from './plan-tests.ts'
-import { copyPath, printWorkflow, workflowGaps, workflowPath } from './workflow.ts'
+import { isDirectory, type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
+import { isCopyOf, readBundleFiles } from './copy-bundle.ts'
+import {
+  type PlannedScenarioFile,
+  passesLint,
+  planTests,
+  type RenderedEnvironment,
+  testsDirectory,
+} from './plan-tests.ts'
+import { describeOutdatedSteps, printWorkflow, vendoredKubewirePath, workflowPath } from './workflow.ts'
 
 /** A file or directory that `init` writes, unless it already exists. */
 export interface StarterFile {
@@ -15,7 +21,7 @@ export interface StarterFile {
   /** The text of a file, or the files of a directory. */
   readonly content: string | ReadonlyMap<string, Buffer>
   /** Messages that say how the existing file is out of date and how to update it. Meaningless if it does not exist. */
-  readonly gaps: readonly string[]
+  readonly outdatedNotes: readonly string[]
 }
 
 /**
@@ -25,33 +31,37 @@ export interface StarterFile {
  * @param gitPackage - the Git URL from `--install-from`. With it, a new workflow installs kubewire instead of running
  * the copy.
  */
-export async function ciFiles(
-  config: Config,
-  rendered: readonly Rendered[],
+export async function planCiFiles(
+  config: RepositoryConfig,
+  renderedEnvironments: readonly RenderedEnvironment[],
   gitPackage: string | undefined,
 ): Promise<{ readonly files: readonly StarterFile[]; readonly notes: readonly string[] }> {
-  const { files: planned, notes } = await planTests(config, rendered)
-  const tests = planned.flatMap(testFile)
-  const steps = { hasLint: passesLint(config, rendered), hasTests: tests.length > 0 || hasTests(config) }
-  const path = workflowIn(config)
+  const { files: planned, notes } = await planTests(config, renderedEnvironments)
+  const tests = planned.flatMap(toStarterFiles)
+  const steps = { hasLint: passesLint(config, renderedEnvironments), hasTests: tests.length > 0 || hasTests(config) }
+  const path = workflowPathOf(config)
   const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
   const content = printWorkflow(config, steps, gitPackage)
-  const gaps = existingWorkflow === undefined ? [] : workflowGaps(existingWorkflow, config, steps, gitPackage)
-  const workflow = { path, content, gaps: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [] }
-  const failsLint = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
-  const runsCopy = (existingWorkflow ?? content).includes(`${copyPath}/main.js`)
+  const gaps = existingWorkflow === undefined ? [] : describeOutdatedSteps(existingWorkflow, config, steps, gitPackage)
+  const workflow = {
+    path,
+    content,
+    outdatedNotes: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [],
+  }
+  const lintFailsNote = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
+  const runsVendoredKubewire = (existingWorkflow ?? content).includes(`${vendoredKubewirePath}/main.js`)
   const omitsLint = existingWorkflow === undefined && !steps.hasLint
   return {
-    files: [...tests, workflow, ...(runsCopy ? [kubewireCopy(config)] : [])],
-    notes: omitsLint ? [...notes, failsLint] : notes,
+    files: [...tests, workflow, ...(runsVendoredKubewire ? [planKubewireCopy(config)] : [])],
+    notes: omitsLint ? [...notes, lintFailsNote] : notes,
   }
 }
 
 /** Returns the workflow's path, relative to the current directory. */
-export const workflowIn = ({ root }: Config): string => relative('.', join(root, workflowPath))
+export const workflowPathOf = ({ root }: RepositoryConfig): string => relative('.', join(root, workflowPath))
 
 /** Reports whether the directory of the generated tests contains a YAML file. */
-export function hasTests(config: Config): boolean {
+export function hasTests(config: RepositoryConfig): boolean {
   const directory = testsDirectory(config)
   return (
     isDirectory(directory) &&
@@ -61,18 +71,18 @@ export function hasTests(config: Config): boolean {
 
 /**
  * Returns a test file as a list of one, or an empty list if there is no text for it. An existing file keeps its text
- * (`old`), and gets a message if the newly generated text (`updated`) differs.
+ * (`oldText`), and gets a message if the newly generated text (`updated`) differs.
  */
-function testFile({ path, old, updated }: PlannedTests): readonly StarterFile[] {
-  const content = old ?? updated?.text
-  const isOutdated = old !== undefined && updated !== undefined && updated.text !== old
-  const gap = 'it differs from the assertions that hold today; kubewire init --accept TARGET_BRANCH updates it'
-  return content === undefined ? [] : [{ path, content, gaps: isOutdated ? [gap] : [] }]
+function toStarterFiles({ path, oldText, updated }: PlannedScenarioFile): readonly StarterFile[] {
+  const content = oldText ?? updated?.text
+  const isOutdated = oldText !== undefined && updated !== undefined && updated.text !== oldText
+  const outdatedNote = 'it differs from the assertions that hold today; kubewire init --accept TARGET_BRANCH updates it'
+  return content === undefined ? [] : [{ path, content, outdatedNotes: isOutdated ? [outdatedNote] : [] }]
 }
 
-function kubewireCopy({ root }: Config): StarterFile {
-  const path = relative('.', join(root, copyPath))
-  const content = bundleFiles()
-  const gap = 'it is another build of kubewire than this one; delete it and run this again'
-  return { path, content, gaps: isCopyOf(content, path) ? [] : [gap] }
+function planKubewireCopy({ root }: RepositoryConfig): StarterFile {
+  const path = relative('.', join(root, vendoredKubewirePath))
+  const content = readBundleFiles()
+  const outdatedNote = 'it is another build of kubewire than this one; delete it and run this again'
+  return { path, content, outdatedNotes: isCopyOf(content, path) ? [] : [outdatedNote] }
 }

@@ -12,7 +12,7 @@ import { version } from '../version.ts'
  *
  * @throws UsageError when kubewire runs from source
  */
-export function bundleFiles(): ReadonlyMap<string, Buffer> {
+export function readBundleFiles(): ReadonlyMap<string, Buffer> {
   const directory = dirname(realpathSync(process.argv[1] ?? '.'))
   // A bundle is recognized by its entry point and by the licence notices of its dependencies.
   if (!['main.js', 'third-party.txt'].every((name) => existsSync(join(directory, name))))

@@ -16,7 +16,7 @@ export interface UpdatedTests {
   /** The new text, or `undefined` if only the header and the `environment` key are left, so no file is needed. */
   readonly text: string | undefined
   /** The number of assertions that a user wrote or edited. */
-  readonly kept: number
+  readonly handWrittenCount: number
 }
 
 const assertionKeys = ['connections', 'requireLogin'] as const
@@ -31,7 +31,7 @@ const checksumComment = (listKey: string, assertion: unknown): string =>
     .slice(0, 8)}`
 
 /** Prints an assertion as a list item on one line: `- {KEY: VALUE, …} # generated CHECKSUM`. */
-function printLine(listKey: string, assertion: object, indent: string): string {
+function printAssertionLine(listKey: string, assertion: object, indent: string): string {
   const document = new Document(assertion, { aliasDuplicateObjects: false })
   visit(document, {
     Collection: (_, node) => {
@@ -43,7 +43,7 @@ function printLine(listKey: string, assertion: object, indent: string): string {
 }
 
 /**
- * Adds the missing `wanted` assertions to a scenario file, and removes generated ones that are no longer wanted. The
+ * Adds the missing `wantedAssertions` assertions to a scenario file, and removes generated ones that are no longer wanted. The
  * text is edited in place, so comments and formatting are preserved.
  *
  * Returns `undefined` if the file does not parse, is for another environment, or has a list that is not in block style.
@@ -52,39 +52,39 @@ function printLine(listKey: string, assertion: object, indent: string): string {
  */
 export function updateTests(
   environment: string,
-  wanted: GeneratedAssertions,
-  old: string | undefined,
+  wantedAssertions: GeneratedAssertions,
+  oldText: string | undefined,
 ): UpdatedTests | undefined {
   const headerOnlyText = header + new Document({ environment }).toString()
-  let text = old ?? headerOnlyText
-  let kept = 0
+  let text = oldText ?? headerOnlyText
+  let handWrittenCount = 0
   if (parseDocument(text).get('environment') !== environment) return undefined
   for (const listKey of assertionKeys) {
-    const updated = updateList(text, listKey, wanted[listKey])
+    const updated = updateList(text, listKey, wantedAssertions[listKey])
     if (updated === undefined) return undefined
     text = updated.text
-    kept += updated.kept
+    handWrittenCount += updated.handWrittenCount
   }
-  return { text: text === headerOnlyText ? undefined : text, kept }
+  return { text: text === headerOnlyText ? undefined : text, handWrittenCount }
 }
 
 /** Does the work of `updateTests` for the list under one top-level key. */
 function updateList(
   text: string,
   listKey: string,
-  wanted: readonly object[],
-): { text: string; kept: number } | undefined {
+  wantedAssertions: readonly object[],
+): { text: string; handWrittenCount: number } | undefined {
   const document = parseDocument(text)
   const { contents, errors } = document
   if (errors.length > 0 || !isMap(contents) || contents.flow) return undefined
   const pair = contents.items.find(({ key }) => isScalar(key) && key.value === listKey)
   if (pair === undefined) {
-    const lines = wanted.map((assertion) => printLine(listKey, assertion, '  ')).join('')
-    return { text: lines ? `${withFinalNewline(text)}${listKey}:\n${lines}` : text, kept: 0 }
+    const lines = wantedAssertions.map((assertion) => printAssertionLine(listKey, assertion, '  ')).join('')
+    return { text: lines ? `${withFinalNewline(text)}${listKey}:\n${lines}` : text, handWrittenCount: 0 }
   }
   if (!isSeq(pair.value) || pair.value.flow) return undefined
   const items = pair.value.items.filter(isNode).map((node) => {
-    const { from, to } = linesOf(text, node)
+    const { from, to } = lineRangeOf(text, node)
     const value = node.toJS(document)
     const line = text.slice(from, to).trim()
     const isGenerated = line.startsWith('- {') && line.endsWith(checksumComment(listKey, value))
@@ -93,13 +93,13 @@ function updateList(
 
   // Assertions are compared by the digest of their content, so their formatting does not matter.
   const present = new Set(items.map(({ digest }) => digest))
-  const wantedDigests = new Set(wanted.map(digestOf))
+  const wantedDigests = new Set(wantedAssertions.map(digestOf))
   const stale = items.filter(({ isGenerated, digest }) => isGenerated && !wantedDigests.has(digest))
   const listStart = pair.value.range[0]
   const indent = ' '.repeat(listStart - lineStart(text, listStart))
-  const added = wanted
+  const added = wantedAssertions
     .filter((assertion) => !present.has(digestOf(assertion)))
-    .map((assertion) => printLine(listKey, assertion, indent))
+    .map((assertion) => printAssertionLine(listKey, assertion, indent))
 
   // Append after the last item first, and then remove from the end, so that the offsets of the items stay valid.
   const listEnd = items.at(-1)?.to ?? text.length
@@ -107,13 +107,13 @@ function updateList(
   if (added.length > 0) updated = withFinalNewline(text.slice(0, listEnd)) + added.join('') + text.slice(listEnd)
   // If the list becomes empty, remove its key too.
   const becomesEmpty = stale.length === items.length && added.length === 0
-  const removed = becomesEmpty ? [linesOf(text, pair.key), ...stale] : stale
+  const removed = becomesEmpty ? [lineRangeOf(text, pair.key), ...stale] : stale
   for (const { from, to } of removed.toReversed()) updated = updated.slice(0, from) + updated.slice(to)
-  return { text: updated, kept: items.filter(({ isGenerated }) => !isGenerated).length }
+  return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length }
 }
 
 /** Returns the offsets in `text` of the whole lines that a YAML node occupies. `to` is exclusive. */
-function linesOf(text: string, node: Pick<Node, 'range'>): { readonly from: number; readonly to: number } {
+function lineRangeOf(text: string, node: Pick<Node, 'range'>): { readonly from: number; readonly to: number } {
   const [start = 0, end = 0] = node.range ?? []
   // A node's end is exclusive, and may already be just past its newline.
   const newline = text.indexOf('\n', end - 1)

@@ -5,28 +5,28 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Input, lint } from '@kubewire/analysis'
-import { currentRules, isRejection, isUnreadable } from '@kubewire/analysis/internal'
+import { generateCurrentAssertions, isFailingProblem, isUnreadableInput } from '@kubewire/analysis/internal'
 import {
-  type Config,
   controllerOptionsIn,
   type Environment,
   isDirectory,
+  type RepositoryConfig,
   readFileText,
   severities,
 } from '@kubewire/manifests/internal'
 import { type GeneratedAssertions, type UpdatedTests, updateTests } from './generated-tests.ts'
 
 /** An environment of kubewire.yaml. `input` is absent if it failed to render. */
-export interface Rendered {
+export interface RenderedEnvironment {
   readonly environment: Environment
   readonly input?: Input
 }
 
 /** The planned update of one scenario file. */
-export interface PlannedTests {
+export interface PlannedScenarioFile {
   readonly path: string
   /** The file's current text, if it exists. */
-  readonly old: string | undefined
+  readonly oldText: string | undefined
   /**
    * The update, or `undefined` if the existing file does not parse, is for another environment, or has a list that is
    * not in YAML block style.
@@ -35,30 +35,30 @@ export interface PlannedTests {
 }
 
 /** Returns the directory of the generated tests, next to kubewire.yaml. */
-export const testsDirectory = ({ directory }: Config): string => join(directory, 'kubewire-tests')
+export const testsDirectory = ({ directory }: RepositoryConfig): string => join(directory, 'kubewire-tests')
 
 const isReadable = (input: Input | undefined): input is Input =>
-  input !== undefined && !input.problems.some(isUnreadable)
+  input !== undefined && !input.problems.some(isUnreadableInput)
 
 /**
  * Plans one scenario file per readable environment. Files of environments that are no longer declared lose their
  * generated assertions.
  */
 export async function planTests(
-  config: Config,
-  rendered: readonly Rendered[],
-): Promise<{ readonly files: readonly PlannedTests[]; readonly notes: readonly string[] }> {
+  config: RepositoryConfig,
+  renderedEnvironments: readonly RenderedEnvironment[],
+): Promise<{ readonly files: readonly PlannedScenarioFile[]; readonly notes: readonly string[] }> {
   const directory = testsDirectory(config)
-  const plan = (file: string, name: string, assertions: GeneratedAssertions): PlannedTests => {
+  const plan = (file: string, name: string, assertions: GeneratedAssertions): PlannedScenarioFile => {
     const path = join(directory, file)
-    const old = existsSync(path) ? readFileText(path) : undefined
-    return { path, old, updated: updateTests(name, assertions, old) }
+    const oldText = existsSync(path) ? readFileText(path) : undefined
+    return { path, oldText, updated: updateTests(name, assertions, oldText) }
   }
   const fileOf = (name: string): string => `${encodeURIComponent(name)}.yaml`
   const environmentOf = (file: string): string => file.slice(0, -'.yaml'.length).replaceAll('%2F', '/')
-  const files: PlannedTests[] = []
+  const files: PlannedScenarioFile[] = []
   const notes: string[] = []
-  for (const { environment, input } of rendered) {
+  for (const { environment, input } of renderedEnvironments) {
     const { name } = environment
     if (!isReadable(input)) {
       notes.push(
@@ -66,16 +66,16 @@ export async function planTests(
       )
       continue
     }
-    // `currentRules` returns assertions that are true for this input. `gaps` explains the URLs that they do not fully
+    // `generateCurrentAssertions` returns assertions that are true for this input. `uncoveredUrlNotes` explains the URLs that they do not fully
     // cover.
-    const { gaps, ...assertions } = await currentRules(input, optionsOf(environment))
-    notes.push(...gaps.map((gap) => `in ${name}, not fully tested: ${gap}`))
+    const { uncoveredUrlNotes, ...assertions } = await generateCurrentAssertions(input, analysisOptionsOf(environment))
+    notes.push(...uncoveredUrlNotes.map((gap) => `in ${name}, not fully tested: ${gap}`))
     files.push(plan(fileOf(name), name, assertions))
   }
-  const declared = Object.keys(config.settings.environments).map(fileOf)
+  const declaredFileNames = Object.keys(config.settings.environments).map(fileOf)
   // Planning with empty lists removes the generated assertions from the files of undeclared environments.
   const orphans = (isDirectory(directory) ? readdirSync(directory) : [])
-    .filter((file) => file.endsWith('.yaml') && !declared.includes(file))
+    .filter((file) => file.endsWith('.yaml') && !declaredFileNames.includes(file))
     .map((file) => plan(file, environmentOf(file), { connections: [], requireLogin: [] }))
     .filter(({ updated }) => updated !== undefined)
   return { files: [...files, ...orphans], notes }
@@ -85,20 +85,23 @@ export async function planTests(
  * Reports whether `kubewire lint` would pass in every environment, with the `lint` settings of kubewire.yaml. If a
  * baseline (a file of known findings) is configured, all findings are assumed to be in it. Invalid input still fails.
  */
-export function passesLint({ settings }: Config, rendered: readonly Rendered[]): boolean {
+export function passesLint(
+  { settings }: RepositoryConfig,
+  renderedEnvironments: readonly RenderedEnvironment[],
+): boolean {
   const { failOn = 'warning', skip = [], baseline } = settings.lint ?? {}
   // `severities` starts with the most severe, so the slice is `failOn` and everything more severe.
-  const failing: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)
-  return rendered.every(({ environment, input }) => {
+  const failingSeverities: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)
+  return renderedEnvironments.every(({ environment, input }) => {
     if (!isReadable(input)) return false
-    const { findings, problems } = lint(input, { ...optionsOf(environment), skip })
+    const { findings, problems } = lint(input, { ...analysisOptionsOf(environment), skip })
     return (
-      !problems.some(isRejection) &&
-      !findings.some((finding) => !finding.suppression && failing.includes(finding.severity))
+      !problems.some(isFailingProblem) &&
+      !findings.some((finding) => !finding.suppression && failingSeverities.includes(finding.severity))
     )
   })
 }
 
-function optionsOf(environment: Environment): Parameters<typeof currentRules>[1] {
+function analysisOptionsOf(environment: Environment): Parameters<typeof generateCurrentAssertions>[1] {
   return { isComplete: environment.complete ?? false, ingress: controllerOptionsIn(environment) }
 }

@@ -68,13 +68,16 @@ const snippetComment = `  # Assumed, because an Ingress has a snippet and the co
   # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
 `
 
-/** Returns the text of the file. The `broken` environments, whose sources fail to render, are commented out. */
-export function printConfig(environments: readonly Environment[], broken: readonly Environment[]): string {
+/** Returns the text of the file. The `brokenEnvironments` environments, whose sources fail to render, are commented out. */
+export function printStarterConfig(
+  environments: readonly Environment[],
+  brokenEnvironments: readonly Environment[],
+): string {
   return [
     '# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n',
     'environments:\n',
     printEnvironments(environments, '  '),
-    printEnvironments(broken, '  # '),
+    printEnvironments(brokenEnvironments, '  # '),
     diffAndLintDefaults,
   ].join('')
 }

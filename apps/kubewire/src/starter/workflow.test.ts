@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { gitPackageOf, printWorkflow, workflowGaps } from './workflow.ts'
+import { describeOutdatedSteps, parseInstallSource, printWorkflow } from './workflow.ts'
 
 const commit = 'a'.repeat(40)
 const config = { root: '/repo', directory: '/repo/deploy', settings: { environments: {} } }
@@ -8,7 +8,7 @@ const steps = { hasLint: true, hasTests: true }
 it.each([`https://git.test/a/kubewire.git#${commit}`, `ssh://git@git.test/kubewire#${commit}`])(
   'installs from %s',
   (source) => {
-    expect(printWorkflow(config, steps, gitPackageOf(source))).toContain(
+    expect(printWorkflow(config, steps, parseInstallSource(source))).toContain(
       `npm install --prefix "$RUNNER_TEMP/kubewire" "git+${source}"`,
     )
   },
@@ -20,7 +20,7 @@ it.each([
   'https://git.test/k#main',
   `https://a:b@git.test/k#${commit}`,
   `https://git.test/$(id)#${commit}`,
-])('rejects the source %s', (source) => expect(() => gitPackageOf(source)).toThrow('URL#COMMIT'))
+])('rejects the source %s', (source) => expect(() => parseInstallSource(source)).toThrow('URL#COMMIT'))
 
 it('finds the copy of the command line from a subdirectory', () => {
   expect(printWorkflow(config, steps, undefined)).toMatch(
@@ -30,6 +30,8 @@ it('finds the copy of the command line from a subdirectory', () => {
 
 it('names a step that a kept workflow lacks, and nothing for a current one', () => {
   const text = printWorkflow(config, { ...steps, hasTests: false }, undefined)
-  expect(workflowGaps(text, config, steps, undefined)).toEqual(['it does not run kubewire test kubewire-tests'])
-  expect(workflowGaps(text, config, { ...steps, hasTests: false }, undefined)).toEqual([])
+  expect(describeOutdatedSteps(text, config, steps, undefined)).toEqual([
+    'it does not run kubewire test kubewire-tests',
+  ])
+  expect(describeOutdatedSteps(text, config, { ...steps, hasTests: false }, undefined)).toEqual([])
 })

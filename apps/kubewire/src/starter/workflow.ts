@@ -2,7 +2,7 @@
 // kubewire that is committed in the repository, or installs kubewire from git.
 
 import { join, relative } from 'node:path'
-import type { Config } from '@kubewire/manifests/internal'
+import type { RepositoryConfig } from '@kubewire/manifests/internal'
 import { UsageError } from '../exit-code.ts'
 import { defaultAcceptedFile } from '../input/accepted-file.ts'
 
@@ -12,10 +12,10 @@ export const workflowPath = '.github/workflows/kubewire.yml'
  * The directory of the committed copy of kubewire. It is under `.github`, so that one CODEOWNERS rule covers the
  * workflow and the code that it runs.
  */
-export const copyPath = '.github/kubewire'
+export const vendoredKubewirePath = '.github/kubewire'
 
-/** The optional steps that the workflow should have. An existing workflow may differ, which `workflowGaps` reports. */
-export interface Steps {
+/** The optional steps that the workflow should have. An existing workflow may differ, which `describeOutdatedSteps` reports. */
+export interface WorkflowSteps {
   /**
    * Whether to run `kubewire lint`. `init --ci` sets this only if lint passes now, so that CI does not start out
    * failing.
@@ -31,7 +31,7 @@ export interface Steps {
  *
  * @throws UsageError for any other form, and for a URL with a password
  */
-export function gitPackageOf(source: string): string {
+export function parseInstallSource(source: string): string {
   const [, url] =
     /^(?:git\+)?((?:https:\/\/|ssh:\/\/(?:[\w-]+@)?|file:\/\/)[\w.:/~%+-]+#[0-9a-f]{40})$/.exec(source) ?? []
   if (url === undefined)
@@ -41,7 +41,7 @@ export function gitPackageOf(source: string): string {
   return `git+${url}`
 }
 
-function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonly string[] {
+function workflowCommandsOf({ settings }: RepositoryConfig, { hasLint, hasTests }: WorkflowSteps): readonly string[] {
   // `--accepted` names a file of intended changes, which do not fail the diff. It is not needed if the project's
   // configuration (kubewire.yaml) already names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
@@ -57,16 +57,16 @@ function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonl
  * Returns the text of the workflow.
  *
  * @param config - the project's kubewire.yaml. Commands run in its `directory`, and `root` is the repository root.
- * @param gitPackage - from `gitPackageOf`; without it, the workflow runs the copy at `copyPath`
+ * @param gitPackage - from `parseInstallSource`; without it, the workflow runs the copy at `vendoredKubewirePath`
  */
-export function printWorkflow(config: Config, steps: Steps, gitPackage: string | undefined): string {
+export function printWorkflow(config: RepositoryConfig, steps: WorkflowSteps, gitPackage: string | undefined): string {
   const { root, directory } = config
   const subdirectory = relative(root, directory)
   const workingDirectory = subdirectory && `        working-directory: ${JSON.stringify(subdirectory)}\n`
-  const program = gitPackage ? 'kubewire' : `node ${relative(directory, join(root, copyPath, 'main.js'))}`
+  const program = gitPackage ? 'kubewire' : `node ${relative(directory, join(root, vendoredKubewirePath, 'main.js'))}`
   const install = `      - run: npm install --prefix "$RUNNER_TEMP/kubewire" "${gitPackage}" && echo "$RUNNER_TEMP/kubewire/node_modules/.bin" >> "$GITHUB_PATH"\n`
   // `!cancelled()` runs each step even if an earlier one has failed.
-  const runSteps = commandsOf(config, steps).map(
+  const runSteps = workflowCommandsOf(config, steps).map(
     (command) => `      - run: ${program} ${command}\n${workingDirectory}        if: \${{ !cancelled() }}\n`,
   )
   return `name: kubewire
@@ -91,10 +91,10 @@ ${gitPackage ? install : ''}${runSteps.join('')}`
  * Describes the steps that an existing workflow (`text`) lacks or should not have, given the wanted `steps`. Teams edit
  * their workflows, so this searches for the commands instead of comparing the whole text.
  */
-export function workflowGaps(
+export function describeOutdatedSteps(
   text: string,
-  { settings }: Config,
-  steps: Steps,
+  { settings }: RepositoryConfig,
+  steps: WorkflowSteps,
   gitPackage: string | undefined,
 ): readonly string[] {
   // Matches `kubewire COMMAND`, or `main.js COMMAND` for the committed copy, outside a comment. COMMAND is a regex.

@@ -5,28 +5,28 @@
 
 import { connect, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
-import { startChild } from './child.ts'
+import { startHelperProcess } from './child.ts'
 import { DemoError } from './netns.ts'
-import { type DemoPlan, demoNetwork } from './plan.ts'
+import { type DemoLayout, demoNetwork } from './plan.ts'
 
 /** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
-export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ close(): Promise<void> }> {
-  const socketPath = join(plan.stateDirectory, 'api.sock')
+export async function startApiRelay(layout: DemoLayout, apiServerPort: number): Promise<{ close(): Promise<void> }> {
+  const socketPath = join(layout.stateDirectory, 'api.sock')
   const unixServer = createServer({ allowHalfOpen: true }, (relaySocket) => {
-    const apiServerSocket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
+    const apiServerSocket = connect({ port: apiServerPort, host: '127.0.0.1', allowHalfOpen: true })
     relaySocket.pipe(apiServerSocket)
     apiServerSocket.pipe(relaySocket)
-    const end = (): void => {
+    const destroySockets = (): void => {
       relaySocket.destroy()
       apiServerSocket.destroy()
     }
-    for (const socket of [relaySocket, apiServerSocket]) socket.on('error', end).on('close', end)
+    for (const socket of [relaySocket, apiServerSocket]) socket.on('error', destroySockets).on('close', destroySockets)
   })
   await listenOn(unixServer, socketPath)
   // The hidden command `kubewire __relay` runs the helper. It prints the line `ok` once it listens.
-  const child = startChild(plan.namespaces.node, ['__relay', String(demoNetwork.apiPort), socketPath])
-  const answer = await child.next()
-  if (answer !== 'ok') throw new DemoError(answer)
+  const child = startHelperProcess(layout.networkNamespaces.node, ['__relay', String(demoNetwork.apiPort), socketPath])
+  const startupLine = await child.readLine()
+  if (startupLine !== 'ok') throw new DemoError(startupLine)
   return {
     close: async () => {
       await child.close()

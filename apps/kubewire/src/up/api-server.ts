@@ -8,24 +8,24 @@ import type { Cluster } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
 import { createMiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 import { addBaseObjects } from './base-objects.ts'
-import { type DemoInput, followInput } from './follow-input.ts'
+import { applyAndWatchInput, type DemoInput } from './follow-input.ts'
 import { installGatewayApi } from './gateway-api.ts'
 import { demoNetwork } from './plan.ts'
-import { missingSecrets, type TlsSecret } from './tls-secrets.ts'
+import { type GeneratedTlsSecret, generateMissingTlsSecrets } from './tls-secrets.ts'
 
 /** The running API server. */
-export interface DemoApi {
+export interface DemoApiServer {
   /** A client that is connected to the server. */
   readonly cluster: Cluster
   readonly port: number
   /** The server's own TLS certificate and private key. */
   readonly certificate: { readonly cert: string; readonly key: string }
   /** The path of a kubeconfig for use on the host. */
-  readonly kubeconfig: string
+  readonly kubeconfigPath: string
   /** Returns the text of a kubeconfig that reaches the server at another URL. */
-  kubeconfigFor(url: string): string
+  kubeconfigTextFor(url: string): string
   /** The self-signed Secrets that were generated for the `tls` sections of Ingresses. */
-  readonly secrets: readonly TlsSecret[]
+  readonly generatedSecrets: readonly GeneratedTlsSecret[]
   close(): Promise<void>
 }
 
@@ -33,11 +33,11 @@ export interface DemoApi {
  * Starts the server, and resolves when the input's objects have been applied. It writes `kubeconfig` and `demo.crt`
  * to `stateDirectory`. `demo.crt` has the certificates of the generated Ingress Secrets, not that of the API server.
  */
-export async function startApi(
+export async function startDemoApiServer(
   stateDirectory: string,
   input: DemoInput,
   report: (text: string) => void,
-): Promise<DemoApi> {
+): Promise<DemoApiServer> {
   const certificate = await makeCertificate([
     'localhost',
     'kubernetes',
@@ -50,34 +50,34 @@ export async function startApi(
   const server = await createMiniApiServer({ certificate, serviceCidrs: demoNetwork.serviceNetworks })
   server.apply(apiServerSlice(demoNetwork.apiAddress))
   installGatewayApi(server)
-  let follower: { close(): void } | undefined
+  let inputWatcher: { close(): void } | undefined
   try {
-    follower = followInput(server, input, report)
+    inputWatcher = applyAndWatchInput(server, input, report)
     // Add the objects that the demo needs, such as the DNS Service. This comes second, because it creates only those
     // that the user's manifests lack.
     addBaseObjects(server)
   } catch (error) {
-    follower?.close()
+    inputWatcher?.close()
     await server.close()
     throw error
   }
-  const secrets = await missingSecrets(server)
-  server.apply(...secrets.map(({ secret }) => secret))
-  const kubeconfig = join(stateDirectory, 'kubeconfig')
-  await writeFile(kubeconfig, server.kubeconfig(), { mode: 0o600 })
+  const generatedSecrets = await generateMissingTlsSecrets(server)
+  server.apply(...generatedSecrets.map(({ secret }) => secret))
+  const kubeconfigPath = join(stateDirectory, 'kubeconfig')
+  await writeFile(kubeconfigPath, server.kubeconfig(), { mode: 0o600 })
   // Give the file to the user who ran sudo, so that they can run kubectl without sudo. -1 keeps the group.
-  if (process.getuid?.() === 0) await chown(kubeconfig, Number(process.env['SUDO_UID'] ?? 0), -1)
-  await writeFile(join(stateDirectory, 'demo.crt'), secrets.map((secret) => secret.certificate).join(''))
-  const cluster = await connectCluster({ kubeconfig })
+  if (process.getuid?.() === 0) await chown(kubeconfigPath, Number(process.env['SUDO_UID'] ?? 0), -1)
+  await writeFile(join(stateDirectory, 'demo.crt'), generatedSecrets.map((secret) => secret.certificate).join(''))
+  const cluster = await connectCluster({ kubeconfig: kubeconfigPath })
   return {
     cluster,
     port: server.port,
     certificate,
-    kubeconfig,
-    kubeconfigFor: (url) => server.kubeconfig().replace(server.url, url),
-    secrets,
+    kubeconfigPath,
+    kubeconfigTextFor: (url) => server.kubeconfig().replace(server.url, url),
+    generatedSecrets,
     close: async () => {
-      follower.close()
+      inputWatcher.close()
       await cluster.close()
       await server.close()
     },

@@ -18,7 +18,7 @@ export function addBaseObjects(server: MiniApiServer): void {
   const services = [...snapshotOf(server.list('Service')).services]
   const missing = parseManifests(baseManifests, 'base').objects.filter((object) => !exists(server, object))
   server.apply(...missing.filter(({ kind }) => kind !== 'Service'))
-  for (const service of snapshotOf(missing).services) server.apply(withoutTakenValues(service, services))
+  for (const service of snapshotOf(missing).services) server.apply(withoutConflictingAllocations(service, services))
 }
 
 function exists(server: MiniApiServer, { kind = '', metadata }: KubeObject): boolean {
@@ -26,15 +26,17 @@ function exists(server: MiniApiServer, { kind = '', metadata }: KubeObject): boo
 }
 
 /** Clears a cluster IP or node port that another Service already uses, so that the API server allocates a free one. */
-function withoutTakenValues(service: Service, others: readonly Service[]): KubeObject & { spec: object } {
+function withoutConflictingAllocations(service: Service, others: readonly Service[]): KubeObject & { spec: object } {
   const { clusterIP, ports = [] } = service.spec ?? {}
-  const holder = others.find(({ spec }) => spec?.clusterIPs?.some((address) => address === clusterIP))
-  if (holder !== undefined && clusterIP === demoNetwork.dnsService)
-    throw new DemoError(`the demo's DNS server needs ${clusterIP}; give Service ${keyOf(holder)} another clusterIP`)
+  const clusterIpOwner = others.find(({ spec }) => spec?.clusterIPs?.some((address) => address === clusterIP))
+  if (clusterIpOwner !== undefined && clusterIP === demoNetwork.dnsServiceIp)
+    throw new DemoError(
+      `the demo's DNS server needs ${clusterIP}; give Service ${keyOf(clusterIpOwner)} another clusterIP`,
+    )
   const takenPorts = new Set(others.flatMap(nodePortsOf))
   const spec = {
     ...service.spec,
-    clusterIP: holder === undefined ? clusterIP : undefined,
+    clusterIP: clusterIpOwner === undefined ? clusterIP : undefined,
     ports: ports.map((port) => (takenPorts.has(port.nodePort) ? { ...port, nodePort: undefined } : port)),
   }
   return { ...service, spec }

@@ -3,50 +3,50 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import { DemoError, inNamespace, splitCommand } from './netns.ts'
+import { DemoError, inNetworkNamespace, splitCommand } from './netns.ts'
 
 /** A helper process that communicates in lines over its standard input and output. */
-export interface DemoChild {
+export interface HelperProcess {
   /** Sends a line and waits for the reply. */
-  ask(line: string): Promise<string>
+  sendAndReadLine(line: string): Promise<string>
   /** Waits for the next line of output, without sending anything. */
-  next(): Promise<string>
+  readLine(): Promise<string>
   /** Closes standard input, which tells the helper to exit, and waits. Kills it if it still runs after 2 seconds. */
   close(): Promise<void>
 }
 
 /** Starts kubewire with the given arguments in a network namespace, or on the host if `namespace` is undefined. */
-export function startChild(namespace: string | undefined, helperArgs: readonly string[]): DemoChild {
+export function startHelperProcess(namespace: string | undefined, helperArgs: readonly string[]): HelperProcess {
   const command = [process.execPath, process.argv[1] ?? '', ...helperArgs] as const
-  const [program, args] = splitCommand(namespace === undefined ? command : inNamespace(namespace, ...command))
+  const [program, args] = splitCommand(namespace === undefined ? command : inNetworkNamespace(namespace, ...command))
   const child = spawn(program, args, { stdio: 'pipe' })
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  const errors = collectErrors(child)
-  const next = async (): Promise<string> => {
+  const stderrTail = collectStderr(child)
+  const readLine = async (): Promise<string> => {
     const line = await lines.next()
     if (line.done !== true) return line.value
-    throw new DemoError(`the demo's ${helperArgs[0]} process exited: ${errors() || 'no output'}`)
+    throw new DemoError(`the demo's ${helperArgs[0]} process exited: ${stderrTail() || 'no output'}`)
   }
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()))
+  const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
   // A write to a helper that has exited fails. Ignore that, because `next` reports the exit.
   child.stdin.on('error', () => {})
   return {
-    next,
-    ask: (line) => {
+    readLine,
+    sendAndReadLine: (line) => {
       child.stdin.write(`${line}\n`)
-      return next()
+      return readLine()
     },
     close: async () => {
       child.stdin.end()
       const timer = setTimeout(() => child.kill('SIGKILL'), 2000)
-      await ended
+      await exited
       clearTimeout(timer)
     },
   }
 }
 
 /** Returns a function that gives the last 2000 characters of the child's standard error, and any spawn error. */
-function collectErrors(child: ChildProcessWithoutNullStreams): () => string {
+function collectStderr(child: ChildProcessWithoutNullStreams): () => string {
   let text = ''
   child.on('error', (error) => {
     text += error.message

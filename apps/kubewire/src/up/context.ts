@@ -6,13 +6,13 @@ import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { Query, Reply } from '@kubewire/dns-core'
 import type { Cluster } from '@kubewire/informer'
 import type { DemoInput } from './follow-input.ts'
-import { inNamespace, splitCommand } from './netns.ts'
-import type { DemoNamespace, DemoPlan } from './plan.ts'
+import { inNetworkNamespace, splitCommand } from './netns.ts'
+import type { DemoLayout, DemoNetworkNamespace } from './plan.ts'
 
 /** A running demo, as the checks see it. */
 export interface DemoContext {
   /** The demo's name, the names of its network namespaces, and its state directory. */
-  readonly plan: DemoPlan
+  readonly layout: DemoLayout
   /** A client for the demo's API server. */
   readonly cluster: Cluster
   /** The manifests that the API server is filled from. */
@@ -28,31 +28,33 @@ export interface DemoContext {
    * Converts a check's description into a command that the user can paste. In the full demo, a leading `[client]` names
    * a network namespace, so `[client] dig …` becomes `ip netns exec kubewire-client dig …`.
    */
-  commandLine(action: string): string
+  toPasteableCommand(action: string): string
   /** Runs a program in a network namespace and waits for it. A non-zero exit status does not throw. */
-  run(namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>
+  run(namespace: DemoNetworkNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>
   /** Runs `kubewire` itself in a network namespace. */
-  runSelf(namespace: DemoNamespace, args: readonly string[]): Promise<CommandResult>
+  runKubewire(namespace: DemoNetworkNamespace, args: readonly string[]): Promise<CommandResult>
   /** Runs a program on the host. */
   runOnHost(command: readonly [string, ...string[]]): Promise<CommandResult>
 }
 
 /** Returns the `DemoContext` of the full demo. */
-export function demoContext(plan: DemoPlan, cluster: Cluster, input: DemoInput): DemoContext {
+export function createDemoContext(layout: DemoLayout, cluster: Cluster, input: DemoInput): DemoContext {
   const runOnHost = ([program, ...args]: readonly [string, ...string[]]): Promise<CommandResult> =>
     runCommand(program, args, { timeoutMs: 20_000 })
-  const run = (namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult> =>
-    runCommand(...splitCommand(inNamespace(plan.namespaces[namespace], ...command)), { timeoutMs: 20_000 })
+  const run = (namespace: DemoNetworkNamespace, command: readonly [string, ...string[]]): Promise<CommandResult> =>
+    runCommand(...splitCommand(inNetworkNamespace(layout.networkNamespaces[namespace], ...command)), {
+      timeoutMs: 20_000,
+    })
   return {
-    plan,
+    layout,
     cluster,
     input,
     run,
     runOnHost,
-    runSelf: (namespace, args) => run(namespace, [process.execPath, process.argv[1] ?? '', ...args]),
+    runKubewire: (namespace, args) => run(namespace, [process.execPath, process.argv[1] ?? '', ...args]),
     isFullDemo: true,
     hasIngress: true,
-    commandLine: (action) => action.replace(/^\[(\w+)\]/, `${sudoPrefix()}ip netns exec ${plan.name}-$1`),
+    toPasteableCommand: (action) => action.replace(/^\[(\w+)\]/, `${sudoPrefix()}ip netns exec ${layout.name}-$1`),
   }
 }
 

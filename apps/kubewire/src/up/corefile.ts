@@ -4,11 +4,11 @@ import { demoNetwork } from './plan.ts'
 
 /** Moves DNS to `port`, and the health, ready and metrics endpoints to the three ports after it. */
 export function highPortCorefile(text: string, port: number): string {
-  const { dnsPod } = demoNetwork
+  const { dnsPodIp } = demoNetwork
   return text
-    .replaceAll(`${dnsPod}:8080`, `127.0.0.1:${port + 1}`)
-    .replaceAll(`${dnsPod}:8181`, `127.0.0.1:${port + 2}`)
-    .replaceAll(`${dnsPod}:9153`, `127.0.0.1:${port + 3}`)
-    .replaceAll(dnsPod, '127.0.0.1')
+    .replaceAll(`${dnsPodIp}:8080`, `127.0.0.1:${port + 1}`)
+    .replaceAll(`${dnsPodIp}:8181`, `127.0.0.1:${port + 2}`)
+    .replaceAll(`${dnsPodIp}:9153`, `127.0.0.1:${port + 3}`)
+    .replaceAll(dnsPodIp, '127.0.0.1')
     .replaceAll('.:53 {', `.:${port} {`)
 }

@@ -4,17 +4,17 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { open, readFile } from 'node:fs/promises'
 import { runCommand } from '@kubewire/daemon-kit'
-import { DemoError, inNamespace, splitCommand } from './netns.ts'
+import { DemoError, inNetworkNamespace, splitCommand } from './netns.ts'
 
 /** What to start, and how to detect that it is ready. */
 export interface DaemonOptions {
   readonly name: string
   /** The path of the daemon's bundled main.js. */
-  readonly path: string
+  readonly scriptPath: string
   readonly args: readonly string[]
   readonly env?: { readonly [name: string]: string }
   /** The network namespace to run in. By default, that of this process. */
-  readonly namespace?: string
+  readonly networkNamespace?: string
   /** A URL that returns 200 once the daemon is ready. It is polled from the daemon's namespace. */
   readonly readyUrl: string
   readonly logPath: string
@@ -36,10 +36,12 @@ export interface DaemonProcess {
  * log.
  */
 export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess> {
-  const { name, namespace, path, args, env = {}, readyUrl, logPath } = options
+  const { name, networkNamespace, scriptPath, args, env = {}, readyUrl, logPath } = options
   const log = await open(logPath, 'w')
-  const command = [process.execPath, path, ...args] as const
-  const [program, programArgs] = splitCommand(namespace === undefined ? command : inNamespace(namespace, ...command))
+  const command = [process.execPath, scriptPath, ...args] as const
+  const [program, programArgs] = splitCommand(
+    networkNamespace === undefined ? command : inNetworkNamespace(networkNamespace, ...command),
+  )
   const child = spawn(program, programArgs, {
     stdio: ['ignore', log.fd, log.fd],
     env: { ...process.env, ...env },
@@ -48,12 +50,12 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
   })
   await log.close()
   let isClosing = false
-  const ended = new Promise<string>((resolve) => {
+  const exited = new Promise<string>((resolve) => {
     child.once('error', (error) => resolve(error.message))
     child.once('exit', (code, signal) => resolve(`${name} exited with ${signal ?? `exit status ${code}`}`))
   })
   const crashed = new Promise<string>((resolve) => {
-    void ended.then((reason) => {
+    void exited.then((reason) => {
       if (!isClosing) resolve(reason)
     })
   })
@@ -62,44 +64,44 @@ export async function startDaemon(options: DaemonOptions): Promise<DaemonProcess
     crashed,
     close: async () => {
       isClosing = true
-      await endProcess(child, ended)
+      await terminateProcess(child, exited)
     },
   }
-  const problem = await Promise.race([crashed, waitUntilReady(namespace, readyUrl, options.signal)])
+  const problem = await Promise.race([crashed, waitUntilReady(networkNamespace, readyUrl, options.signal)])
   if (problem === undefined) return daemon
   await daemon.close()
   throw new DemoError(`${problem}\n${await logTail(logPath)}`)
 }
 
-async function endProcess(child: ChildProcess, ended: Promise<string>): Promise<void> {
+async function terminateProcess(child: ChildProcess, exited: Promise<string>): Promise<void> {
   child.kill('SIGTERM')
   const timer = setTimeout(() => child.kill('SIGKILL'), 5000)
-  await ended
+  await exited
   clearTimeout(timer)
 }
 
 /** Polls the URL. Returns `undefined` once it is ready, or else the reason for giving up. */
 async function waitUntilReady(
-  namespace: string | undefined,
+  networkNamespace: string | undefined,
   url: string,
   signal: AbortSignal | undefined,
 ): Promise<string | undefined> {
-  const untilMs = performance.now() + 30_000
-  while (performance.now() < untilMs) {
+  const deadlineMs = performance.now() + 30_000
+  while (performance.now() < deadlineMs) {
     if (signal?.aborted) return `interrupted: ${String(signal.reason)}`
-    if (await isReady(namespace, url)) return undefined
+    if (await isReady(networkNamespace, url)) return undefined
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
   return `${url} did not become ready within 30 s`
 }
 
-async function isReady(namespace: string | undefined, url: string): Promise<boolean> {
-  if (namespace === undefined)
+async function isReady(networkNamespace: string | undefined, url: string): Promise<boolean> {
+  if (networkNamespace === undefined)
     return fetch(url).then(
       ({ ok }) => ok,
       () => false,
     )
-  const command = inNamespace(namespace, 'curl', '-sf', '-g', '-o', '/dev/null', '--max-time', '2', url)
+  const command = inNetworkNamespace(networkNamespace, 'curl', '-sf', '-g', '-o', '/dev/null', '--max-time', '2', url)
   return (await runCommand(...splitCommand(command))).exitCode === 0
 }
 

@@ -9,7 +9,7 @@ import { type Cluster, createInformer } from '@kubewire/informer'
 import { ConfigMaps } from '@kubewire/informer/resources'
 import { type DaemonOptions, type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { DemoError } from './netns.ts'
-import { type DemoPlan, demoNetwork } from './plan.ts'
+import { type DemoLayout, demoNetwork } from './plan.ts'
 
 /** The running daemons. */
 export interface DemoDaemons {
@@ -19,49 +19,49 @@ export interface DemoDaemons {
 
 /** Starts the daemons in parallel, and waits until each is ready. If one fails, the others are stopped. */
 export async function startDaemons(
-  plan: DemoPlan,
+  layout: DemoLayout,
   cluster: Cluster,
   kubeconfig: string,
   hasIngress: boolean,
   signal: AbortSignal,
 ): Promise<DemoDaemons> {
-  const corefile = await mountCorefile(cluster, join(plan.stateDirectory, 'Corefile'))
-  const started = await Promise.allSettled(
-    [dnsDaemon, proxyDaemon, ...(hasIngress ? [ingressDaemon] : [])].map((daemon) =>
-      startDaemon({ ...daemon(plan, kubeconfig), signal }),
+  const corefile = await syncCorefileToDisk(cluster, join(layout.stateDirectory, 'Corefile'))
+  const startResults = await Promise.allSettled(
+    [dnsDaemonOptions, proxyDaemonOptions, ...(hasIngress ? [ingressDaemonOptions] : [])].map((daemon) =>
+      startDaemon({ ...daemon(layout, kubeconfig), signal }),
     ),
   )
-  const processes = started.filter((result) => result.status === 'fulfilled').map((result) => result.value)
+  const processes = startResults.filter((result) => result.status === 'fulfilled').map((result) => result.value)
   const close = async (): Promise<void> => {
     await Promise.all(processes.map((daemon) => daemon.close()))
     await corefile.close()
   }
-  const failure = started.find((result) => result.status === 'rejected')
+  const failure = startResults.find((result) => result.status === 'rejected')
   if (failure === undefined) return { processes, close }
   await close()
   throw failure.reason
 }
 
-function dnsDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
+function dnsDaemonOptions(layout: DemoLayout, kubeconfig: string): DaemonOptions {
   return {
     name: 'coredns-ts',
-    path: bundlePath('coredns-ts'),
-    namespace: plan.namespaces.addons,
-    args: ['-conf', join(plan.stateDirectory, 'Corefile')],
+    scriptPath: bundlePath('coredns-ts'),
+    networkNamespace: layout.networkNamespaces.addons,
+    args: ['-conf', join(layout.stateDirectory, 'Corefile')],
     env: { KUBECONFIG: kubeconfig },
-    readyUrl: `http://${demoNetwork.dnsPod}:8181/ready`,
-    logPath: join(plan.stateDirectory, 'coredns-ts.log'),
+    readyUrl: `http://${demoNetwork.dnsPodIp}:8181/ready`,
+    logPath: join(layout.stateDirectory, 'coredns-ts.log'),
   }
 }
 
 /** Returns the path of the log of kube-proxy-ts. */
-export const proxyLogOf = ({ stateDirectory }: DemoPlan): string => join(stateDirectory, 'kube-proxy-ts.log')
+export const proxyLogPath = ({ stateDirectory }: DemoLayout): string => join(stateDirectory, 'kube-proxy-ts.log')
 
-function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
+function proxyDaemonOptions(layout: DemoLayout, kubeconfig: string): DaemonOptions {
   return {
     name: 'kube-proxy-ts',
-    path: bundlePath('kube-proxy-ts'),
-    namespace: plan.namespaces.node,
+    scriptPath: bundlePath('kube-proxy-ts'),
+    networkNamespace: layout.networkNamespaces.node,
     args: [
       `--kubeconfig=${kubeconfig}`,
       `--hostname-override=${demoNetwork.nodeName}`,
@@ -75,15 +75,15 @@ function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--conntrack-tcp-timeout-close-wait=0s',
     ],
     readyUrl: 'http://127.0.0.1:10256/healthz',
-    logPath: proxyLogOf(plan),
+    logPath: proxyLogPath(layout),
   }
 }
 
-function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
+function ingressDaemonOptions(layout: DemoLayout, kubeconfig: string): DaemonOptions {
   return {
     name: 'ingress-ts',
-    path: bundlePath('ingress-ts'),
-    namespace: plan.namespaces.addons,
+    scriptPath: bundlePath('ingress-ts'),
+    networkNamespace: layout.networkNamespaces.addons,
     args: [
       `--kubeconfig=${kubeconfig}`,
       '--configmap=ingress-nginx/ingress-nginx-controller',
@@ -98,11 +98,11 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--sync-rate-limit=5',
       // The demo does not need to drain connections when it stops.
       '--post-shutdown-grace-period=0',
-      `--run-directory=${join(plan.stateDirectory, 'ingress-ts')}`,
+      `--run-directory=${join(layout.stateDirectory, 'ingress-ts')}`,
     ],
     env: { POD_NAME: 'ingress-nginx-controller-0', POD_NAMESPACE: 'ingress-nginx' },
     readyUrl: 'http://127.0.0.1:10254/healthz',
-    logPath: join(plan.stateDirectory, 'ingress-ts.log'),
+    logPath: join(layout.stateDirectory, 'ingress-ts.log'),
   }
 }
 
@@ -123,7 +123,7 @@ export function bundlePath(name: string): string {
  * Writes the Corefile of ConfigMap kube-system/coredns to `path`, and rewrites it on changes. Only a failure of the
  * first write is thrown. After a later failure, the previous file stays in place.
  */
-async function mountCorefile(cluster: Cluster, path: string): Promise<{ close(): Promise<void> }> {
+async function syncCorefileToDisk(cluster: Cluster, path: string): Promise<{ close(): Promise<void> }> {
   const configMaps = createInformer(cluster.source(ConfigMaps, { namespace: 'kube-system' })).start()
   await configMaps.synced()
   const write = async (): Promise<void> => {

@@ -10,17 +10,19 @@ interface Workload extends KubeObject {
 }
 
 /** The kinds that are applied first, because other objects depend on them. */
-const firstKinds = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
+const prerequisiteKinds = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
 
 /** Returns the adapted objects in the order in which to apply them. */
-export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject[] {
+export function adaptObjectsForDemo(objects: readonly KubeObject[]): readonly KubeObject[] {
   const isDefaultClass = ({ kind, metadata }: KubeObject): boolean =>
     kind === 'IngressClass' && metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
   const defaultClass = objects.find(isDefaultClass)?.metadata?.name ?? 'nginx'
   const rank = ({ kind = '' }: KubeObject): number =>
-    firstKinds.includes(kind) ? firstKinds.indexOf(kind) : firstKinds.length
+    prerequisiteKinds.includes(kind) ? prerequisiteKinds.indexOf(kind) : prerequisiteKinds.length
   return objects
-    .map((object) => (object.kind === 'Ingress' ? withClass(object, defaultClass) : asRunnableWorkload(object)))
+    .map((object) =>
+      object.kind === 'Ingress' ? withDefaultIngressClass(object, defaultClass) : asRunnableWorkload(object),
+    )
     .sort((a, b) => rank(a) - rank(b))
 }
 
@@ -28,7 +30,7 @@ export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject
  * Sets the default class on an Ingress that has none. The API server does that only on creation, so applying an edited
  * file would remove the class.
  */
-function withClass(ingress: Ingress, ingressClassName: string): Ingress {
+function withDefaultIngressClass(ingress: Ingress, ingressClassName: string): Ingress {
   return classOf(ingress) === undefined ? { ...ingress, spec: { ...ingress.spec, ingressClassName } } : ingress
 }
 

@@ -25,14 +25,16 @@ export async function runEchoChild(): Promise<void> {
   // The function that closes each open listener, keyed by its endpoint's JSON. A changed endpoint is thus reopened.
   const closers = new Map<string, () => void>()
   for await (const line of createInterface({ input: process.stdin })) {
-    const wanted = new Map((JSON.parse(line) as EchoEndpoint[]).map((endpoint) => [JSON.stringify(endpoint), endpoint]))
+    const desiredEndpoints = new Map(
+      (JSON.parse(line) as EchoEndpoint[]).map((endpoint) => [JSON.stringify(endpoint), endpoint]),
+    )
     for (const [key, close] of closers) {
-      if (wanted.has(key)) continue
+      if (desiredEndpoints.has(key)) continue
       close()
       closers.delete(key)
     }
     const failures: string[] = []
-    for (const [key, endpoint] of wanted) {
+    for (const [key, endpoint] of desiredEndpoints) {
       if (closers.has(key)) continue
       try {
         closers.set(key, await (endpoint.protocol === 'UDP' ? listenUdp(endpoint) : listenHttp(endpoint)))
@@ -52,7 +54,9 @@ function listenHttp(endpoint: EchoEndpoint): Promise<() => void> {
     const forwardedFor = headers['x-forwarded-for'] === undefined ? '' : ` for ${String(headers['x-forwarded-for'])}`
     const from = withoutIpv6Mapping(socket.remoteAddress ?? '')
     response.setHeader('content-type', 'text/plain; charset=utf-8')
-    response.end(`${nameOf(endpoint)} got ${method} ${url} host ${headers.host ?? '-'} from ${from}${forwardedFor}\n`)
+    response.end(
+      `${describeEndpoint(endpoint)} got ${method} ${url} host ${headers.host ?? '-'} from ${from}${forwardedFor}\n`,
+    )
   })
   return new Promise((resolve, reject) => {
     server.once('error', reject)
@@ -68,7 +72,7 @@ function listenHttp(endpoint: EchoEndpoint): Promise<() => void> {
 function listenUdp(endpoint: EchoEndpoint): Promise<() => void> {
   const socket = createSocket(endpoint.address.includes(':') ? 'udp6' : 'udp4')
   socket.on('message', (message, from) => {
-    const text = `${nameOf(endpoint)} got ${message.toString().trim()} from ${withoutIpv6Mapping(from.address)}\n`
+    const text = `${describeEndpoint(endpoint)} got ${message.toString().trim()} from ${withoutIpv6Mapping(from.address)}\n`
     socket.send(text, from.port, from.address)
   })
   return new Promise((resolve, reject) => {
@@ -77,7 +81,7 @@ function listenUdp(endpoint: EchoEndpoint): Promise<() => void> {
   })
 }
 
-function nameOf({ name, address, port, shownAs }: EchoEndpoint): string {
+function describeEndpoint({ name, address, port, shownAs }: EchoEndpoint): string {
   return `${name} at ${shownAs ?? `${address.includes(':') ? `[${address}]` : address}:${port}`}`
 }
 

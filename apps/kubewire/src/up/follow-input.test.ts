@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { isInstalled } from '@kubewire/manifests/internal'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { followInput } from './follow-input.ts'
+import { applyAndWatchInput } from './follow-input.ts'
 
 const service = (name) => `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}}\nspec: {ports: [{port: 80}]}\n`
 
@@ -20,7 +20,7 @@ async function follow(files, path) {
   const server = await createMiniApiServer({ isPlainHttp: true })
   const said = []
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const followed = followInput(server, { path: join(root, path) }, (line) => said.push(line))
+  const followed = applyAndWatchInput(server, { path: join(root, path) }, (line) => said.push(line))
   onTestFinished(async () => {
     followed.close()
     vi.useRealTimers()

@@ -3,19 +3,19 @@
 
 import { basename, dirname, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { describeSkipped, isUnreadable } from '@kubewire/analysis/internal'
+import { describeSkipped, isUnreadableInput } from '@kubewire/analysis/internal'
 import { deepEqual, type KubeObject, printProblem, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {
   chooseEnvironment,
-  configAt,
+  createFileIndex,
   type Environment,
-  indexFiles,
   isDirectory,
   loadPaths,
+  readConfigAt,
   repositoryRoot,
 } from '@kubewire/manifests/internal'
 import type { MiniApiServer } from '@kubewire/mini-apiserver'
-import { demoObjects } from './demo-objects.ts'
+import { adaptObjectsForDemo } from './demo-objects.ts'
 
 /** The input. `path` is a file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
 export interface DemoInput {
@@ -34,23 +34,29 @@ const pollMs = 300
  *
  * @throws InputError when the first load fails. Later failures are reported through `report`, and the objects are kept.
  */
-export function followInput(server: Server, input: DemoInput, report: (text: string) => void): { close(): void } {
+export function applyAndWatchInput(
+  server: Server,
+  input: DemoInput,
+  report: (text: string) => void,
+): { close(): void } {
   let digest = digestOfFiles(input)
   // The last loaded definition of each object on the server, by kind, namespace and name. The server may have rejected
   // that definition and kept an earlier one.
-  let applied: ReadonlyMap<string, KubeObject> = new Map()
-  const reportNew = withoutRepeats(report)
+  let appliedObjects: ReadonlyMap<string, KubeObject> = new Map()
+  const reportNewLines = withoutRepeats(report)
   const load = (): void => {
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
-    // `demoObjects` adapts the objects to the demo, and sorts them so that prerequisites like Namespaces are first.
-    const loaded = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
+    // `adaptObjectsForDemo` adapts the objects to the demo, and sorts them so that prerequisites like Namespaces are first.
+    const loadedEntries = adaptObjectsForDemo(objects).map((object) => [printRef(refOf(object)), object] as const)
     // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
-    const wanted = problems.some(isUnreadable) ? new Map([...applied, ...loaded]) : new Map(loaded)
-    const rejections = writeDifference(server, applied, wanted)
+    const desiredObjects = problems.some(isUnreadableInput)
+      ? new Map([...appliedObjects, ...loadedEntries])
+      : new Map(loadedEntries)
+    const rejections = applyDifference(server, appliedObjects, desiredObjects)
     // A new object that the server rejected does not exist there, so it does not count as applied.
-    applied = new Map([...wanted].filter(([key]) => applied.has(key) || !rejections.has(key)))
-    reportNew([...errors.map(printProblem), ...describeSkipped(skipped), ...rejections.values()])
+    appliedObjects = new Map([...desiredObjects].filter(([key]) => appliedObjects.has(key) || !rejections.has(key)))
+    reportNewLines([...errors.map(printProblem), ...describeSkipped(skipped), ...rejections.values()])
   }
   const poll = (): void => {
     const startMs = performance.now()
@@ -63,7 +69,7 @@ export function followInput(server: Server, input: DemoInput, report: (text: str
         load()
       }
     } catch (error) {
-      reportNew([`${messageOf(error)}; the cluster keeps its objects`])
+      reportNewLines([`${messageOf(error)}; the cluster keeps its objects`])
     }
     // Wait 20 times as long as the scan took, so that scanning a large repository uses at most about 5% of the time.
     timer = setTimeout(poll, Math.max(pollMs, 20 * scanMs)).unref()
@@ -84,16 +90,16 @@ function withoutRepeats(report: (text: string) => void): (lines: readonly string
 
 /** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */
 export function readDemoInput(input: DemoInput): Pick<Input, 'objects' | 'problems' | 'skipped'> {
-  const environment = environmentOf(input)
-  const files = [...indexFiles(environment.config).filesOf(environment)]
+  const environment = resolveEnvironment(input)
+  const files = [...createFileIndex(environment.config).findInputFiles(environment)]
   const hasManifests = files.some((file) => /\.(?:ya?ml|json)$/.test(file))
   if (!hasManifests && isDirectory(input.path)) return { objects: [], problems: [] }
   return loadPaths(input.path, input.env ? { env: input.env } : {}).input
 }
 
 function digestOfFiles(input: DemoInput): string {
-  const environment = environmentOf(input)
-  return indexFiles(environment.config).digestOf(environment)
+  const environment = resolveEnvironment(input)
+  return createFileIndex(environment.config).environmentDigestOf(environment)
 }
 
 /**
@@ -101,9 +107,9 @@ function digestOfFiles(input: DemoInput): string {
  * only source is `path`. The result is used only to find the source files, which include a kustomization's bases
  * outside the directory.
  */
-function environmentOf({ path, env }: DemoInput): Environment {
-  const declared = configAt(path)
-  if (declared !== undefined) return chooseEnvironment(declared, env)
+function resolveEnvironment({ path, env }: DemoInput): Environment {
+  const declaredConfig = readConfigAt(path)
+  if (declaredConfig !== undefined) return chooseEnvironment(declaredConfig, env)
   const directory = dirname(resolve(path))
   const config = {
     directory,
@@ -114,13 +120,13 @@ function environmentOf({ path, env }: DemoInput): Environment {
 }
 
 /**
- * Deletes and applies objects to get from `applied` to `wanted`. Returns a message for each object that the server
+ * Deletes and applies objects to get from `appliedObjects` to `desiredObjects`. Returns a message for each object that the server
  * rejected, by key.
  */
-function writeDifference(
+function applyDifference(
   server: Server,
-  applied: ReadonlyMap<string, KubeObject>,
-  wanted: ReadonlyMap<string, KubeObject>,
+  appliedObjects: ReadonlyMap<string, KubeObject>,
+  desiredObjects: ReadonlyMap<string, KubeObject>,
 ): ReadonlyMap<string, string> {
   const rejections = new Map<string, string>()
   const attempt = (key: string, write: () => void): void => {
@@ -131,11 +137,12 @@ function writeDifference(
     }
   }
   // Delete in reverse order of creation, so that a Namespace goes after its objects.
-  for (const [key, object] of [...applied].reverse()) {
+  for (const [key, object] of [...appliedObjects].reverse()) {
     const { kind, name, namespace } = refOf(withDefaultNamespace(object))
-    if (!wanted.has(key)) attempt(key, () => server.delete(kind, name, namespace))
+    if (!desiredObjects.has(key)) attempt(key, () => server.delete(kind, name, namespace))
   }
-  for (const [key, object] of wanted) if (!deepEqual(applied.get(key), object)) attempt(key, () => server.apply(object))
+  for (const [key, object] of desiredObjects)
+    if (!deepEqual(appliedObjects.get(key), object)) attempt(key, () => server.apply(object))
   return rejections
 }
 

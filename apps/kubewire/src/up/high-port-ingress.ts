@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
-import { endpointPortCount, type HighPorts } from './high-port.ts'
+import { type HighPorts, podPortCount } from './high-port.ts'
 
 /**
  * Starts ingress-ts and waits until it is ready.
@@ -22,7 +22,7 @@ export async function startHighPortIngress(
   await writeFile(kubeconfig, kubeconfigText, { mode: 0o600 })
   return startDaemon({
     name: 'ingress-ts',
-    path: bundlePath('ingress-ts'),
+    scriptPath: bundlePath('ingress-ts'),
     args: [
       `--kubeconfig=${kubeconfig}`,
       '--configmap=ingress-nginx/ingress-nginx-controller',
@@ -33,10 +33,10 @@ export async function startHighPortIngress(
       `--http-port=${ports.http}`,
       `--https-port=${ports.https}`,
       `--healthz-port=${ports.ingressHealth}`,
-      `--default-server-port=${ports.ingressDefault}`,
+      `--default-server-port=${ports.ingressDefaultServer}`,
       `--status-port=${ports.ingressStatus}`,
       // ingress-ts refuses loopback endpoints by default, so allow the range of ports that the mock Pods use.
-      `--allow-local-ports=${Array.from({ length: endpointPortCount }, (_, i) => ports.endpoints + i).join()}`,
+      `--allow-local-ports=${Array.from({ length: podPortCount }, (_, i) => ports.firstPodPort + i).join()}`,
       `--run-directory=${join(stateDirectory, 'ingress-ts')}`,
       // Only root can run the nginx workers as another user. The empty value keeps the current user.
       ...(process.getuid?.() === 0 ? [] : ['--nginx-user=']),

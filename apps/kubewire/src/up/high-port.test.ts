@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { findHighPorts, highPortArgs } from './high-port.ts'
+import { findHighPorts, rewriteArgsForHighPorts } from './high-port.ts'
 
 const ports = {
   dns: 10_053,
   http: 10_057,
   https: 10_058,
   ingressHealth: 10_059,
-  ingressDefault: 10_060,
-  endpoints: 10_073,
+  ingressDefaultServer: 10_060,
+  firstPodPort: 10_073,
 }
 
 test.each([
@@ -23,10 +23,10 @@ test.each([
   ],
   ['HTTP', ['--resolve', 'a.example.org:80:203.0.113.10'], ['--connect-to', 'a.example.org:80:127.0.0.1:10057']],
 ])('%s is asked at a high port', (_name, words, expected) => {
-  expect(highPortArgs(words, ports)).toEqual(expected)
+  expect(rewriteArgsForHighPorts(words, ports)).toEqual(expected)
 })
 
 test('the ports found are in a row', async () => {
   const found = await findHighPorts()
-  expect(found.endpoints - found.dns).toBe(20)
+  expect(found.firstPodPort - found.dns).toBe(20)
 })

@@ -17,14 +17,14 @@ export interface HighPorts {
   readonly https: number
   readonly ingressHealth: number
   /** The `--default-server-port` of ingress-ts. */
-  readonly ingressDefault: number
+  readonly ingressDefaultServer: number
   readonly ingressStatus: number
-  /** The first of the `endpointPortCount` ports for mock Pods. */
-  readonly endpoints: number
+  /** The first of the `podPortCount` ports for mock Pods. */
+  readonly firstPodPort: number
 }
 
 /** The number of ports that are reserved for mock Pods. */
-export const endpointPortCount = 60
+export const podPortCount = 60
 
 /** Finds 80 consecutive ports that are free for TCP, starting at 10053 and trying every 100th port from there. */
 export async function findHighPorts(): Promise<HighPorts> {
@@ -37,9 +37,9 @@ export async function findHighPorts(): Promise<HighPorts> {
         http: base + 4,
         https: base + 5,
         ingressHealth: base + 6,
-        ingressDefault: base + 7,
+        ingressDefaultServer: base + 7,
         ingressStatus: base + 8,
-        endpoints: base + 20,
+        firstPodPort: base + 20,
       }
     }
   }
@@ -50,7 +50,7 @@ export async function findHighPorts(): Promise<HighPorts> {
 export function highPortContext(context: DemoContext, ports: HighPorts, hasIngress: boolean): DemoContext {
   const queryDns: DemoContext['queryDns'] = (query, usesTcp) => {
     const client = createDnsClient({ ip: parseIp('127.0.0.1')!, port: ports.dns, usesTcp, queriesPerSecond: 100 })
-    return client.ask(query).finally(() => client.close())
+    return client.sendQuery(query).finally(() => client.close())
   }
   return {
     ...context,
@@ -60,15 +60,17 @@ export function highPortContext(context: DemoContext, ports: HighPorts, hasIngre
     isFullDemo: false,
     hasIngress,
     // An action reads like `[client] dig …`. Its prefix names a network namespace, which does not exist without root.
-    commandLine: (action) => highPortArgs(action.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
-    run: (_namespace, [program, ...args]) => runCommand(program, highPortArgs(args, ports), { timeoutMs: 20_000 }),
+    toPasteableCommand: (action) =>
+      rewriteArgsForHighPorts(action.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
+    run: (_namespace, [program, ...args]) =>
+      runCommand(program, rewriteArgsForHighPorts(args, ports), { timeoutMs: 20_000 }),
   }
 }
 
 /** Rewrites the arguments of dig or curl, replacing the DNS Service and load balancer addresses with loopback ports. */
-export function highPortArgs(args: readonly string[], ports: HighPorts): string[] {
+export function rewriteArgsForHighPorts(args: readonly string[], ports: HighPorts): string[] {
   return args.flatMap((arg, i) => {
-    if (arg === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]
+    if (arg === `@${demoNetwork.dnsServiceIp}`) return ['@127.0.0.1', '-p', String(ports.dns)]
     // curl's `--resolve HOST:PORT:ADDRESS` cannot change the port, so it becomes
     // `--connect-to HOST:PORT:127.0.0.1:HIGH_PORT`.
     if (arg === '--resolve') return ['--connect-to']

@@ -13,14 +13,14 @@ export class DemoError extends Error {
 }
 
 /** Runs a program and returns its standard output. Throws a DemoError unless it exits with 0. */
-export async function mustRun(program: string, args: readonly string[], input = ''): Promise<string> {
+export async function runOrThrow(program: string, args: readonly string[], input = ''): Promise<string> {
   const { exitCode, stdout, stderr } = await runCommand(program, args, { input, timeoutMs: 20_000 })
   if (exitCode === 0) return stdout
   throw new DemoError(`${program} ${args.join(' ')}: ${stderr.trim() || stdout.trim() || `exit status ${exitCode}`}`)
 }
 
 /** Prefixes a command so that it runs in a network namespace. */
-export function inNamespace(namespace: string, ...command: readonly string[]): readonly [string, ...string[]] {
+export function inNetworkNamespace(namespace: string, ...command: readonly string[]): readonly [string, ...string[]] {
   return ['ip', 'netns', 'exec', namespace, ...command]
 }
 
@@ -28,33 +28,33 @@ export function inNamespace(namespace: string, ...command: readonly string[]): r
  * Creates a namespace with `lo` up. IPv6 duplicate address detection is turned off, because it would delay every
  * address.
  */
-export async function createNamespace(namespace: string): Promise<void> {
-  await mustRun('ip', ['netns', 'add', namespace])
+export async function createNetworkNamespace(namespace: string): Promise<void> {
+  await runOrThrow('ip', ['netns', 'add', namespace])
   const script = `ip link set lo up
 for c in all default lo; do echo 0 > /proc/sys/net/ipv6/conf/$c/accept_dad 2>/dev/null; done; true`
-  await mustRun(...splitCommand(inNamespace(namespace, 'sh', '-c', script)))
+  await runOrThrow(...splitCommand(inNetworkNamespace(namespace, 'sh', '-c', script)))
 }
 
 /** Runs lines of `ip -batch` in a namespace. Lines with an IPv6 address are skipped if the kernel lacks IPv6. */
-export async function ipBatch(namespace: string, lines: readonly string[]): Promise<void> {
+export async function runIpBatch(namespace: string, lines: readonly string[]): Promise<void> {
   const usable = lines.filter((line) => hasIpv6 || !line.includes(':'))
-  if (usable.length > 0) await mustRun('ip', ['-n', namespace, '-batch', '-'], `${usable.join('\n')}\n`)
+  if (usable.length > 0) await runOrThrow('ip', ['-n', namespace, '-batch', '-'], `${usable.join('\n')}\n`)
 }
 
 /**
  * Returns `ip -batch` lines that add (`replace`) or remove (`del`) addresses. An address without a prefix length gets
  * /32 or /128. `nodad` skips IPv6 duplicate address detection, so that the address is usable at once.
  */
-export function addressLines(verb: 'replace' | 'del', addresses: readonly string[], device: string): string[] {
+export function ipAddressCommands(verb: 'replace' | 'del', addresses: readonly string[], device: string): string[] {
   return addresses.map((address) => {
     const isIpv6 = address.includes(':')
-    const full = address.includes('/') ? address : `${address}/${isIpv6 ? 128 : 32}`
-    return `addr ${verb} ${full} dev ${device}${isIpv6 && verb === 'replace' ? ' nodad' : ''}`
+    const cidr = address.includes('/') ? address : `${address}/${isIpv6 ? 128 : 32}`
+    return `addr ${verb} ${cidr} dev ${device}${isIpv6 && verb === 'replace' ? ' nodad' : ''}`
   })
 }
 
 /** Kills the processes in a namespace and removes it. Does nothing if the namespace does not exist. */
-export async function removeNamespace(namespace: string): Promise<void> {
+export async function removeNetworkNamespace(namespace: string): Promise<void> {
   const { stdout, exitCode } = await runCommand('ip', ['netns', 'pids', namespace])
   if (exitCode !== 0) return
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubewire/kube-model'
 import { pod } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { ownerLabel, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
+import { ownerLabelKey, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 
 const milk = (replicas: number, readyReplicas?: number): Workload => ({
   kind: 'Deployment',
@@ -9,7 +9,7 @@ const milk = (replicas: number, readyReplicas?: number): Workload => ({
   spec: { replicas, template: { metadata: { labels: { app: 'milk' } }, spec: { containers: [] } } },
   ...(readyReplicas === undefined ? {} : { status: { readyReplicas } }),
 })
-const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [ownerLabel()]: 'milk' })
+const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [ownerLabelKey()]: 'milk' })
 
 function plan(deployments: readonly Workload[], pods: readonly Pod[]): string[] {
   return planWorkloads(deployments, pods, 'node-1').map((step: WorkloadStep) => {

@@ -33,7 +33,7 @@ export type WorkloadStep =
   | { readonly kind: 'report'; readonly namespace: string; readonly name: string; readonly replicas: number }
 
 /** Returns the label that links a Pod to its workload of this kind. The label's value is the workload's name. */
-export const ownerLabel = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
+export const ownerLabelKey = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
 
 /**
  * Returns the next steps that create, delete and start Pods and update the status of Deployments. A Pod is started only
@@ -45,29 +45,33 @@ export function planWorkloads(
   nodeName: string,
 ): readonly WorkloadStep[] {
   // Ignore owned ReplicaSets, as found in a cluster dump, because they would duplicate the Pods of their Deployments.
-  const active = workloads.filter(({ kind, metadata }) => kind !== 'ReplicaSet' || !metadata?.ownerReferences?.length)
-  const steps = active
+  const topLevelWorkloads = workloads.filter(
+    ({ kind, metadata }) => kind !== 'ReplicaSet' || !metadata?.ownerReferences?.length,
+  )
+  const steps = topLevelWorkloads
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
     .flatMap((workload) => workloadSteps(workload, pods, nodeName))
-  return [...steps, ...orphanSteps(active, pods), ...startSteps(pods)]
+  return [...steps, ...deleteOrphanSteps(topLevelWorkloads, pods), ...startPodSteps(pods)]
 }
 
 function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: string): WorkloadStep[] {
   const { kind, metadata: { namespace = '', name = '' } = {}, status } = workload
   const ownedPods = pods.filter(
-    (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabel(kind)] === name,
+    (pod) => pod.metadata?.namespace === namespace && pod.metadata.labels?.[ownerLabelKey(kind)] === name,
   )
-  const wanted = new Map(wantedPods(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
-  const existing = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
+  const desiredPodsByName = new Map(desiredPods(workload, nodeName).map((pod) => [pod.metadata?.name ?? '', pod]))
+  const existingPodNames = new Set(ownedPods.map((pod) => pod.metadata?.name ?? ''))
   const steps: WorkloadStep[] = []
-  for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
-  for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
+  for (const podName of existingPodNames)
+    if (!desiredPodsByName.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
+  for (const [podName, pod] of desiredPodsByName)
+    if (!existingPodNames.has(podName)) steps.push({ kind: 'create-pod', pod })
   // A Pod counts as ready once it has an address, because `start-pod` sets both together.
-  const ready = ownedPods.filter(
-    (pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
+  const readyCount = ownedPods.filter(
+    (pod) => desiredPodsByName.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
   ).length
-  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== ready)
-    steps.push({ kind: 'report', namespace, name, replicas: ready })
+  if (kind === 'Deployment' && (status?.readyReplicas ?? 0) !== readyCount)
+    steps.push({ kind: 'report', namespace, name, replicas: readyCount })
   return steps
 }
 
@@ -75,21 +79,24 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
  * Returns the Pods that a workload should have. A DaemonSet has no `replicas` and gets one Pod, which is right for the
  * demo's single node.
  */
-function wantedPods(
+function desiredPods(
   { kind = '', metadata: { namespace = '', name = '' } = {}, spec = {} }: Workload,
   nodeName: string,
 ): readonly Pod[] {
   const { replicas = 1, template, serviceName, ordinals } = spec
-  const labels = { ...template?.metadata?.labels, [ownerLabel(kind)]: name }
-  return Array.from({ length: replicas }, (_, at): Pod => {
+  const labels = { ...template?.metadata?.labels, [ownerLabelKey(kind)]: name }
+  return Array.from({ length: replicas }, (_, replicaIndex): Pod => {
     if (kind !== 'StatefulSet') {
       // The kind keeps the Pod names distinct if workloads of different kinds have the same name.
       const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
-      return { metadata: { name: `${prefix}-${at + 1}`, namespace, labels }, spec: { ...template?.spec, nodeName } }
+      return {
+        metadata: { name: `${prefix}-${replicaIndex + 1}`, namespace, labels },
+        spec: { ...template?.spec, nodeName },
+      }
     }
-    const index = String(at + (ordinals?.start ?? 0))
-    const hostname = `${name}-${index}`
-    const podLabels = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': index }
+    const ordinal = String(replicaIndex + (ordinals?.start ?? 0))
+    const hostname = `${name}-${ordinal}`
+    const podLabels = { 'statefulset.kubernetes.io/pod-name': hostname, 'apps.kubernetes.io/pod-index': ordinal }
     return {
       metadata: { name: hostname, namespace, labels: { ...labels, ...podLabels } },
       spec: { ...template?.spec, nodeName, hostname, ...(serviceName && { subdomain: serviceName }) },
@@ -98,14 +105,14 @@ function wantedPods(
 }
 
 /** Returns a step to delete each Pod whose workload no longer exists. */
-function orphanSteps(workloads: readonly Workload[], pods: readonly Pod[]): WorkloadStep[] {
+function deleteOrphanSteps(workloads: readonly Workload[], pods: readonly Pod[]): WorkloadStep[] {
   const workloadKeys = new Set(workloads.map((workload) => `${workload.kind} ${keyOf(workload)}`))
   const steps: WorkloadStep[] = []
   for (const pod of pods) {
     const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
-    const ownerKind = demoWorkloadKinds.find((kind) => ownerLabel(kind) in labels)
+    const ownerKind = demoWorkloadKinds.find((kind) => ownerLabelKey(kind) in labels)
     if (ownerKind === undefined) continue
-    const ownerKey = `${ownerKind} ${namespace}/${labels[ownerLabel(ownerKind)]}`
+    const ownerKey = `${ownerKind} ${namespace}/${labels[ownerLabelKey(ownerKind)]}`
     if (!workloadKeys.has(ownerKey)) steps.push({ kind: 'delete-pod', namespace, name })
   }
   return steps
@@ -114,15 +121,15 @@ function orphanSteps(workloads: readonly Workload[], pods: readonly Pod[]): Work
 // Returns a step for each Pod that has no address and is not being deleted, until the addresses run out. The addresses
 // are 10.244.1.100 to 10.244.1.199, which the sample manifests in examples/shop do not use. Each Pod also gets the IPv6
 // address that ends in the same digits.
-function startSteps(pods: readonly Pod[]): WorkloadStep[] {
-  const used = new Set(pods.flatMap((pod) => pod.status?.podIP ?? []))
+function startPodSteps(pods: readonly Pod[]): WorkloadStep[] {
+  const usedPodIps = new Set(pods.flatMap((pod) => pod.status?.podIP ?? []))
   const steps: WorkloadStep[] = []
   for (const pod of pods) {
     const { namespace = '', name = '', deletionTimestamp } = pod.metadata ?? {}
     if (pod.status?.podIP !== undefined || deletionTimestamp !== undefined) continue
-    const lastOctet = Array.from({ length: 100 }, (_, i) => 100 + i).find((n) => !used.has(`10.244.1.${n}`))
+    const lastOctet = Array.from({ length: 100 }, (_, i) => 100 + i).find((n) => !usedPodIps.has(`10.244.1.${n}`))
     if (lastOctet === undefined) break
-    used.add(`10.244.1.${lastOctet}`)
+    usedPodIps.add(`10.244.1.${lastOctet}`)
     const ips = [`10.244.1.${lastOctet}`, `fd00:10:244:1::${lastOctet}`]
     const needsBinding = (pod as { readonly spec?: { readonly nodeName?: string } }).spec?.nodeName === undefined
     steps.push({ kind: 'start-pod', namespace, name, needsBinding, ips })

@@ -1,7 +1,7 @@
 import type { EndpointPort } from '@kubewire/kube-model'
 import { endpointSlice } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { podEndpoints } from './pod-endpoints.ts'
+import { buildPodEndpoints } from './pod-endpoints.ts'
 
 const udp: EndpointPort[] = [{ name: 'events', port: 5005, protocol: 'UDP' }]
 
@@ -10,7 +10,7 @@ test('every endpoint of a pod network answers under its Service name, ready or n
     endpointSlice('shop/tea', ['10.244.1.11', { addresses: ['10.244.2.11'], conditions: { ready: false } }]),
     endpointSlice('shop/events', ['fd00:10:244:1::51'], { ports: udp }),
   ]
-  expect(podEndpoints(slices)).toEqual({
+  expect(buildPodEndpoints(slices)).toEqual({
     addresses: ['10.244.1.11', '10.244.2.11', 'fd00:10:244:1::51'],
     endpoints: [
       { name: 'tea', protocol: 'TCP', address: '10.244.1.11', port: 8080 },
@@ -21,16 +21,16 @@ test('every endpoint of a pod network answers under its Service name, ready or n
 })
 
 test('an address outside the pod networks is nobody to imitate', () => {
-  expect(podEndpoints([endpointSlice('default/kubernetes', ['192.0.2.11'])]).endpoints).toEqual([])
+  expect(buildPodEndpoints([endpointSlice('default/kubernetes', ['192.0.2.11'])]).endpoints).toEqual([])
 })
 
 test('the DNS server and the ingress controller answer for themselves', () => {
-  const { addresses, endpoints } = podEndpoints([endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
+  const { addresses, endpoints } = buildPodEndpoints([endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
   expect(addresses).toEqual([])
   expect(endpoints).toEqual([])
 })
 
 test('two Services that share a pod listen once, under both names', () => {
   const slices = [endpointSlice('data/db-peers', ['10.244.1.91']), endpointSlice('data/db', ['10.244.1.91'])]
-  expect(podEndpoints(slices).endpoints.map(({ name }) => name)).toEqual(['db,db-peers'])
+  expect(buildPodEndpoints(slices).endpoints.map(({ name }) => name)).toEqual(['db,db-peers'])
 })

@@ -17,9 +17,9 @@ export interface PodEndpoints {
  * Returns the addresses and listeners for the slices. Addresses outside the Pod networks, such as the API server's, are
  * ignored. So are those of the DNS server and the ingress controller, which are real daemons.
  */
-export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
+export function buildPodEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   const networks = demoNetwork.podNetworks.map(parseCidr)
-  const daemonAddresses = new Set<string>([demoNetwork.dnsPod, demoNetwork.ingressPod])
+  const daemonAddresses = new Set<string>([demoNetwork.dnsPodIp, demoNetwork.ingressPodIp])
   const addresses = new Set<string>()
   const endpoints = new Map<string, EchoEndpoint>()
   for (const slice of slices) {
@@ -44,6 +44,6 @@ export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   }
 }
 
-export function isIpv4(slice: EndpointSlice): boolean {
+export function isIpv4Slice(slice: EndpointSlice): boolean {
   return slice.addressType === 'IPv4'
 }

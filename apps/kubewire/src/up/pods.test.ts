@@ -1,8 +1,8 @@
 import { connectCluster } from '@kubewire/informer/connect'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { podsIn, startPods } from './pods.ts'
-import { startWorkloads } from './workloads.ts'
+import { placePodsInNamespace, startMockPods } from './pods.ts'
+import { startWorkloadController } from './workloads.ts'
 
 const metadata = { name: 'tea', namespace: 'default' }
 const objects = [
@@ -22,8 +22,8 @@ const denyingWrites = (cluster) => ({
 })
 
 it.each([
-  ['pods', (cluster, ...rest) => startPods(podsIn('kwtest-absent'), cluster, ...rest)],
-  ['workloads', (cluster, ...rest) => startWorkloads(denyingWrites(cluster), ...rest)],
+  ['pods', (cluster, ...rest) => startMockPods(placePodsInNamespace('kwtest-absent'), cluster, ...rest)],
+  ['workloads', (cluster, ...rest) => startWorkloadController(denyingWrites(cluster), ...rest)],
 ])('a signal ends the wait for %s that never start', async (name, start) => {
   const server = await createMiniApiServer({ runsEndpointSlices: false })
   onTestFinished(() => server.close())

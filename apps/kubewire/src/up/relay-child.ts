@@ -13,14 +13,14 @@ export function runRelayChild(port: number, socketPath: string): void {
     const apiServerSocket = connect({ path: socketPath, allowHalfOpen: true })
     clientSocket.pipe(apiServerSocket)
     apiServerSocket.pipe(clientSocket)
-    const end = (): void => {
+    const destroySockets = (): void => {
       clientSocket.destroy()
       apiServerSocket.destroy()
     }
-    clientSocket.on('error', end)
-    apiServerSocket.on('error', end)
-    clientSocket.on('close', end)
-    apiServerSocket.on('close', end)
+    clientSocket.on('error', destroySockets)
+    apiServerSocket.on('error', destroySockets)
+    clientSocket.on('close', destroySockets)
+    apiServerSocket.on('close', destroySockets)
   })
   server.maxConnections = 512
   server.listen({ port }, () => process.stdout.write('ok\n'))

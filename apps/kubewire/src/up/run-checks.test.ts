@@ -14,10 +14,10 @@ const check = (name: string, expected: string | RegExp, more: Partial<DemoCheck<
 async function run(list: readonly DemoCheck<string>[], stopped: Promise<string> = new Promise(() => {})) {
   let text = ''
   const output: Output = {
-    data: (more) => {
+    writeStdout: (more) => {
       text += more
     },
-    note: () => {},
+    writeStderr: () => {},
     readStdin: async () => '',
     hasColour: false,
   }

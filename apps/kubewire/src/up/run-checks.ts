@@ -12,25 +12,25 @@ import { type DemoCheck, runCheck } from './checks/check.ts'
  * then fails with that reason, and the run ends without totals.
  */
 export async function runChecks<Context>(
-  list: readonly DemoCheck<Context>[],
+  checks: readonly DemoCheck<Context>[],
   context: Context,
   output: Output,
-  stopped: Promise<string>,
+  stopReason: Promise<string>,
 ): Promise<ExitCode> {
   const counts = { ok: 0, 'not ok': 0, skipped: 0 }
-  let number = 0
-  output.data(`1..${list.length}\n`)
-  for (const check of list) {
-    number += 1
-    const result = await Promise.race([runCheck(check, context, number), stopped])
+  let testNumber = 0
+  output.writeStdout(`1..${checks.length}\n`)
+  for (const check of checks) {
+    testNumber += 1
+    const result = await Promise.race([runCheck(check, context, testNumber), stopReason])
     if (typeof result === 'string') {
-      output.data(`not ok ${number} - ${check.name}: ${result}\n`)
+      output.writeStdout(`not ok ${testNumber} - ${check.name}: ${result}\n`)
       return exitCode.findings
     }
     counts[result.verdict] += 1
-    output.data(`${result.line}\n`)
+    output.writeStdout(`${result.line}\n`)
   }
   const skipped = counts.skipped === 0 ? '' : `, ${counts.skipped} skipped`
-  output.data(`# ${counts.ok} ok, ${counts['not ok']} not ok${skipped}\n`)
-  return counts['not ok'] === 0 ? exitCode.fine : exitCode.findings
+  output.writeStdout(`# ${counts.ok} ok, ${counts['not ok']} not ok${skipped}\n`)
+  return counts['not ok'] === 0 ? exitCode.ok : exitCode.findings
 }

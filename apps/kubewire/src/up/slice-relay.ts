@@ -9,13 +9,13 @@ import type { AddressInfo } from 'node:net'
 import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream'
 import type { EndpointSlice } from '@kubewire/kube-model'
-import type { DemoApi } from './api-server.ts'
+import type { DemoApiServer } from './api-server.ts'
 
 type RewriteSlice = (slice: EndpointSlice) => EndpointSlice
 
 /** Starts the proxy on a free loopback port. `rewriteSlice` rewrites one slice. */
-export async function startSliceRelay(
-  api: DemoApi,
+export async function startSliceRewritingProxy(
+  api: DemoApiServer,
   rewriteSlice: RewriteSlice,
 ): Promise<{ url: string; close(): Promise<void> }> {
   const server = createServer(api.certificate, (incoming, response) => {
@@ -26,16 +26,23 @@ export async function startSliceRelay(
       ...incoming.headers,
       ...(hasSlices && { accept: 'application/json', 'accept-encoding': 'identity' }),
     }
-    const forwarded = request({ host: '127.0.0.1', port: api.port, ca: api.certificate.cert, method, path, headers })
-    forwarded.once('response', (upstreamResponse) => {
+    const upstreamRequest = request({
+      host: '127.0.0.1',
+      port: api.port,
+      ca: api.certificate.cert,
+      method,
+      path,
+      headers,
+    })
+    upstreamRequest.once('response', (upstreamResponse) => {
       // Drop Content-Length, because rewriting changes the length. Flush the headers, because a watch may stay silent.
       const { 'content-length': _length, ...rest } = upstreamResponse.headers
       response.writeHead(upstreamResponse.statusCode ?? 502, rest).flushHeaders()
       pipeline(hasSlices ? rewrittenLines(upstreamResponse, rewriteSlice) : upstreamResponse, response, () => {})
     })
-    forwarded.on('error', () => response.destroy())
-    response.once('close', () => forwarded.destroy())
-    incoming.pipe(forwarded)
+    upstreamRequest.on('error', () => response.destroy())
+    response.once('close', () => upstreamRequest.destroy())
+    incoming.pipe(upstreamRequest)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return {

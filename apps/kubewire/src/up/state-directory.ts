@@ -6,7 +6,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DemoError } from './netns.ts'
 import { removeNetwork } from './network.ts'
-import type { DemoPlan } from './plan.ts'
+import type { DemoLayout } from './plan.ts'
 
 /**
  * Removes any leftovers, and creates the state directory for this process.
@@ -14,28 +14,28 @@ import type { DemoPlan } from './plan.ts'
  * @returns whether an earlier demo had left its `pid` file behind
  * @throws DemoError when a demo of the same name is running
  */
-export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {
+export async function acquireStateDirectory(plan: DemoLayout): Promise<boolean> {
   const pidPath = join(plan.stateDirectory, 'pid')
-  const owner = Number(await readFile(pidPath, 'utf8').catch(() => ''))
-  if (owner > 0 && owner !== process.pid && (await isDemo(owner))) {
+  const ownerPid = Number(await readFile(pidPath, 'utf8').catch(() => ''))
+  if (ownerPid > 0 && ownerPid !== process.pid && (await isDemoProcess(ownerPid))) {
     throw new DemoError(
-      `a demo named ${plan.name} is already running (process ${owner}); stop it, or choose another --name`,
+      `a demo named ${plan.name} is already running (process ${ownerPid}); stop it, or choose another --name`,
     )
   }
   await removeNetwork(plan)
   await rm(plan.stateDirectory, { recursive: true, force: true })
   await mkdir(plan.stateDirectory, { recursive: true, mode: 0o755 })
   await writeFile(pidPath, `${process.pid}\n`)
-  return owner > 0
+  return ownerPid > 0
 }
 
 /** Removes the state directory and its content. */
-export async function releaseStateDirectory(plan: DemoPlan): Promise<void> {
+export async function releaseStateDirectory(plan: DemoLayout): Promise<void> {
   await rm(plan.stateDirectory, { recursive: true, force: true })
 }
 
 // PIDs are reused, so a process counts as a demo only if it has the argument `up`.
-async function isDemo(pid: number): Promise<boolean> {
+async function isDemoProcess(pid: number): Promise<boolean> {
   const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
   return command.split('\0').includes('up')
 }

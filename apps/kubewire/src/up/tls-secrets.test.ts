@@ -3,7 +3,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { createMiniApiServer } from '@kubewire/mini-apiserver'
 import { expect, test } from 'vitest'
-import { missingSecrets } from './tls-secrets.ts'
+import { generateMissingTlsSecrets } from './tls-secrets.ts'
 
 test('a Secret that Ingresses name and nobody made covers all their hosts; one that exists is left alone', async () => {
   await using server = await createMiniApiServer({ isPlainHttp: true })
@@ -17,7 +17,7 @@ test('a Secret that Ingresses name and nobody made covers all their hosts; one t
     }),
   ]
   server.apply(...objects)
-  const [made, ...others] = await missingSecrets(server)
+  const [made, ...others] = await generateMissingTlsSecrets(server)
   expect(others).toEqual([])
   expect(made?.secret).toMatchObject({ type: 'kubernetes.io/tls', metadata: { namespace: 'shop', name: 'shop-tls' } })
   const certificate = new X509Certificate(made?.certificate ?? '')
@@ -27,5 +27,5 @@ test('a Secret that Ingresses name and nobody made covers all their hosts; one t
     undefined,
   ])
   server.apply(made?.secret ?? {})
-  expect(await missingSecrets(server)).toEqual([])
+  expect(await generateMissingTlsSecrets(server)).toEqual([])
 })

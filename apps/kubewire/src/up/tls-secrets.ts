@@ -5,7 +5,7 @@ import { type Ingress, type KubeObject, objectKey, type Secret, sortedEntries } 
 import { type MiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
 
 /** A generated Secret, and the certificate that it contains. */
-export interface TlsSecret {
+export interface GeneratedTlsSecret {
   readonly secret: KubeObject
   /** The PEM certificate. It is self-signed, so clients also use it as the CA. */
   readonly certificate: string
@@ -15,18 +15,18 @@ export interface TlsSecret {
  * Generates each Secret that an Ingress's `tls` section names and that does not exist. Its certificate covers all hosts
  * that use the Secret. The Secrets are returned, not added to the server.
  */
-export async function missingSecrets(server: MiniApiServer): Promise<readonly TlsSecret[]> {
-  const wanted: { [key: string]: { namespace: string; name: string; hosts: readonly string[] } } = {}
+export async function generateMissingTlsSecrets(server: MiniApiServer): Promise<readonly GeneratedTlsSecret[]> {
+  const missingByKey: { [key: string]: { namespace: string; name: string; hosts: readonly string[] } } = {}
   for (const { metadata, spec } of server.list<Ingress>('Ingress')) {
     for (const { secretName: name, hosts = [] } of spec?.tls ?? []) {
       const { namespace = '' } = metadata ?? {}
       if (name === undefined || server.get<Secret>('Secret', name, namespace) !== undefined) continue
       const key = objectKey(namespace, name)
-      wanted[key] = { namespace, name, hosts: [...(wanted[key]?.hosts ?? []), ...hosts] }
+      missingByKey[key] = { namespace, name, hosts: [...(missingByKey[key]?.hosts ?? []), ...hosts] }
     }
   }
-  const secrets: TlsSecret[] = []
-  for (const [, { namespace, name, hosts }] of sortedEntries(wanted)) {
+  const secrets: GeneratedTlsSecret[] = []
+  for (const [, { namespace, name, hosts }] of sortedEntries(missingByKey)) {
     // The second argument is the certificate's Common Name.
     const { cert, key } = await makeCertificate([...new Set(hosts)], hosts[0] ?? name)
     secrets.push({ secret: secretOf(namespace, name, cert, key), certificate: cert })

@@ -1,14 +1,14 @@
 // Prints the "tour" after `kubewire up` has started its demo cluster: commands to paste into another terminal.
 //
 // Most commands come from the demo's checks, each of which is a command, such as dig or curl, with an expected output.
-// Only the full demo (`isFullDemo`), which needs root, has network namespaces and kube-proxy's rules. `commandLine`
+// Only the full demo (`isFullDemo`), which needs root, has network namespaces and kube-proxy's rules. `toPasteableCommand`
 // makes a command ready to paste, by replacing a prefix such as `[node]` with `ip netns exec` for that namespace.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
-import { urlsOf, userObjects } from './checks/any-cluster.ts'
+import { listUserObjects, sampleUrlsOf } from './checks/any-cluster.ts'
 import { type DemoCheck, isExpected } from './checks/check.ts'
-import { tourChecks } from './checks/registry.ts'
+import { selectTourChecks } from './checks/registry.ts'
 import { type DemoContext, shellQuote, sudoPrefix } from './context.ts'
 import type { Demo } from './demo.ts'
 import type { DemoInput } from './follow-input.ts'
@@ -30,40 +30,43 @@ export async function printTour({ context, api }: Demo, output: Output, remedy: 
     ...(context.isFullDemo ? ['kube-proxy-ts'] : []),
     ...(context.hasIngress ? ['ingress-ts'] : []),
   ]
-  output.data(`\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit ${context.input.path}.\n\n`)
-  for (const check of await tourChecks(context)) output.data(await runAndFormatCheck(check, context))
-  output.data(await runAndFormatTrace(context))
-  if (context.isFullDemo) output.data(stepText("the node's rules", context.commandLine('[node] iptables-save -t nat')))
+  output.writeStdout(
+    `\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit ${context.input.path}.\n\n`,
+  )
+  for (const check of await selectTourChecks(context)) output.writeStdout(await runAndFormatCheck(check, context))
+  output.writeStdout(await runAndFormatTrace(context))
+  if (context.isFullDemo)
+    output.writeStdout(formatTourStep("the node's rules", context.toPasteableCommand('[node] iptables-save -t nat')))
   if (hasProgram('kubectl'))
-    output.data(
-      stepText(
+    output.writeStdout(
+      formatTourStep(
         'the objects; apply, edit and delete work too',
-        `kubectl --kubeconfig ${shellQuote(api.kubeconfig)} get svc,ing -A`,
+        `kubectl --kubeconfig ${shellQuote(api.kubeconfigPath)} get svc,ing -A`,
       ),
     )
   const ui = [cliPath, 'ui', ...inputFlags(context.input)]
-  output.data(stepText('who may call whom, in a browser', ui.map(shellQuote).join(' ')))
-  if (context.dnsAddress !== undefined) output.data(`DNS listens on ${context.dnsAddress}.\n`)
-  if (remedy !== undefined) output.data(`${remedy}\n\n`)
-  output.data(
-    `Logs and the kubeconfig are in ${context.plan.stateDirectory}. Ctrl-C stops the demo and removes them.\n`,
+  output.writeStdout(formatTourStep('who may call whom, in a browser', ui.map(shellQuote).join(' ')))
+  if (context.dnsAddress !== undefined) output.writeStdout(`DNS listens on ${context.dnsAddress}.\n`)
+  if (remedy !== undefined) output.writeStdout(`${remedy}\n\n`)
+  output.writeStdout(
+    `Logs and the kubeconfig are in ${context.layout.stateDirectory}. Ctrl-C stops the demo and removes them.\n`,
   )
 }
 
 async function runAndFormatCheck(check: DemoCheck, context: DemoContext): Promise<string> {
   if ((await check.skipReason?.(context)) !== undefined) return ''
-  const answer = await check.perform(context).catch(String)
-  const title = isExpected(check, answer) ? check.name : `not as expected: ${check.name}`
+  const commandOutput = await check.perform(context).catch(String)
+  const title = isExpected(check, commandOutput) ? check.name : `not as expected: ${check.name}`
   // `queryDns` is a built-in client that replaces a missing dig, so there is no command to paste.
   if (check.isDnsQuery && context.queryDns !== undefined)
-    return `# ${title}\n${check.describeAction(context)} → ${answer.replaceAll('\n', ' ')}\n\n`
-  return stepText(title, context.commandLine(check.describeAction(context)), answer)
+    return `# ${title}\n${check.describeAction(context)} → ${commandOutput.replaceAll('\n', ' ')}\n\n`
+  return formatTourStep(title, context.toPasteableCommand(check.describeAction(context)), commandOutput)
 }
 
 /** Simulates a request to the first Ingress URL, or else a packet to the first Service that has a cluster IP. */
 async function runAndFormatTrace(context: DemoContext): Promise<string> {
-  const { services, ingresses } = await userObjects(context)
-  const requests = ingresses.flatMap(urlsOf).map((url) => ['explain', url])
+  const { services, ingresses } = await listUserObjects(context)
+  const requests = ingresses.flatMap(sampleUrlsOf).map((url) => ['explain', url])
   const packets = services
     .filter(({ spec }) => spec?.clusterIP && spec.clusterIP !== 'None')
     .map((service) => [
@@ -80,7 +83,7 @@ async function runAndFormatTrace(context: DemoContext): Promise<string> {
   const args = [cliPath, ...traceArgs, ...inputFlags(context.input)]
   const { stdout, stderr } = await context.runOnHost([process.execPath, ...args])
   const command = `${args.map(shellQuote).join(' ')} | head -n ${traceLineCount}`
-  return stepText(
+  return formatTourStep(
     'a trace through the files, without a cluster',
     command,
     (stdout || stderr).split('\n', traceLineCount).join('\n'),
@@ -92,6 +95,6 @@ function inputFlags({ path, env }: DemoInput): readonly string[] {
   return ['-Rf', path, ...(env ? ['--env', env] : [])]
 }
 
-function stepText(title: string, command: string, answer = ''): string {
-  return `${`# ${title}\n$ ${command}\n${answer}`.trim()}\n\n`
+function formatTourStep(title: string, command: string, commandOutput = ''): string {
+  return `${`# ${title}\n$ ${command}\n${commandOutput}`.trim()}\n\n`
 }

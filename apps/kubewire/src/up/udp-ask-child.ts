@@ -7,7 +7,7 @@ import { createSocket } from 'node:dgram'
  * Sends `count` datagrams, and exits the process after printing the result of each: the reply, a socket error, or
  * `no answer` after two seconds.
  */
-export async function runUdpAskChild(address: string, port: number, count: number): Promise<void> {
+export async function runUdpClientChild(address: string, port: number, count: number): Promise<void> {
   const answers = Array.from({ length: count }, (_, i) => sendDatagram(address, port, `question ${i + 1}`))
   process.stdout.write((await Promise.all(answers)).map((answer) => `${answer.trim()}\n`).join(''))
   process.exit(0)

@@ -4,13 +4,13 @@
 import { once } from 'node:events'
 
 /** The first signal that the process receives, as an AbortSignal and as a promise. */
-export interface UntilSignal {
+export interface ShutdownSignal {
   /** Aborts with the signal's name as the reason. */
   readonly signal: AbortSignal
   /** Resolves with the signal's name. */
   readonly signalled: Promise<string>
   /** Removes the handlers, which restores the default behaviour of the signals. */
-  forget(): void
+  removeHandlers(): void
 }
 
 /** Resolves with the abort reason, immediately if the signal has already aborted. */
@@ -20,7 +20,7 @@ export async function whenAborted(signal: AbortSignal): Promise<string> {
 }
 
 /** Installs the signal handlers. */
-export function untilSignal(): UntilSignal {
+export function watchShutdownSignals(): ShutdownSignal {
   const controller = new AbortController()
   const names = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
   const listener = (name: NodeJS.Signals): void => controller.abort(name)
@@ -28,7 +28,7 @@ export function untilSignal(): UntilSignal {
   return {
     signal: controller.signal,
     signalled: whenAborted(controller.signal),
-    forget: () => {
+    removeHandlers: () => {
       for (const name of names) process.removeListener(name, listener)
     },
   }

@@ -5,20 +5,20 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { shellQuote, sudoPrefix } from './context.ts'
-import { installHint } from './install-hint.ts'
+import { aptInstallCommand } from './install-hint.ts'
 
 /** Returns why the full demo cannot run, or `undefined` if nothing is missing except possibly nginx. */
-export function whyNoDemo(): string | undefined {
+export function whyFullDemoCannotRun(): string | undefined {
   if (process.platform !== 'linux') return 'The proxy and the ingress run only on Linux.'
   if (process.getuid?.() !== 0) {
     // `npm run demo` sets this variable to its own script, which also installs missing programs.
     const command = process.env['KUBEWIRE_DEMO_AS_ROOT'] ?? `sudo ${process.argv.map(shellQuote).join(' ')}`
     return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
-  const missing = [...requiredPrograms].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
+  const missingPackages = [...requiredPrograms].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
   // A missing nginx is added to the hint, so that one command installs everything.
-  if (missing.length > 0)
-    return `The whole cluster needs more programs. ${howToInstall([...missing, ...(hasNginx() ? [] : ['nginx'])])}`
+  if (missingPackages.length > 0)
+    return `The whole cluster needs more programs. ${howToInstall([...missingPackages, ...(hasNginx() ? [] : ['nginx'])])}`
   // Root in a container may lack the capabilities to create a network namespace, so try it.
   const probe = `kw${process.pid}-probe`
   const creation = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })
@@ -28,13 +28,13 @@ export function whyNoDemo(): string | undefined {
 }
 
 /** Returns how to install nginx if it or a required module is missing, and otherwise `undefined`. */
-export function whyNoIngress(): string | undefined {
+export function whyIngressCannotRun(): string | undefined {
   if (hasNginx()) return undefined
   return `ingress-ts does not run: it needs nginx with the Lua, headers-more and stream modules, which Debian 12 and Ubuntu 24.04 have. ${howToInstall(['nginx'])}`
 }
 
 function howToInstall(packages: readonly string[]): string {
-  return `On Debian:\n  ${sudoPrefix()}sh -c ${shellQuote(installHint(packages))}`
+  return `On Debian:\n  ${sudoPrefix()}sh -c ${shellQuote(aptInstallCommand(packages))}`
 }
 
 /** Reports whether nginx is on PATH, and the modules that ingress-ts loads are in Debian's module directory. */

@@ -14,7 +14,7 @@ import { whenAborted } from './until-signal.ts'
  * Starts the controller. It waits for the informers to sync, and then resolves when the sync loop is first idle or
  * `signal` aborts.
  */
-export async function startWorkloads(
+export async function startWorkloadController(
   cluster: Cluster,
   logError: (text: string) => void,
   signal: AbortSignal,
@@ -72,7 +72,7 @@ async function applyStep(cluster: Cluster, step: WorkloadStep): Promise<void> {
     const query = { gracePeriodSeconds: 0 }
     await ignoringStatus(404, cluster.request({ method: 'DELETE', path: podPath, query }))
   } else if (step.kind === 'start-pod') {
-    if (step.needsBinding) await bind(cluster, podPath, step.name)
+    if (step.needsBinding) await bindPodToNode(cluster, podPath, step.name)
     const [podIP] = step.ips
     const conditions = [{ type: 'Ready', status: 'True' }]
     const status = { phase: 'Running', podIP, podIPs: step.ips.map((ip) => ({ ip })), conditions }
@@ -86,7 +86,7 @@ async function applyStep(cluster: Cluster, step: WorkloadStep): Promise<void> {
   }
 }
 
-function bind(cluster: Cluster, podPath: string, name: string): Promise<unknown> {
+function bindPodToNode(cluster: Cluster, podPath: string, name: string): Promise<unknown> {
   const body = {
     apiVersion: 'v1',
     kind: 'Binding',

@@ -4,7 +4,7 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /** How an ingress-nginx feature is treated "here", that is, in ingress-ts. */
-export type HereStatus =
+export type SupportStatus =
   /** The feature behaves as in ingress-nginx 1.15. */
   | 'supported'
   /** The feature is supported, with an intended difference in behaviour. */
@@ -29,7 +29,7 @@ export interface AuditEntry {
    */
   readonly value?: string
   /** How ingress-ts treats the feature. */
-  readonly here: HereStatus
+  readonly here: SupportStatus
   /** ingress-nginx's risk level for the feature: Low, Medium, High or Critical. */
   readonly risk?: string
   /** What the feature does, or how ingress-ts differs from ingress-nginx. */

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
-import { auditIpvs, proxyConfigurationsIn, proxyConfigurationsOf } from './audit-ipvs.ts'
+import { auditIpvs, proxyConfigurationsInObjects, proxyConfigurationsInText } from './audit-ipvs.ts'
 
 const head = 'apiVersion: kubeproxy.config.k8s.io/v1alpha1\nkind: KubeProxyConfiguration\n'
-const audited = (text, mode = 'nftables') => auditIpvs(proxyConfigurationsIn(text, { kind: 'File', name: 'f' }), mode)
+const audited = (text, mode = 'nftables') =>
+  auditIpvs(proxyConfigurationsInText(text, { kind: 'File', name: 'f' }), mode)
 const everywhere = 'nodePortAddresses: [0.0.0.0/0]'
 
 it.each([
@@ -48,12 +49,12 @@ it("finds the configuration in kubeadm's file and in a ConfigMap", () => {
   const text = `kind: ClusterConfiguration\n---\n${head}mode: ipvs\n`
   expect(audited(text).entries[0].name).toBe('mode')
   const metadata = { name: 'kube-proxy', namespace: 'kube-system' }
-  const found = proxyConfigurationsOf([{ kind: 'ConfigMap', metadata, data: { a: text, b: 'kind: Config' } }])
+  const found = proxyConfigurationsInObjects([{ kind: 'ConfigMap', metadata, data: { a: text, b: 'kind: Config' } }])
   expect(found.map(({ object }) => object)).toEqual([{ kind: 'ConfigMap', ...metadata }])
 })
 
 it("reports kubeadm's config.conf without a kind, naming the ConfigMap", () => {
   const map = { kind: 'ConfigMap', metadata: { name: 'kube-proxy' }, data: { 'config.conf': 'mode: ipvs' } }
-  const [problem] = auditIpvs(proxyConfigurationsOf([map]), 'nftables').problems
+  const [problem] = auditIpvs(proxyConfigurationsInObjects([map]), 'nftables').problems
   expect(problem).toMatchObject({ severity: 'error', object: { kind: 'ConfigMap', name: 'kube-proxy' } })
 })

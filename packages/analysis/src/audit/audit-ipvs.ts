@@ -2,7 +2,7 @@
 // nftables mode. Used by `kubewire audit`.
 
 import { parseConfiguration, withDefaults } from '@kubewire/iptables-gen/config'
-import { ipvsChanges, loopbackWarnings } from '@kubewire/iptables-gen/internal'
+import { listIpvsMigrationNotes, loopbackNodePortWarnings } from '@kubewire/iptables-gen/internal'
 import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
@@ -30,14 +30,14 @@ export interface ProxyConfigurationText {
 }
 
 /** Extracts the KubeProxyConfiguration documents from a YAML or JSON text, such as kubeadm's configuration. */
-export function proxyConfigurationsIn(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
+export function proxyConfigurationsInText(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
   // Matches `kind` in YAML or JSON. The lookbehind skips escaped JSON inside a string.
   const kindPattern = /^kind: *["']?KubeProxyConfiguration\b|(?<!\\)"kind": *"KubeProxyConfiguration"/m
   return text.split(/^---.*$/m).flatMap((document) => (kindPattern.test(document) ? [{ object, text: document }] : []))
 }
 
 /** Extracts the KubeProxyConfiguration documents from the ConfigMaps among `objects`. */
-export function proxyConfigurationsOf(objects: readonly KubeObject[]): readonly ProxyConfigurationText[] {
+export function proxyConfigurationsInObjects(objects: readonly KubeObject[]): readonly ProxyConfigurationText[] {
   return objects.filter((object): object is ConfigMap => object.kind === 'ConfigMap').flatMap(configurationsInConfigMap)
 }
 
@@ -46,33 +46,33 @@ function configurationsInConfigMap({ metadata = {}, data }: ConfigMap): readonly
   return Object.entries(data ?? {}).flatMap(([key, value]) => {
     const text = String(value)
     const object = { kind: 'ConfigMap', name, ...(namespace && { namespace }) }
-    const found = proxyConfigurationsIn(text, object)
+    const configurations = proxyConfigurationsInText(text, object)
     // kubeadm stores the configuration under this name and key. Accept it even without a `kind`, so that the parser
     // reports the missing field.
     const isKubeadmKey = name === 'kube-proxy' && key === 'config.conf'
-    return found.length === 0 && isKubeadmKey ? [{ object, text }] : found
+    return configurations.length === 0 && isKubeadmKey ? [{ object, text }] : configurations
   })
 }
 
 /**
- * Lists what changes when each IPVS configuration switches to `mode`. `problems` has the errors and warnings of all
+ * Lists what changes when each IPVS configuration switches to `targetMode`. `problems` has the errors and warnings of all
  * configurations, whatever their mode.
  */
 export function auditIpvs(
   configurations: readonly ProxyConfigurationText[],
-  mode: 'iptables' | 'nftables',
+  targetMode: 'iptables' | 'nftables',
 ): { readonly entries: readonly IpvsEntry[]; readonly problems: readonly Problem[] } {
   const parsed = configurations.map(({ object, text }) => ({ object, ...parseConfiguration(text, printRef(object)) }))
   const modeChange = {
     field: 'mode',
-    change: `The mode becomes ${mode}. Connections that are open through IPVS break.`,
+    change: `The mode becomes ${targetMode}. Connections that are open through IPVS break.`,
     action: 'Drain each node before it switches.',
   }
   const entries = parsed.flatMap(({ object, values }) => {
     if (values?.get('mode') !== 'ipvs') return []
     // Defaults depend on the mode, so apply them twice: to the configuration with the new mode, and to the IPVS one.
-    const afterSwitch = new Map([...values, ['mode', mode]])
-    const changes = ipvsChanges(withDefaults(afterSwitch), withDefaults(values))
+    const afterSwitch = new Map([...values, ['mode', targetMode]])
+    const changes = listIpvsMigrationNotes(withDefaults(afterSwitch), withDefaults(values))
     return [modeChange, ...changes].map(
       ({ field, change, action }): IpvsEntry => ({
         kind: 'ipvs',
@@ -85,12 +85,12 @@ export function auditIpvs(
     )
   })
   const problems = parsed.flatMap(({ object, values, problems }) => {
-    const ofConfiguration = problems.map((problem) => ({ ...problem, object }))
-    if (values === undefined) return ofConfiguration
+    const parseProblems = problems.map((problem) => ({ ...problem, object }))
+    if (values === undefined) return parseProblems
     // The warning about NodePorts on loopback applies only to nftables mode, so check the configuration as it will be
     // after the switch.
-    const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', mode]]) : values
-    return [...ofConfiguration, ...loopbackWarnings(withDefaults(afterSwitch), object)]
+    const afterSwitch = values.get('mode') === 'ipvs' ? new Map([...values, ['mode', targetMode]]) : values
+    return [...parseProblems, ...loopbackNodePortWarnings(withDefaults(afterSwitch), object)]
   })
   return { entries, problems }
 }
@@ -98,13 +98,13 @@ export function auditIpvs(
 /** Prints one Markdown table of changes for each configuration. */
 export function printIpvsAudit(entries: readonly IpvsEntry[]): string {
   return [...groupBy(entries, ({ object }) => printRef(object))]
-    .map(([where, ofConfiguration]) =>
+    .map(([objectName, objectEntries]) =>
       [
         '# Leaving IPVS mode',
         '',
-        markdownRow([`field of ${where}`, 'what changes', 'what to do']),
+        markdownRow([`field of ${objectName}`, 'what changes', 'what to do']),
         '| --- | --- | --- |',
-        ...ofConfiguration.map(({ name, detail, elsewhere }) => markdownRow([name, detail, elsewhere])),
+        ...objectEntries.map(({ name, detail, elsewhere }) => markdownRow([name, detail, elsewhere])),
         '',
       ].join('\n'),
     )

@@ -2,14 +2,20 @@
 // CoreDNS and kube-proxy that the cluster runs, limited to those that affect the input.
 
 import { corefileOf, mountedFiles } from '../input/cluster-dns.ts'
-import { findController } from '../input/find-controller.ts'
+import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { markdownList } from '../report/escape.ts'
-import { ingressChanges } from '../versions/ingress-changes.ts'
-import { adviceOf, applicableChanges, printAdvice, printVersion, runningVersions } from '../versions/running-version.ts'
+import { findIngressVersionChanges } from '../versions/ingress-changes.ts'
+import {
+  applicableVersionChanges,
+  buildUpgradeAdvice,
+  detectRunningVersions,
+  printUpgradeAdvice,
+  printVersion,
+} from '../versions/running-version.ts'
 import type { AuditEntry } from './audit-entry.ts'
-import { proxyConfigurationsOf } from './audit-ipvs.ts'
+import { proxyConfigurationsInObjects } from './audit-ipvs.ts'
 
 /** The changes of one program, both as a Markdown section and as audit entries. */
 export interface VersionAudit {
@@ -28,23 +34,31 @@ export function auditVersions(
   options: IngressOptions,
   ingressNginxVersion: string,
 ): readonly VersionAudit[] {
-  // Some changes apply only to certain configurations. `applicableChanges` recognizes those by searching this text: the
+  // Some changes apply only to certain configurations. `applicableVersionChanges` recognizes those by searching this text: the
   // Corefile and the files mounted with it, or the `mode` line of each kube-proxy configuration.
-  const configurations = {
+  const configTextsByProgram = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
-    'kube-proxy': proxyConfigurationsOf(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
+    'kube-proxy': proxyConfigurationsInObjects(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
   }
   return (['ingress-nginx', 'CoreDNS', 'kube-proxy'] as const).flatMap((program) => {
     // If several versions run, use the oldest.
-    const [version] = runningVersions(program, input.objects, program === 'ingress-nginx' ? ingressNginxVersion : '')
+    const [version] = detectRunningVersions(
+      program,
+      input.objects,
+      program === 'ingress-nginx' ? ingressNginxVersion : '',
+    )
     const hasIngresses = program === 'ingress-nginx' && input.objects.some(({ kind }) => kind === 'Ingress')
     if (version === undefined)
       return hasIngresses ? { markdown: `Note: ${printVersion(program, version)}.\n`, entries: [] } : []
     const advice =
       program === 'ingress-nginx'
-        ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))
-        : applicableChanges(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
-    const lines = advice.map(printAdvice)
+        ? [...findIngressVersionChanges(input, inferMainController(input, options), version)].map((changeAndObjects) =>
+            buildUpgradeAdvice(...changeAndObjects),
+          )
+        : applicableVersionChanges(program, version, configTextsByProgram[program].join('\n')).map((change) =>
+            buildUpgradeAdvice(change),
+          )
+    const lines = advice.map(printUpgradeAdvice)
     // An audit entry has a support status in Kubewire (`here`) and an equivalent in Gateway API (`elsewhere`), which is
     // empty for a version change. `version.source` is the workload or flag from which the version was read.
     const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const

@@ -1,10 +1,10 @@
 // The public `audit` function, which lists the ingress-nginx features that a cluster would need after a migration.
 
 import { keyOf, type Problem } from '@kubewire/kube-model'
-import { describeSkipped, listNames } from '../input/describe-skipped.ts'
-import { findController } from '../input/find-controller.ts'
+import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
+import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
-import { isUnreadable } from '../input/input.ts'
+import { isUnreadableInput } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { buildAudit } from './build-audit.ts'
@@ -31,8 +31,8 @@ export function audit(source: Source, options: IngressOptions = {}): AuditResult
   const input = toInput(source)
   // `translation.value` is the model that the controller builds from the Ingresses of its class. The Ingresses of any
   // other class, or of none, are in `ignoredIngresses`.
-  const { snapshot, translation, ignoredIngresses } = findController(input, options)
-  const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${listNames(ignoredIngresses.map(keyOf))}`
+  const { snapshot, translation, ignoredIngresses } = inferMainController(input, options)
+  const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${printCountAndNames(ignoredIngresses.map(keyOf))}`
   const skippedManifests = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
   return {
     entries: buildAudit(snapshot, translation, translation.value.options.configMap),
@@ -40,6 +40,6 @@ export function audit(source: Source, options: IngressOptions = {}): AuditResult
       ...(ignoredIngresses.length > 0 ? [otherClassNote] : []),
       ...describeSkipped(skippedManifests, maxNamesPerReason),
     ],
-    problems: input.problems.filter(isUnreadable),
+    problems: input.problems.filter(isUnreadableInput),
   }
 }

@@ -4,19 +4,19 @@
 
 import { groupBy, type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { catchAllHost, type Location, type Model, type Server } from '@kubewire/nginx-gen'
-import { claimsOf } from '@kubewire/nginx-gen/internal'
+import { listHostClaims } from '@kubewire/nginx-gen/internal'
 
 /** A behaviour that ingress-nginx applies by default, and that is therefore not visible in the manifests. */
 export interface ImplicitBehaviour {
   readonly name: string
   readonly summary: string
   /** How to get the behaviour with Gateway API. Empty if that takes an implementation-specific policy. */
-  readonly elsewhere: string
+  readonly gatewayEquivalent: string
   /**
    * Returns the affected objects. `model` is the controller's translation of the Ingresses into nginx servers and
-   * backends, and `accepted` has the Ingresses that the controller accepted.
+   * backends, and `acceptedIngresses` has the Ingresses that the controller accepted.
    */
-  readonly find: (model: Model, accepted: readonly Ingress[]) => readonly ObjectRef[]
+  readonly findAffectedObjects: (model: Model, acceptedIngresses: readonly Ingress[]) => readonly ObjectRef[]
 }
 
 /** The implicit behaviours that `audit` looks for. */
@@ -25,53 +25,54 @@ export const implicitBehaviours: readonly ImplicitBehaviour[] = [
     name: 'expressions-over-host',
     summary:
       'one Ingress with use-regex or rewrite-target makes every path of its host a case-insensitive regex, Exact ones too',
-    elsewhere: 'each HTTPRoute rule has its own match type and is case-sensitive',
-    find: (model) => ingressesOfServers(model, ({ usesRegex }) => usesRegex),
+    gatewayEquivalent: 'each HTTPRoute rule has its own match type and is case-sensitive',
+    findAffectedObjects: (model) => ingressesOfServers(model, ({ usesRegex }) => usesRegex),
   },
   {
     name: 'redirect-to-https',
     summary: 'hosts of an Ingress with tls redirect plain HTTP to HTTPS with 308',
-    elsewhere: 'HTTPRoute on the HTTP listener with a RequestRedirect filter, for each host',
-    find: (model) =>
+    gatewayEquivalent: 'HTTPRoute on the HTTP listener with a RequestRedirect filter, for each host',
+    findAffectedObjects: (model) =>
       model.settings['ssl-redirect'] ? ingressesOfServers(model, ({ host }) => hasTls(model, host)) : [],
   },
   {
     name: 'strict-transport-security',
     summary: 'HTTPS responses carry an HSTS header for one year, including subdomains',
-    elsewhere: 'HTTPRoute: ResponseHeaderModifier filter with Strict-Transport-Security',
-    find: (model) => (model.settings.hsts ? ingressesOfServers(model, ({ host }) => hasTls(model, host)) : []),
+    gatewayEquivalent: 'HTTPRoute: ResponseHeaderModifier filter with Strict-Transport-Security',
+    findAffectedObjects: (model) =>
+      model.settings.hsts ? ingressesOfServers(model, ({ host }) => hasTls(model, host)) : [],
   },
   {
     name: 'default-certificate',
     summary: 'hosts with a missing or invalid TLS Secret serve the default certificate',
-    elsewhere: 'a listener without a usable certificate is not programmed at all',
-    find: (model) =>
+    gatewayEquivalent: 'a listener without a usable certificate is not programmed at all',
+    findAffectedObjects: (model) =>
       ingressesOfServers(model, ({ host }) => host !== catchAllHost && model.tls.hosts[host] === 'default'),
   },
   {
     name: 'hosts-shared-by-namespaces',
     summary: 'several namespaces add paths or canaries to one host; the oldest Ingress wins a conflict',
-    elsewhere: 'Gateway: allowedRoutes says which namespaces may attach; conflicts go to the oldest route',
-    find: (_, accepted) => sharingHosts(accepted),
+    gatewayEquivalent: 'Gateway: allowedRoutes says which namespaces may attach; conflicts go to the oldest route',
+    findAffectedObjects: (_, acceptedIngresses) => ingressesSharingHosts(acceptedIngresses),
   },
   {
     name: 'body-limit',
     summary: 'request bodies over 1 MB are rejected with 413 unless proxy-body-size is set',
-    elsewhere: '',
-    find: ingressesWithDefaultBodyLimit,
+    gatewayEquivalent: '',
+    findAffectedObjects: ingressesWithDefaultBodyLimit,
   },
   {
     name: 'retries',
     summary: 'a request that fails or times out is retried on another Pod, up to three attempts; POST is not retried',
-    elsewhere: 'HTTPRoute: retry; most implementations do not retry by default',
-    find: (model) => ingressesOfServers(model, () => true),
+    gatewayEquivalent: 'HTTPRoute: retry; most implementations do not retry by default',
+    findAffectedObjects: (model) => ingressesOfServers(model, () => true),
   },
   {
     name: 'pods-without-kube-proxy',
     summary:
       'nginx balances over endpoints itself: sessionAffinity and traffic policies of the Service have no effect, unless service-upstream is set',
-    elsewhere: 'the same with most implementations',
-    find: (model) => model.backends.map(({ service }) => service).filter((ref) => ref !== undefined),
+    gatewayEquivalent: 'the same with most implementations',
+    findAffectedObjects: (model) => model.backends.map(({ service }) => service).filter((ref) => ref !== undefined),
   },
 ]
 
@@ -88,11 +89,11 @@ function ingressesOfServers({ servers }: Model, predicate: (server: Server) => b
  * Returns the Ingresses that share a host name with an Ingress of another namespace. Reads the Ingresses, because the
  * model omits the paths and aliases that lose a conflict.
  */
-function sharingHosts(accepted: readonly Ingress[]): ObjectRef[] {
-  // `claimsOf` lists the host names that an Ingress uses. A name that is only in `spec.tls` adds no paths to the host.
+function ingressesSharingHosts(acceptedIngresses: readonly Ingress[]): ObjectRef[] {
+  // `listHostClaims` lists the host names that an Ingress uses. A name that is only in `spec.tls` adds no paths to the host.
   const claims: { readonly host: string; readonly object: ObjectRef }[] = []
-  for (const ingress of accepted) {
-    for (const { name, source } of claimsOf(ingress))
+  for (const ingress of acceptedIngresses) {
+    for (const { name, source } of listHostClaims(ingress))
       if (source !== 'tls') claims.push({ host: name, object: refOf(ingress, 'Ingress') })
   }
   return [...groupBy(claims, ({ host }) => host).values()].flatMap((claimsOfHost) => {

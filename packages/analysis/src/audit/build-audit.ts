@@ -20,14 +20,14 @@ import {
   type Translation,
 } from '@kubewire/nginx-gen'
 import {
-  claimantsOf,
-  decideOwnership,
-  differenceOfRules,
+  coreRulesDifferenceFor,
+  decideHostOwnership,
   gatewayEquivalentOf,
-  recordedOwners,
+  readHostClaimants,
+  readRecordedOwners,
 } from '@kubewire/nginx-gen/internal'
 import { annotationPath, annotationPrefix } from '../lint/ingress-annotations.ts'
-import type { AuditEntry, HereStatus } from './audit-entry.ts'
+import type { AuditEntry, SupportStatus } from './audit-entry.ts'
 import { implicitBehaviours } from './behaviours.ts'
 
 /**
@@ -46,15 +46,17 @@ export function buildAudit(
   const { value: model } = translation
   // `predictSnippetFaults` adds the snippets and undefined variables that nginx itself is expected to reject.
   const problems = [...translation.problems, ...predictSnippetFaults(snapshot, translation)]
-  const problemAt = problemsByField(problems)
-  const accepted = translation.accepted.flatMap(({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [])
+  const fieldProblems = problemsByField(problems)
+  const acceptedIngresses = translation.accepted.flatMap(
+    ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
+  )
   const entries = [
-    ...annotationEntries(snapshot, problemAt),
-    ...settingEntries(snapshot, problemAt, configMap),
+    ...annotationEntries(snapshot, fieldProblems),
+    ...settingEntries(snapshot, fieldProblems, configMap),
     ...serverBlockEntries(model),
     ...ownershipEntries(snapshot, model),
     ...problems.filter(({ code }) => code === 'NGX_INGRESS_REFUSED').map(invalidFieldEntry),
-    ...implicitEntries(model, accepted),
+    ...implicitEntries(model, acceptedIngresses),
   ]
   return entries.sort(
     (a, b) =>
@@ -71,7 +73,7 @@ function problemsByField(problems: readonly Problem[]): ProblemsByField {
   return new Map(errorsLast.map((problem) => [`${printRef(problem.object)} ${problem.path}`, problem]))
 }
 
-function annotationEntries(snapshot: ClusterSnapshot, problemAt: ProblemsByField): AuditEntry[] {
+function annotationEntries(snapshot: ClusterSnapshot, fieldProblems: ProblemsByField): AuditEntry[] {
   return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
     const object = refOf(ingress, 'Ingress')
     return sortedEntries(ingress.metadata?.annotations)
@@ -79,7 +81,7 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: ProblemsByField
       .map(([key, value]): AuditEntry => {
         const name = key.slice(annotationPrefix.length)
         const definition = annotations.find(({ names }) => names.includes(name))
-        const problem = problemAt.get(`${printRef(object)} ${annotationPath(name)}`)
+        const problem = fieldProblems.get(`${printRef(object)} ${annotationPath(name)}`)
         const difference = definition?.difference ?? differenceOfValue(name, value)
         return {
           kind: 'annotation',
@@ -95,8 +97,12 @@ function annotationEntries(snapshot: ClusterSnapshot, problemAt: ProblemsByField
   })
 }
 
-function annotationStatus(problem: Problem | undefined, isKnown: boolean, difference: string | undefined): HereStatus {
-  if (problem !== undefined) return statusOf(problem)
+function annotationStatus(
+  problem: Problem | undefined,
+  isKnown: boolean,
+  difference: string | undefined,
+): SupportStatus {
+  if (problem !== undefined) return statusOfProblem(problem)
   if (!isKnown) return 'unknown'
   return difference === undefined ? 'supported' : 'changed'
 }
@@ -111,14 +117,16 @@ interface SettingDefinition {
 
 function settingEntries(
   snapshot: ClusterSnapshot,
-  problemAt: ProblemsByField,
+  fieldProblems: ProblemsByField,
   configMap: string | undefined,
 ): AuditEntry[] {
   const [namespace = '', name = ''] = (configMap ?? '').split('/')
   const object = { kind: 'ConfigMap', namespace, name }
   return sortedEntries(snapshot.configMaps.get(name, namespace)?.data).map(([key, value]): AuditEntry => {
-    const setting = Object.entries(settings).find(([known]) => known === key)?.[1] as SettingDefinition | undefined
-    const problem = problemAt.get(`${printRef(object)} data["${key}"]`)
+    const setting = Object.entries(settings).find(([settingName]) => settingName === key)?.[1] as
+      | SettingDefinition
+      | undefined
+    const problem = fieldProblems.get(`${printRef(object)} data["${key}"]`)
     const difference = setting?.difference ?? differenceOfValue(key, value)
     return {
       kind: 'setting',
@@ -136,9 +144,9 @@ function settingStatus(
   problem: Problem | undefined,
   setting: SettingDefinition | undefined,
   difference: string | undefined,
-): HereStatus {
+): SupportStatus {
   if (setting === undefined) return 'unknown'
-  if (problem !== undefined) return statusOf(problem)
+  if (problem !== undefined) return statusOfProblem(problem)
   // ingress-ts traces with Lua, and does not load nginx's OpenTelemetry module.
   if (setting.module === 'opentelemetry') return 'unavailable'
   return difference ? 'changed' : 'supported'
@@ -154,11 +162,11 @@ function detailOf(problem: Problem | undefined, difference: string | undefined, 
  * Describes a difference from ingress-nginx that depends on the value. Only ModSecurity rules have such differences.
  */
 function differenceOfValue(name: string, value: string): string | undefined {
-  return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
+  return name === 'modsecurity-snippet' ? coreRulesDifferenceFor(String(value)) : undefined
 }
 
 /** Returns the status of an annotation or ConfigMap key for which a problem was found. */
-function statusOf({ code, severity, path }: Problem): HereStatus {
+function statusOfProblem({ code, severity, path }: Problem): SupportStatus {
   // A warning for `auth-request-redirect` is not a rejection. ingress-ts applies the value, and the warning only says
   // that ingress-nginx treats it differently.
   if (severity === 'warning' && path === annotationPath('auth-request-redirect')) return 'changed'
@@ -194,14 +202,14 @@ function serverBlockEntries(model: Model): AuditEntry[] {
  * reserves each host name for one namespace, and rejects the claims of other namespaces to it.
  */
 function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
-  // A claimant is an Ingress or Gateway API object that uses host names. `recordedOwners` reads the current owners from
+  // A claimant is an Ingress or Gateway API object that uses host names. `readRecordedOwners` reads the current owners from
   // the ConfigMap in which the controller stores them.
-  const claimants = claimantsOf(snapshot, options)
-  const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
+  const claimants = readHostClaimants(snapshot, options)
+  const { rejectedClaims } = decideHostOwnership(claimants, readRecordedOwners(snapshot, options))
   const verb = options.hostOwnership ? 'rejects' : 'would reject'
   return claimants.flatMap(({ ref: object }) => {
     // An object claims a name once for its rules and once for TLS. Report the name only once.
-    const messageByHost = new Map(rejected.get(printRef(object))?.map(({ name, message }) => [name, message]))
+    const messageByHost = new Map(rejectedClaims.get(printRef(object))?.map(({ name, message }) => [name, message]))
     return [...messageByHost].map(
       ([host, message]): AuditEntry => ({
         kind: 'behaviour',
@@ -223,16 +231,18 @@ function invalidFieldEntry({ object, path, message, fallback }: Problem): AuditE
 }
 
 /** Returns an entry for each object that a default behaviour of ingress-nginx affects, such as the HTTPS redirect. */
-function implicitEntries(model: Model, accepted: readonly Ingress[]): AuditEntry[] {
-  return implicitBehaviours.flatMap(({ name, summary: detail, elsewhere, find }): AuditEntry[] => {
-    const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
-    return [...unique.values()].map((object) => ({
-      kind: 'behaviour',
-      name,
-      object,
-      here: 'supported',
-      detail,
-      elsewhere,
-    }))
-  })
+function implicitEntries(model: Model, acceptedIngresses: readonly Ingress[]): AuditEntry[] {
+  return implicitBehaviours.flatMap(
+    ({ name, summary: detail, gatewayEquivalent, findAffectedObjects }): AuditEntry[] => {
+      const unique = new Map(findAffectedObjects(model, acceptedIngresses).map((object) => [printRef(object), object]))
+      return [...unique.values()].map((object) => ({
+        kind: 'behaviour',
+        name,
+        object,
+        here: 'supported',
+        detail,
+        elsewhere: gatewayEquivalent,
+      }))
+    },
+  )
 }

@@ -4,7 +4,7 @@
 
 import { groupBy, printRef, quoteFound } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
-import type { AuditEntry, HereStatus } from './audit-entry.ts'
+import type { AuditEntry, SupportStatus } from './audit-entry.ts'
 
 /**
  * Formats the entries of `audit` as Markdown tables or as JSON.
@@ -18,19 +18,19 @@ export function printAudit(
 ): string {
   if (format === 'json') return printJson(entries)
   const sections = [
-    summary(entries),
+    printSummary(entries),
     ...(notAudited.length > 0
       ? ['**These totals are incomplete.** The last section lists the input that was skipped.\n']
       : []),
-    section(
+    printSection(
       'Annotations',
       entries.filter(({ kind }) => kind === 'annotation'),
     ),
-    section(
+    printSection(
       'ConfigMap keys',
       entries.filter(({ kind }) => kind === 'setting'),
     ),
-    section(
+    printSection(
       'Implicit behaviours',
       entries.filter(({ kind }) => kind === 'behaviour'),
     ),
@@ -41,14 +41,14 @@ export function printAudit(
 const maxObjectsPerRow = 5
 
 /** The values of an entry's `here`, which is the feature's support status in ingress-ts. */
-const statuses: readonly HereStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
+const statuses: readonly SupportStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
 
 /** Prints the title and the totals, which count the uses of annotations and ConfigMap keys only. */
-function summary(entries: readonly AuditEntry[]): string {
-  const explicit = entries.filter(({ kind }) => kind !== 'behaviour')
-  const counts = statuses.map((status) => `${explicit.filter(({ here }) => here === status).length} ${status}`)
-  const risky = explicit.filter(isRisky).length
-  return `# ingress-nginx features in use\n\nSupport in ingress-ts: ${counts.join(', ')}. Risky: ${risky}.\n`
+function printSummary(entries: readonly AuditEntry[]): string {
+  const explicitEntries = entries.filter(({ kind }) => kind !== 'behaviour')
+  const counts = statuses.map((status) => `${explicitEntries.filter(({ here }) => here === status).length} ${status}`)
+  const riskyCount = explicitEntries.filter(isRisky).length
+  return `# ingress-nginx features in use\n\nSupport in ingress-ts: ${counts.join(', ')}. Risky: ${riskyCount}.\n`
 }
 
 /** `risk` is the security risk level that ingress-nginx assigns to the feature. */
@@ -57,10 +57,10 @@ function isRisky({ risk }: AuditEntry): boolean {
 }
 
 /** Prints one titled table. Entries with the same name, status and description share a row. */
-function section(title: string, entries: readonly AuditEntry[]): string {
+function printSection(title: string, entries: readonly AuditEntry[]): string {
   if (entries.length === 0) return `## ${title}\n\nNone.\n`
   const groups = groupBy(entries, ({ name, here, detail }) => JSON.stringify([name, here, detail]))
-  const rows = [...groups.values()].map((group) => rowOf(group))
+  const rows = [...groups.values()].map((group) => printRow(group))
   return [
     `## ${title}`,
     '',
@@ -71,13 +71,13 @@ function section(title: string, entries: readonly AuditEntry[]): string {
   ].join('\n')
 }
 
-function rowOf(group: readonly AuditEntry[]): string {
+function printRow(group: readonly AuditEntry[]): string {
   const [first] = group
   if (first === undefined) throw new Error('a group has a member')
   const values = [...new Set(group.map(({ value }) => value).filter((value) => value !== undefined))]
-  const users = group.map(({ object }) => printRef(object))
-  const omitted = users.length - maxObjectsPerRow
-  const usedBy = users.slice(0, maxObjectsPerRow).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
+  const objectNames = group.map(({ object }) => printRef(object))
+  const omitted = objectNames.length - maxObjectsPerRow
+  const usedBy = objectNames.slice(0, maxObjectsPerRow).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
   const name = values.length === 1 ? `${first.name}: ${quoteFound(values[0])}` : first.name
   // `elsewhere` is the feature's equivalent in Gateway API.
   const cells = [name, first.here, first.risk ?? '', first.detail, first.elsewhere, usedBy]

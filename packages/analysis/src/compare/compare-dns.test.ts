@@ -1,7 +1,7 @@
 import { rcode } from '@kubewire/dns-core'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
-import { corefileOf as corefileIn, plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import { corefileOf as corefileIn, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
 import { toInput } from '../input/to-input.ts'
 import { compareDns } from './compare-dns.ts'
 import { printComparison } from './print-comparison.ts'
@@ -20,13 +20,13 @@ const cluster = {
 const inputOf = (changes = {}) => toInput(Object.values({ ...cluster, ...changes }).filter(Boolean))
 
 function serverOf(changes = {}, corefile = corefileOf()) {
-  const listener = plainListener(startClusterDns(inputOf(changes).snapshot, corefile).server)
+  const listener = plainDnsListener(createClusterDns(inputOf(changes).snapshot, corefile).server)
   return async (query) => (await listener.answer(query)).reply
 }
 
-function compare(ask, ports = {}) {
-  const read = async () => ({ input: inputOf(), corefile: corefileOf() })
-  return compareDns({ read, ask, sleep: async () => {}, progress() {}, ...ports })
+function compare(sendQuery, ports = {}) {
+  const readInput = async () => ({ input: inputOf(), corefile: corefileOf() })
+  return compareDns({ readInput, sendQuery, sleep: async () => {}, progress() {}, ...ports })
 }
 
 const editing =
@@ -101,8 +101,8 @@ it.each([
 it('waits for the cache and reads the objects again before it reports', async () => {
   const moved = { tea: service('shop/tea', { clusterIP: '10.96.4.5', ports: [http] }) }
   const waits = []
-  const read = async () => ({ input: inputOf(waits.length === 0 ? {} : moved), corefile: corefileOf() })
-  const { counts } = await compare(serverOf(moved), { read, sleep: async (ms) => waits.push(ms) })
+  const readInput = async () => ({ input: inputOf(waits.length === 0 ? {} : moved), corefile: corefileOf() })
+  const { counts } = await compare(serverOf(moved), { readInput, sleep: async (ms) => waits.push(ms) })
   expect([counts.different, counts.notCompared, waits]).toEqual([0, 0, [31_000]])
 })
 
@@ -118,11 +118,11 @@ it.each([
 
 it('does not compare a guessed address, or a name that is forwarded', async () => {
   const corefile = corefileOf(undefined, 'rewrite name db.data.svc.cluster.local db.example.org')
-  const read = async () => ({
+  const readInput = async () => ({
     input: inputOf({ tea: service('shop/tea', { clusterIP: undefined, ports: [http] }) }),
     corefile,
   })
-  const { notCompared } = await compare(serverOf(), { read })
+  const { notCompared } = await compare(serverOf(), { readInput })
   expect(notCompared.map(({ cause }) => cause).sort()).toEqual([
     'the answer depends on another server',
     'the input lacks the cluster IP or the EndpointSlices of the Service',
@@ -139,8 +139,10 @@ it('tells a foreign server no name of a Service', async () => {
 })
 
 it('rejects a Corefile without a cluster zone', async () => {
-  const read = async () => ({ input: inputOf(), corefile: { text: '.:53 {\nwhoami\n}', fileName: 'Corefile' } })
-  await expect(compare(serverOf(), { read })).rejects.toThrow('Corefile: no kubernetes plugin serves a cluster zone')
+  const readInput = async () => ({ input: inputOf(), corefile: { text: '.:53 {\nwhoami\n}', fileName: 'Corefile' } })
+  await expect(compare(serverOf(), { readInput })).rejects.toThrow(
+    'Corefile: no kubernetes plugin serves a cluster zone',
+  )
 })
 
 it('prints one witness for each Service', async () => {
@@ -161,7 +163,7 @@ Different: only Kubewire has records (1 affected)
 
 const reading = (corefile, changes = {}) => {
   const input = inputOf(changes)
-  return { read: async () => ({ input, corefile: corefile ?? corefileIn(input.snapshot) }) }
+  return { readInput: async () => ({ input, corefile: corefile ?? corefileIn(input.snapshot) }) }
 }
 const configMap = (name, data) => ({
   apiVersion: 'v1',
@@ -221,9 +223,9 @@ it.each([
   ['1.11.4', true],
   ['1.12.1', false],
 ])('knows whether CoreDNS %s lacks the PTR records of endpoints', async (version, isKnown) => {
-  const ask = editing((reply, { name }) => (name.includes('.244.10.') ? { ...reply, answer: [] } : reply))
+  const sendQuery = editing((reply, { name }) => (name.includes('.244.10.') ? { ...reply, answer: [] } : reply))
   const { different } = await compareDns(
-    { ...reading(corefileOf()), ask, sleep: async () => {}, progress() {} },
+    { ...reading(corefileOf()), sendQuery, sleep: async () => {}, progress() {} },
     version,
   )
   expect(different.map(({ known }) => known !== undefined)).toEqual([isKnown])

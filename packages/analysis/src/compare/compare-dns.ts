@@ -1,6 +1,6 @@
 // Implements `kubewire dns compare`. It sends sample queries to a running DNS server, and compares the replies with
-// those of Kubewire's DNS server, simulated with the same Corefile and Kubernetes objects. In this file, `theirs` is
-// the running server's reply and `ours` is Kubewire's. Each query gets a verdict: `same`, `different` or
+// those of Kubewire's DNS server, simulated with the same Corefile and Kubernetes objects. In this file, `runningReply` is
+// the running server's reply and `kubewireReply` is Kubewire's. Each query gets a verdict: `same`, `different` or
 // `not compared`. The last two come with a `witness`: the query and both replies, as the report prints them.
 
 import {
@@ -16,35 +16,35 @@ import {
 import { parseCorefile } from '@kubewire/dns-core/corefile'
 import { InputError } from '../errors.ts'
 import {
-  assumedCorefile,
   type Corefile,
-  forwardZones,
+  createClusterDns,
+  createParserEnvironment,
+  defaultCorefileName,
+  forwardLookupZones,
   mountedFiles,
-  parserEnvironmentOf,
-  plainListener,
-  startClusterDns,
+  plainDnsListener,
 } from '../input/cluster-dns.ts'
 import type { Input } from '../input/input.ts'
-import { applicableChanges, printVersion, runningVersions } from '../versions/running-version.ts'
+import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import {
-  assumedCause,
-  assumedServices,
+  assumedDataCause,
+  attributeToVersionChanges,
+  buildComparison,
   type ComparedSample,
   type Comparison,
-  comparisonOf,
-  knownAs,
+  findServicesWithAssumedData,
   type SampleResult,
   sameResult,
 } from './comparison.ts'
 import { dnsSampleQueries, printSampleQuery, type SampleQuery } from './sample-queries.ts'
 
 /** The I/O that `compareDns` needs from its caller. */
-export interface DnsComparePorts {
+export interface DnsCompareIo {
   /** Reads the current objects and Corefile. */
-  read(): Promise<{ readonly input: Input; readonly corefile: Corefile }>
+  readInput(): Promise<{ readonly input: Input; readonly corefile: Corefile }>
   /** Sends a query to the running server, and returns its reply or an error message. Several calls run concurrently. */
-  ask(query: Query): Promise<Reply | string>
+  sendQuery(query: Query): Promise<Reply | string>
   sleep(ms: number): Promise<void>
   /** Reports progress. `isSlow` marks a step that takes seconds. */
   progress(text: string, isSlow?: boolean): void
@@ -53,7 +53,7 @@ export interface DnsComparePorts {
 /** The result of one query in one round. */
 interface QueryResult {
   readonly sampleQuery: SampleQuery
-  readonly compared: SampleResult
+  readonly sampleResult: SampleResult
   /** How long the running server may keep serving this reply from its cache. */
   readonly ttlSeconds: number
 }
@@ -80,26 +80,26 @@ const limitations = [
  *
  * @throws InputError if the Corefile has no cluster zone, or the server does not serve one of its cluster zones
  */
-export async function compareDns(ports: DnsComparePorts, runningVersion?: string): Promise<Comparison> {
-  const first = await ports.read()
-  const { text, fileName } = first.corefile
-  const [version] = runningVersions('CoreDNS', first.input.objects, runningVersion)
-  const files = mountedFiles(first.input.snapshot)
+export async function compareDns(io: DnsCompareIo, runningVersion?: string): Promise<Comparison> {
+  const initialInput = await io.readInput()
+  const { text, fileName } = initialInput.corefile
+  const [version] = detectRunningVersions('CoreDNS', initialInput.input.objects, runningVersion)
+  const files = mountedFiles(initialInput.input.snapshot)
   // The known differences between this CoreDNS version and Kubewire, which may explain a differing reply.
-  const changes = applicableChanges('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
+  const versionChanges = applicableVersionChanges('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
   const inputNotes = [
-    fileName === assumedCorefile
+    fileName === defaultCorefileName
       ? `no Corefile was found, so ${fileName} is assumed; pass --corefile`
       : `the Corefile is from ${fileName}`,
     printVersion('CoreDNS', version),
-    ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
+    ...noteListing('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
-  const { results, notes } = await runRound(ports, first, changes)
-  return comparisonOf('queries', await confirmDifferences(ports, results, changes), {
+  const { results, notes } = await runRound(io, initialInput, versionChanges)
+  return buildComparison('queries', await confirmDifferences(io, results, versionChanges), {
     limits: limitations,
     read: [...inputNotes, ...notes],
-    // `comparisonOf` takes `[change, affectedObjects?]` tuples. No affected objects are named here.
-    changes: version ? changes.map((change) => [change]) : [],
+    // `buildComparison` takes `[change, affectedObjects?]` tuples. No affected objects are named here.
+    changes: version ? versionChanges.map((change) => [change]) : [],
   })
 }
 
@@ -108,9 +108,9 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
  * reached. Returns the final result of every query.
  */
 async function confirmDifferences(
-  ports: DnsComparePorts,
+  io: DnsCompareIo,
   firstResults: readonly QueryResult[],
-  changes: readonly VersionChange[],
+  versionChanges: readonly VersionChange[],
 ): Promise<readonly SampleResult[]> {
   const finalResults: SampleResult[] = []
   let results = firstResults
@@ -119,73 +119,76 @@ async function confirmDifferences(
   for (let round = 1; ; round++) {
     const unconfirmed: QueryResult[] = []
     for (const result of results) {
-      const { sampleQuery, compared } = result
-      const isConfirmed = previousResults.get(sampleQuery) === JSON.stringify(compared)
-      if (compared.verdict === 'same' || isConfirmed) finalResults.push(compared)
+      const { sampleQuery, sampleResult } = result
+      const isConfirmed = previousResults.get(sampleQuery) === JSON.stringify(sampleResult)
+      if (sampleResult.verdict === 'same' || isConfirmed) finalResults.push(sampleResult)
       else if (round < maxRounds) unconfirmed.push(result)
-      else finalResults.push({ ...compared, verdict: 'not compared', cause: 'the answers keep changing' })
+      else finalResults.push({ ...sampleResult, verdict: 'not compared', cause: 'the answers keep changing' })
     }
     if (unconfirmed.length === 0) return finalResults
-    await waitForCacheExpiry(ports, unconfirmed)
-    previousResults = new Map(unconfirmed.map(({ sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]))
-    const toRepeat = unconfirmed.map(({ sampleQuery }) => sampleQuery)
-    results = (await runRound(ports, await ports.read(), changes, toRepeat)).results
+    await waitForCacheExpiry(io, unconfirmed)
+    previousResults = new Map(
+      unconfirmed.map(({ sampleQuery, sampleResult }) => [sampleQuery, JSON.stringify(sampleResult)]),
+    )
+    const queriesToRepeat = unconfirmed.map(({ sampleQuery }) => sampleQuery)
+    results = (await runRound(io, await io.readInput(), versionChanges, queriesToRepeat)).results
   }
 }
 
-async function waitForCacheExpiry(ports: DnsComparePorts, results: readonly QueryResult[]): Promise<void> {
+async function waitForCacheExpiry(io: DnsCompareIo, results: readonly QueryResult[]): Promise<void> {
   const maxTtlSeconds = results.reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
   const seconds = 1 + Math.min(maxTtlSeconds, maxWaitSeconds)
   const isSlow = true
-  ports.progress(`${results.length} answers differ; asking again in ${seconds} s`, isSlow)
-  await ports.sleep(seconds * 1000)
+  io.progress(`${results.length} answers differ; asking again in ${seconds} s`, isSlow)
+  await io.sleep(seconds * 1000)
 }
 
-function noteOn(title: string, names: readonly string[]): readonly string[] {
+function noteListing(title: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${title}: ${[...new Set(names)].join(', ')}`]
 }
 
 /**
- * Sends one round of queries to the running server and to Kubewire's simulated one. `toRepeat` has the queries to
+ * Sends one round of queries to the running server and to Kubewire's simulated one. `queriesToRepeat` has the queries to
  * repeat. In the first round it is undefined, and all sample queries are sent.
  */
 async function runRound(
-  ports: DnsComparePorts,
-  { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
-  changes: readonly VersionChange[],
-  toRepeat?: readonly SampleQuery[],
+  io: DnsCompareIo,
+  { input, corefile }: Awaited<ReturnType<DnsCompareIo['readInput']>>,
+  versionChanges: readonly VersionChange[],
+  queriesToRepeat?: readonly SampleQuery[],
 ): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
-  // `unread` names the imports, files and environment variables that the Corefile uses and that were not available.
-  const { server, unread } = startClusterDns(input.snapshot, corefile, files)
+  // `missingInputs` names the imports, files and environment variables that the Corefile uses and that were not available.
+  const { server, missingInputs } = createClusterDns(input.snapshot, corefile, files)
   try {
-    const listener = plainListener(server)
+    const listener = plainDnsListener(server)
     // The cluster zones, such as `cluster.local.`. "Forward" is the opposite of reverse here, not the plugin.
-    const zones = forwardZones(server)
+    const zones = forwardLookupZones(server)
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
-    const isFirstRound = toRepeat === undefined
-    if (isFirstRound) for (const { zone } of zones) await checkServed(ports, zone)
-    const { blocks } = parseCorefile(corefile.text, corefile.fileName, parserEnvironmentOf(files))
-    const sampleQueries = toRepeat ?? dnsSampleQueries(zones, [...input.snapshot.services], blocks, files)
+    const isFirstRound = queriesToRepeat === undefined
+    if (isFirstRound) for (const { zone } of zones) await assertZoneServed(io, zone)
+    const { blocks } = parseCorefile(corefile.text, corefile.fileName, createParserEnvironment(files))
+    const sampleQueries = queriesToRepeat ?? dnsSampleQueries(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
-    const servicesWithAssumedData = assumedServices(input)
+    const servicesWithAssumedData = findServicesWithAssumedData(input)
     const resultsOrSkipped = await mapConcurrently(sampleQueries, async (sampleQuery, index) => {
-      ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
+      io.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
       const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
       const answer = await listener.answer(query)
-      if (answer.kind !== 'reply' || needsUpstream(sampleQuery, answer.reply)) return upstreamResult(sampleQuery)
-      const isAssumed = servicesWithAssumedData.has(sampleQuery.service ?? '')
-      return resultOf(sampleQuery, await ports.ask(query), answer.reply, { isAssumed, changes })
+      if (answer.kind !== 'reply' || needsUpstream(sampleQuery, answer.reply))
+        return resultForForwardedQuery(sampleQuery)
+      const hasAssumedData = servicesWithAssumedData.has(sampleQuery.service ?? '')
+      return buildQueryResult(sampleQuery, await io.sendQuery(query), answer.reply, { hasAssumedData, versionChanges })
     })
     const results = resultsOrSkipped.filter((result) => result !== undefined)
     const namesWithResult = new Set(results.map(({ sampleQuery }) => sampleQuery.name))
     // The names from a Service or the Corefile for which every query was skipped.
-    const forwarded = sampleQueries
+    const forwardedNames = sampleQueries
       .filter(({ name, isConfiguredName }) => isConfiguredName && !namesWithResult.has(name))
       .map(({ name }) => name)
     const notes = [
-      ...noteOn('not read, and taken as empty', [...unread]),
-      ...noteOn('not asked, because they would be forwarded', forwarded),
+      ...noteListing('not read, and taken as empty', [...missingInputs]),
+      ...noteListing('not asked, because they would be forwarded', forwardedNames),
     ]
     return { results, notes }
   } finally {
@@ -209,11 +212,11 @@ async function mapConcurrently<T, R>(items: readonly T[], map: (item: T, index: 
  * Handles a query that needs an upstream server, and is therefore not sent to the running server. Returns a
  * `not compared` result if the query is for a record of a cluster zone, and `undefined` otherwise.
  */
-function upstreamResult(sampleQuery: SampleQuery): QueryResult | undefined {
+function resultForForwardedQuery(sampleQuery: SampleQuery): QueryResult | undefined {
   if (!sampleQuery.isClusterRecord) return undefined
-  const witness = witnessOf(sampleQuery, 'not asked', 'not known')
-  const compared = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
-  return { sampleQuery, compared, ttlSeconds: 0 }
+  const witness = buildComparedSample(sampleQuery, 'not asked', 'not known')
+  const sampleResult = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
+  return { sampleQuery, sampleResult, ttlSeconds: 0 }
 }
 
 /**
@@ -231,53 +234,61 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
  * are derived from an IP address, such as `10-0-0-1`. A `VersionChange` explains the difference if its `symptoms`
  * pattern matches the returned text.
  */
-function symptomOf(theirs: Reply, ours: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
-  const theirRecords = new Set(printData(theirs.answer))
-  const ourRecords = printData(ours.answer)
-  const onlyOurs = ourRecords.filter((line) => !theirRecords.has(line))
-  if (onlyOurs.length === 0 || theirs.rcode === rcode.REFUSED) return undefined
+function symptomOf(runningReply: Reply, kubewireReply: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
+  const runningRecords = new Set(printRecordsWithoutTtl(runningReply.answer))
+  const kubewireRecords = printRecordsWithoutTtl(kubewireReply.answer)
+  const onlyInKubewire = kubewireRecords.filter((line) => !runningRecords.has(line))
+  if (onlyInKubewire.length === 0 || runningReply.rcode === rcode.REFUSED) return undefined
   // Kubewire names the endpoint `fd00::` as `fd00--0`. Older CoreDNS omits the final 0.
-  if (onlyOurs.every((line) => line.includes('--0.'))) return 'endpoint name'
+  if (onlyInKubewire.every((line) => line.includes('--0.'))) return 'endpoint name'
   // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
-  const isTheirsSubset = theirRecords.size + onlyOurs.length === ourRecords.length
+  const isRunningSubset = runningRecords.size + onlyInKubewire.length === kubewireRecords.length
   const ptrToDashedIp = / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./
-  return isTheirsSubset && onlyOurs.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
+  return isRunningSubset && onlyInKubewire.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
 }
 
 /**
  * Checks that the server has the zone's SOA record, so that Service names are never sent to a server outside the
  * cluster.
  */
-async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> {
-  const reply = await ports.ask(queryOf(zone, rrType.SOA))
+async function assertZoneServed(io: DnsCompareIo, zone: string): Promise<void> {
+  const reply = await io.sendQuery(queryOf(zone, rrType.SOA))
   if (typeof reply !== 'string' && reply.answer.some(({ type }) => type === rrType.SOA)) return
-  const found = typeof reply === 'string' ? reply : printReply(reply)
-  throw new InputError(`the server does not serve the zone ${zone}: expected its SOA record, found ${found}`)
+  const replyText = typeof reply === 'string' ? reply : printReply(reply)
+  throw new InputError(`the server does not serve the zone ${zone}: expected its SOA record, found ${replyText}`)
 }
 
-/** Returns the result of a query that was sent to both servers. `theirs` is an error message if no reply came. */
-function resultOf(
+/** Returns the result of a query that was sent to both servers. `runningReply` is an error message if no reply came. */
+function buildQueryResult(
   sampleQuery: SampleQuery,
-  theirs: Reply | string,
-  ours: Reply,
-  { isAssumed, changes }: { readonly isAssumed: boolean; readonly changes: readonly VersionChange[] },
+  runningReply: Reply | string,
+  kubewireReply: Reply,
+  {
+    hasAssumedData,
+    versionChanges,
+  }: { readonly hasAssumedData: boolean; readonly versionChanges: readonly VersionChange[] },
 ): QueryResult {
-  if (typeof theirs === 'string') {
-    const witness = witnessOf(sampleQuery, 'no reply', printReply(ours))
+  if (typeof runningReply === 'string') {
+    const witness = buildComparedSample(sampleQuery, 'no reply', printReply(kubewireReply))
     return {
       sampleQuery,
-      compared: { verdict: 'not compared', cause: 'the server does not reply', witness },
+      sampleResult: { verdict: 'not compared', cause: 'the server does not reply', witness },
       ttlSeconds: 0,
     }
   }
-  const compared = compareReplies(sampleQuery, theirs, ours, isAssumed)
-  const symptom = compared.verdict === 'different' ? symptomOf(theirs, ours) : undefined
-  const explainingChanges = symptom === undefined ? [] : changes.filter(({ symptoms }) => symptoms?.test(symptom))
-  return { sampleQuery, compared: { ...compared, ...knownAs(explainingChanges) }, ttlSeconds: longestTtl(theirs) }
+  const sampleResult = compareReplies(sampleQuery, runningReply, kubewireReply, hasAssumedData)
+  const symptom = sampleResult.verdict === 'different' ? symptomOf(runningReply, kubewireReply) : undefined
+  const explainingChanges =
+    symptom === undefined ? [] : versionChanges.filter(({ symptoms }) => symptoms?.test(symptom))
+  return {
+    sampleQuery,
+    sampleResult: { ...sampleResult, ...attributeToVersionChanges(explainingChanges) },
+    ttlSeconds: longestTtl(runningReply),
+  }
 }
 
 /** Returns the example that the report shows: the query, and what each server replied. */
-function witnessOf(sampleQuery: SampleQuery, running: string, kubewire: string): ComparedSample {
+function buildComparedSample(sampleQuery: SampleQuery, running: string, kubewire: string): ComparedSample {
   return {
     subject: sampleQuery.service ?? sampleQuery.name,
     question: printSampleQuery(sampleQuery),
@@ -287,59 +298,68 @@ function witnessOf(sampleQuery: SampleQuery, running: string, kubewire: string):
 }
 
 /**
- * Compares two replies. `isAssumed` means that the Service's address or endpoints were inferred, so that a different
+ * Compares two replies. `hasAssumedData` means that the Service's address or endpoints were inferred, so that a different
  * answer proves nothing.
  */
-function compareReplies(sampleQuery: SampleQuery, theirs: Reply, ours: Reply, isAssumed: boolean): SampleResult {
+function compareReplies(
+  sampleQuery: SampleQuery,
+  runningReply: Reply,
+  kubewireReply: Reply,
+  hasAssumedData: boolean,
+): SampleResult {
   const disagreement = (verdict: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
     verdict,
     cause,
-    witness: witnessOf(sampleQuery, print(theirs), print(ours)),
+    witness: buildComparedSample(sampleQuery, print(runningReply), print(kubewireReply)),
   })
-  if (theirs.truncated || ours.truncated)
-    return disagreement('not compared', 'the answer is too large for DNS', printCode)
-  if (printReply(theirs) !== printReply(ours))
-    return isAssumed ? disagreement('not compared', assumedCause) : disagreement('different', causeOf(theirs, ours))
-  if (printOtherSections(theirs) !== printOtherSections(ours))
+  if (runningReply.truncated || kubewireReply.truncated)
+    return disagreement('not compared', 'the answer is too large for DNS', printRcode)
+  if (printReply(runningReply) !== printReply(kubewireReply))
+    return hasAssumedData
+      ? disagreement('not compared', assumedDataCause)
+      : disagreement('different', describeDifference(runningReply, kubewireReply))
+  if (printOtherSections(runningReply) !== printOtherSections(kubewireReply))
     return disagreement('different', 'other authority or additional records', printOtherSections)
   // The server's TTL is not printed, because it counts down and the result must be equal in two rounds.
-  const printTtl = (reply: Reply): string => (reply === ours ? `TTL ${longestTtl(ours)}` : 'a higher TTL')
-  return longestTtl(theirs) > longestTtl(ours)
+  const printTtl = (reply: Reply): string =>
+    reply === kubewireReply ? `TTL ${longestTtl(kubewireReply)}` : 'a higher TTL'
+  return longestTtl(runningReply) > longestTtl(kubewireReply)
     ? disagreement('different', 'the TTL is higher on the server', printTtl)
     : sameResult
 }
 
-function causeOf(theirs: Reply, ours: Reply): string {
-  if (theirs.rcode !== rcode.NOERROR && theirs.rcode !== rcode.NXDOMAIN)
-    return `the server answers ${printCode(theirs)}`
-  if (theirs.answer.length > 0) return ours.answer.length > 0 ? 'other records' : 'only the server has records'
-  return ours.answer.length > 0 ? 'only Kubewire has records' : 'the name exists on one side only'
+function describeDifference(runningReply: Reply, kubewireReply: Reply): string {
+  if (runningReply.rcode !== rcode.NOERROR && runningReply.rcode !== rcode.NXDOMAIN)
+    return `the server answers ${printRcode(runningReply)}`
+  if (runningReply.answer.length > 0)
+    return kubewireReply.answer.length > 0 ? 'other records' : 'only the server has records'
+  return kubewireReply.answer.length > 0 ? 'only Kubewire has records' : 'the name exists on one side only'
 }
 
 function longestTtl({ answer, authority }: Reply): number {
   return [...answer, ...authority].reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
 }
 
-function printCode(reply: Reply): string {
+function printRcode(reply: Reply): string {
   return rcodeName(reply.rcode)
 }
 
 function printReply(reply: Reply): string {
-  return [printCode(reply), ...printData(reply.answer)].join(', ')
+  return [printRcode(reply), ...printRecordsWithoutTtl(reply.answer)].join(', ')
 }
 
 function printOtherSections({ authority, additional }: Reply): string {
-  return printData([...authority, ...additional]).join(', ') || 'none'
+  return printRecordsWithoutTtl([...authority, ...additional]).join(', ') || 'none'
 }
 
 /**
  * Prints records without their TTL and class. Owner names and SOA data are lowercased, because a cached reply keeps the
  * letter case of an earlier query.
  */
-function printData(records: readonly DnsRecord[]): readonly string[] {
-  const folded = records.map((record) => ({ ...record, name: record.name.toLowerCase() }))
+function printRecordsWithoutTtl(records: readonly DnsRecord[]): readonly string[] {
+  const lowercased = records.map((record) => ({ ...record, name: record.name.toLowerCase() }))
   const keepsTtl = false
-  return comparableRecords(folded, keepsTtl).map((line) =>
+  return comparableRecords(lowercased, keepsTtl).map((line) =>
     line.replace(' 0 IN ', ' ').replace(/(?<= SOA ).*/, (data) => data.toLowerCase()),
   )
 }

@@ -1,7 +1,7 @@
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
-import { upstreamConfig, upstreamLocation, upstreamServer } from '../testing/nginx-conf.ts'
+import { ingressNginxConfig, ingressNginxLocation, ingressNginxServer } from '../testing/nginx-conf.ts'
 import { compareIngress } from './compare-ingress.ts'
 import { printComparison } from './print-comparison.ts'
 
@@ -14,11 +14,11 @@ function objects(annotations = {}, spec = {}, name = host) {
   return [service('shop/tea'), { ...front, metadata: { ...front.metadata, annotations: Object.fromEntries(prefixed) } }]
 }
 
-const root = (more = '') => upstreamLocation('"/"', 'shop-tea-80', more)
-const site = (more = '', inServer = '') => upstreamServer(host, inServer + root(more))
+const root = (more = '') => ingressNginxLocation('"/"', 'shop-tea-80', more)
+const site = (more = '', inServer = '') => ingressNginxServer(host, inServer + root(more))
 const compareText = (text, input = objects(), options = {}) =>
-  compareIngress(toInput(input), { config: { text, fileName: 'nginx.conf' }, ...options })
-const compare = (servers, ...rest) => compareText(upstreamConfig(servers), ...rest)
+  compareIngress(toInput(input), { nginxConf: { text, fileName: 'nginx.conf' }, ...options })
+const compare = (servers, ...rest) => compareText(ingressNginxConfig(servers), ...rest)
 const causes = (groups) => groups.map(({ cause }) => cause)
 const loginHeaders = [
   'Content-Length ""',
@@ -44,11 +44,15 @@ const tls = { tls: [{ hosts: [host] }] }
 
 it.each([
   ['a plain host', site(), objects()],
-  ['the www name of no host', site() + upstreamServer('www._', www), objects()],
+  ['the www name of no host', site() + ingressNginxServer('www._', www), objects()],
   ['TLS', site(), objects({}, tls)],
   ['TLS without a redirect', site('set $ssl_redirect "false";'), objects({ 'ssl-redirect': 'false' }, tls)],
   ['a forced redirect', site('set $force_ssl_redirect "true";'), objects({ 'force-ssl-redirect': 'true' })],
-  ['a wildcard', upstreamServer('~^(?<subdomain>[\\w-]+)\\.example\\.org$', root()), objects({}, {}, '*.example.org')],
+  [
+    'a wildcard',
+    ingressNginxServer('~^(?<subdomain>[\\w-]+)\\.example\\.org$', root()),
+    objects({}, {}, '*.example.org'),
+  ],
   ['source ranges', site('allow 10.0.0.0/8; deny all;'), objects({ 'whitelist-source-range': '10.0.0.0/8' })],
   [
     'a login',
@@ -60,7 +64,7 @@ it.each([
     `upstream a { server login.example:80; }${site(keptAlive, login('http://a/check'))}`,
     objects({ 'auth-url': 'http://login.example/check' }),
   ],
-  ['a redirect from www', site() + upstreamServer(`www.${host}`, www), objects({ 'from-to-www-redirect': 'true' })],
+  ['a redirect from www', site() + ingressNginxServer(`www.${host}`, www), objects({ 'from-to-www-redirect': 'true' })],
 ])('finds no difference in %s', (_, servers, input) => {
   const { counts, different, notCompared } = compare(servers, input)
   expect([counts.same > 5, different, notCompared]).toEqual([true, [], []])
@@ -68,9 +72,9 @@ it.each([
 
 it.each([
   ['a missing host', '', 'only ingress-ts leads to a backend'],
-  ['a stale host', site() + upstreamServer('old.example.org', root()), 'only ingress-nginx leads to a backend'],
-  ['another Service', upstreamServer(host, upstreamLocation('"/"', 'shop-coffee-80')), 'another backend'],
-  ['one more path', site('', upstreamLocation('"/admin/"', 'shop-admin-80')), 'another backend'],
+  ['a stale host', site() + ingressNginxServer('old.example.org', root()), 'only ingress-nginx leads to a backend'],
+  ['another Service', ingressNginxServer(host, ingressNginxLocation('"/"', 'shop-coffee-80')), 'another backend'],
+  ['one more path', site('', ingressNginxLocation('"/admin/"', 'shop-admin-80')), 'another backend'],
   ['a rewrite', site('rewrite "(?i)/" /app break;'), 'another rewrite'],
   ['a redirect', site('return 301 https://example.org/;'), 'only ingress-ts leads to a backend'],
   ['a redirect to HTTPS', site('set $force_ssl_redirect "true";'), 'HTTPS redirect: ingress-nginx is stricter'],
@@ -168,7 +172,7 @@ it.each([
 
 it('expects hosts of Ingresses that were not selected', () => {
   expect(
-    compare(site() + upstreamServer('other.example.org', root()), objects(), { isPartial: true }).different,
+    compare(site() + ingressNginxServer('other.example.org', root()), objects(), { hasPartialInput: true }).different,
   ).toEqual([])
 })
 
@@ -179,7 +183,7 @@ it.each([
     'http { server { location / { rewrite_by_lua_block { kubewire.rewrite() } } } }',
     'expected the nginx.conf of ingress-nginx',
   ],
-  [upstreamConfig(site()).slice(0, -3), 'cut off'],
+  [ingressNginxConfig(site()).slice(0, -3), 'cut off'],
 ])('rejects file %#', (text, message) => {
   expect(() => compareText(text)).toThrow(message)
 })
@@ -217,7 +221,7 @@ const configMap = (data, name = 'ingress-nginx-controller') => ({
   data,
 })
 const oldSite = (minor, more = '', name = host) =>
-  upstreamServer(name, upstreamLocation('/', 'shop-tea-80', more, minor), minor)
+  ingressNginxServer(name, ingressNginxLocation('/', 'shop-tea-80', more, minor), minor)
 const oldWww = `set_by_lua_block $redirect_to {
 \tlocal redirectScheme = ngx.var.scheme
 \t
@@ -231,7 +235,7 @@ it.each([
   [11, '\t', '1.10 to 1.11'],
   [11, '', '1.10 to 1.11'],
 ])('reads the redirects of 1.%i, indented with %j', (minor, indent, version) => {
-  const text = upstreamConfig(oldSite(minor) + upstreamServer(`www.${host}`, oldWww, minor), minor).replaceAll(
+  const text = ingressNginxConfig(oldSite(minor) + ingressNginxServer(`www.${host}`, oldWww, minor), minor).replaceAll(
     '\t',
     indent,
   )
@@ -246,7 +250,7 @@ it.each([
 
 it('names each lost host once, with the setting that brings it back', () => {
   const hosts = ['a', 'b', 'c', 'd'].map((name) => `${name}.example.org`)
-  const text = upstreamConfig(hosts.map((name) => oldSite(11, 'expires 1d;', name)).join(''), 11)
+  const text = ingressNginxConfig(hosts.map((name) => oldSite(11, 'expires 1d;', name)).join(''), 11)
   const fronts = hosts.map((name, at) => {
     const [, front] = objects({ 'configuration-snippet': 'expires 1d;' }, {}, name)
     return { ...front, metadata: { ...front.metadata, name: `front${at}` } }
@@ -270,7 +274,7 @@ it('compares the settings in the Lua of older versions', () => {
     'hsts_preload = false',
   ]
   const init = `init_by_lua_block {\n\tlua_ingress.set_config({\n\t\t${fields.join(',\n\t\t')},\n\t})\n\tok, res = pcall(require, "monitor")\n}\n`
-  const text = upstreamConfig(init + oldSite(8), 8)
+  const text = ingressNginxConfig(init + oldSite(8), 8)
   expect(compareText(text).changes.flatMap(({ setting }) => setting ?? [])).toEqual([
     'hsts-max-age',
     '--enable-metrics',
@@ -290,7 +294,7 @@ it.each([
   ['real_ip_header', `real_ip_header X-Forwarded-For;${site()}`],
   ['limit_except', site('limit_except GET { deny all; }')],
   ['modsecurity', site('modsecurity on;')],
-  ['expires', site('', upstreamLocation('/static', 'shop-tea-80', 'expires 1d;'))],
+  ['expires', site('', ingressNginxLocation('/static', 'shop-tea-80', 'expires 1d;'))],
   ['proxy_set_header authorization', site('proxy_set_header Authorization "Bearer hunter2";')],
   ['more_set_headers x-frame-options', `more_set_headers "X-Frame-Options: DENY";${site()}`],
   ['map $block_ua', `map $http_user_agent $block_ua { default 0; ~*bot 1; }${site()}`],
@@ -320,7 +324,7 @@ it.each([
     proxy_next_upstream_tries 3; proxy_pass upstream_balancer; } }`
   const input = [...objects(), endpointSlice('shop/tea', ['10.244.1.5']), configMap({ 9000: target }, 'tcp')]
   expect(
-    causes(compareText(upstreamConfig(site()) + stream, input, { flags: { tcpServices: 'edge/tcp' } }).different),
+    causes(compareText(ingressNginxConfig(site()) + stream, input, { flags: { tcpServices: 'edge/tcp' } }).different),
   ).toEqual(found)
 })
 
@@ -342,9 +346,9 @@ it('marks the differences of canaries as intended', () => {
     endpointSlice('shop/tea', stable),
     endpointSlice('shop/next', ['10.244.1.6']),
   ]
-  const ordinary = upstreamServer(
+  const ordinary = ingressNginxServer(
     host,
-    upstreamLocation('/', 'shop-next-80', 'set $namespace shop; set $ingress_name next;'),
+    ingressNginxLocation('/', 'shop-next-80', 'set $namespace shop; set $ingress_name next;'),
   )
   expect(compare(site(), input(['10.244.1.5'])).different).toEqual([])
   for (const { different } of [compare(site(), input([])), compare(ordinary, input(['10.244.1.5']))])
@@ -356,7 +360,7 @@ it.each([
   ['', false],
 ])('tells a header that is sent twice from one that is missing: %j', (line, isIntended) => {
   const maps = [configMap({ 'proxy-set-headers': 'edge/up' }), configMap({ 'X-Forwarded-Proto': 'https' }, 'up')]
-  const { different } = compare(site(line), [...objects(), ...maps], { isPartial: true })
+  const { different } = compare(site(line), [...objects(), ...maps], { hasPartialInput: true })
   expect(different.map(({ intended }) => intended !== undefined)).toEqual([isIntended])
 })
 
@@ -385,7 +389,7 @@ it.each([
   [308, 'redirect port differs'],
   [301, 'another redirect or refusal'],
 ])('names the cause for a %i from www that lacks our port', (status, cause) => {
-  const servers = site() + upstreamServer(`www.${host}`, `return ${status} $scheme://${host}$request_uri;`)
+  const servers = site() + ingressNginxServer(`www.${host}`, `return ${status} $scheme://${host}$request_uri;`)
   const flags = { httpPort: 8080, httpsPort: 8443 }
   const { different } = compare(servers, objects({ 'from-to-www-redirect': 'true' }), { flags })
   expect(causes(different)).toContain(cause)

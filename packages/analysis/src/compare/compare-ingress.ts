@@ -3,7 +3,7 @@
 // to choose the requests and classify the differences, with ingress-nginx as the "before" side.
 
 import { groupBy, keyOf } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import {
   type LuaPort,
   type Model,
@@ -17,45 +17,51 @@ import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
 import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
-import { type HostRequests, sampleRequests, serverSamples } from '../diff/samples/sample-requests.ts'
-import { outsideAddress } from '../engine/client.ts'
+import { buildHostRequests, type HostRequests, serverSamples } from '../diff/samples/sample-requests.ts'
+import { sampleInternetAddress } from '../engine/client.ts'
 import { InputError } from '../errors.ts'
 import {
   configMapNamed,
   controllerConfigMaps,
-  findController,
   type InferredController,
+  inferMainController,
 } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { ingressChanges } from '../versions/ingress-changes.ts'
-import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
+import { findIngressVersionChanges } from '../versions/ingress-changes.ts'
+import { detectRunningVersions, isVersionInRange, printVersion } from '../versions/running-version.ts'
 import {
+  buildComparison,
   type ComparedSample,
   type Comparison,
-  comparisonOf,
-  type Dump,
+  type DumpFile,
   type SampleResult,
   sameResult,
 } from './comparison.ts'
-import { type ConfigResult, configSimulator, listenPort } from './config-simulator.ts'
+import { type ConfigSimulationResult, createConfigSimulator, defaultServerPort } from './config-simulator.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
-import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
+import { luaSettingDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
 import {
   canaryDifferences,
   explainDirectiveDifference,
   explainRequestDifference,
   type IngressCompareContext,
 } from './ingress-causes.ts'
-import { configSamples, readNginxConf, serversOf, upstreamLua, versionsOf } from './read-nginx-conf.ts'
+import {
+  httpServersOf,
+  inferVersionRange,
+  readNginxConf,
+  samplesFromNginxConf,
+  simulateIngressNginxLua,
+} from './read-nginx-conf.ts'
 
 /** The running controller's nginx.conf, flags and version. */
 export interface IngressCompareOptions {
-  readonly config: Dump
+  readonly nginxConf: DumpFile
   readonly flags?: IngressOptions
   readonly runningVersion?: string
   /** True if the input has only some of the Ingresses. Hosts that appear only in nginx.conf are then not compared. */
-  readonly isPartial?: boolean
+  readonly hasPartialInput?: boolean
   readonly progress?: (text: string) => void
 }
 
@@ -69,8 +75,8 @@ const limitations = [
   'worker processes, resolvers, hash sizes, socket options, and keepalive connections to backends',
 ]
 
-type Simulator = (request: SimulatedRequest) => ConfigResult
-type Simulators = { readonly theirs: Simulator; readonly ours: Simulator }
+type Simulator = (request: SimulatedRequest) => ConfigSimulationResult
+type Simulators = { readonly running: Simulator; readonly kubewire: Simulator }
 
 /**
  * Compares the running nginx.conf with Kubewire's, request by request and then in its global settings.
@@ -79,37 +85,43 @@ type Simulators = { readonly theirs: Simulator; readonly ours: Simulator }
  */
 export function compareIngress(
   input: Input,
-  { config, flags = {}, runningVersion, isPartial, progress }: IngressCompareOptions,
+  { nginxConf, flags = {}, runningVersion, hasPartialInput, progress }: IngressCompareOptions,
 ): Comparison {
-  const running = readNginxConf(config)
-  const { controller, configMapNote } = inferController(input, flags, running)
+  const runningConfig = readNginxConf(nginxConf)
+  const { controller, configMapNote } = inferController(input, flags, runningConfig)
   // The range of ingress-nginx versions that could have generated the running nginx.conf.
-  const possibleVersions = versionsOf(running)
+  const possibleVersions = inferVersionRange(runningConfig)
   // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
-  const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
-    (candidate) => runningVersion || isWithin(candidate, possibleVersions),
+  const exactVersion = detectRunningVersions('ingress-nginx', input.objects, runningVersion).find(
+    (candidate) => runningVersion || isVersionInRange(candidate, possibleVersions),
   )
   // Otherwise assume the oldest possible version, so that no change since then is missed.
-  const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
+  const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: nginxConf.fileName } }
   // `changes` lists how ingress-nginx has changed since that version, which may explain a difference.
-  const context = { ...controller, input, changes: ingressChanges(input, controller, version) }
+  const context = { ...controller, input, versionChanges: findIngressVersionChanges(input, controller, version) }
   // The model describes the nginx configuration that Kubewire derives from the objects.
   const model = controller.translation.value
-  const ours = sourceTree(renderConfig(model))
+  const kubewireConfig = sourceTree(renderConfig(model))
   // The simulator cannot run Lua, so each side passes a function that imitates its controller's Lua blocks.
   const simulators: Simulators = {
-    theirs: configSimulator(running, upstreamLua(model, listenPort(running, 'https'))),
-    ours: configSimulator(ours, withEndpoints(model)),
+    running: createConfigSimulator(
+      runningConfig,
+      simulateIngressNginxLua(model, defaultServerPort(runningConfig, 'https')),
+    ),
+    kubewire: createConfigSimulator(kubewireConfig, luaAssumingEndpoints(model)),
   }
-  const hosts = sampleRequests([...serverSamples(model), ...(isPartial ? [] : configSamples(running))])
+  const requestsPerHost = buildHostRequests([
+    ...serverSamples(model),
+    ...(hasPartialInput ? [] : samplesFromNginxConf(runningConfig)),
+  ])
   const globalDifferences = [
-    ...luaDifferences(running, controller),
-    ...mapDifferences(running, ours),
-    ...(isPartial ? [] : streamDifferences(running, ours, model)),
+    ...luaSettingDifferences(runningConfig, controller),
+    ...mapDifferences(runningConfig, kubewireConfig),
+    ...(hasPartialInput ? [] : streamDifferences(runningConfig, kubewireConfig, model)),
   ]
   const results = [
-    ...hosts.flatMap((samples, index) => {
-      progress?.(`host ${index + 1} of ${hosts.length}`)
+    ...requestsPerHost.flatMap((samples, index) => {
+      progress?.(`host ${index + 1} of ${requestsPerHost.length}`)
       return compareHost(samples, simulators, context)
     }),
     ...globalDifferences.map((one) => explainDirectiveDifference(one, { question: one.name }, context)),
@@ -119,8 +131,12 @@ export function compareIngress(
     configMapNote,
     printVersion('ingress-nginx', exactVersion ?? { ...version, number: possibleVersions.name }),
   ]
-  if (isPartial) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
-  return comparisonOf('requests', results, { limits: limitations, read: inputNotes, changes: context.changes })
+  if (hasPartialInput) inputNotes.push('with -n or -l, TCP and UDP services are not compared')
+  return buildComparison('requests', results, {
+    limits: limitations,
+    read: inputNotes,
+    changes: context.versionChanges,
+  })
 }
 
 /**
@@ -130,17 +146,22 @@ export function compareIngress(
 function inferController(
   input: Input,
   flags: IngressOptions,
-  running: readonly SourceNode[],
+  runningConfig: readonly SourceNode[],
 ): { readonly controller: InferredController; readonly configMapNote: string } {
-  const ipv6 = listensOnIpv6(running)
-  const detected = findController(input, flags)
-  const controller = findController(input, { ...detected.options, ...detected.args, ipv6, ...definedOptions(flags) })
-  const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.args?.configMap)
+  const ipv6 = listensOnIpv6(runningConfig)
+  const detected = inferMainController(input, flags)
+  const controller = inferMainController(input, {
+    ...detected.options,
+    ...detected.optionsFromArgs,
+    ipv6,
+    ...withoutUndefined(flags),
+  })
+  const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.optionsFromArgs?.configMap)
   return { controller, configMapNote }
 }
 
 function listensOnIpv6(config: readonly SourceNode[]): boolean {
-  return serversOf(config).some(({ children }) =>
+  return httpServersOf(config).some(({ children }) =>
     effectiveDirectives([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
   )
 }
@@ -159,9 +180,9 @@ function describeConfigMap(
   const namespacesRead = partial?.['ConfigMap']
   if (namespacesRead !== undefined && !namespacesRead.includes(namespace))
     return `the namespace of ConfigMap ${configMap} was not read, so the default settings are assumed`
-  const others = controllerConfigMaps(snapshot).map(keyOf).join(' or ')
+  const candidateNames = controllerConfigMaps(snapshot).map(keyOf).join(' or ')
   throw new InputError(
-    `--configmap names ${configMap}, which is not in the input${others && `; did you mean ${others}?`}`,
+    `--configmap names ${configMap}, which is not in the input${candidateNames && `; did you mean ${candidateNames}?`}`,
   )
 }
 
@@ -169,7 +190,7 @@ function describeConfigMap(
  * Returns the simulation of Kubewire's Lua code, changed to assume that every backend has endpoints. The running
  * nginx.conf does not list endpoints, so both sides must make that assumption.
  */
-function withEndpoints(model: Model): LuaPort {
+function luaAssumingEndpoints(model: Model): LuaPort {
   return (code, state) => {
     const effect = modelLua(model)(code, state)
     return effect?.kind === 'answer' && effect.fact === 'no-endpoints' ? undefined : effect
@@ -182,33 +203,35 @@ function withEndpoints(model: Model): LuaPort {
  */
 function compareHost(samples: HostRequests, simulators: Simulators, context: IngressCompareContext): SampleResult[] {
   // Caches the directive differences, which are the same for all requests that reach the same locations.
-  const differencesAt = new Map<string, readonly DirectiveDifference[]>()
-  return simulateHost(samples, simulators).flatMap(({ requestText, theirs, ours, finding }) => {
+  const differencesByLocations = new Map<string, readonly DirectiveDifference[]>()
+  return simulateHost(samples, simulators).flatMap(({ requestText, runningResult, kubewireResult, finding }) => {
     const sample = {
       subject: samples.hostname,
       question: requestText,
-      running: printResult(theirs),
-      kubewire: printResult(ours),
+      running: printResult(runningResult),
+      kubewire: printResult(kubewireResult),
     }
-    const uncertainty = theirs.uncertainty ?? ours.uncertainty
+    const uncertainty = runningResult.uncertainty ?? kubewireResult.uncertainty
     if (uncertainty !== undefined) return { verdict: 'not compared' as const, cause: uncertainty, witness: sample }
-    if (finding !== undefined) return explainRequestDifference(finding, theirs, ours, context)
-    const locationsKey = theirs.contextKey + ours.contextKey
+    if (finding !== undefined) return explainRequestDifference(finding, runningResult, kubewireResult, context)
+    const locationsKey = runningResult.directivesCacheKey + kubewireResult.directivesCacheKey
     const differences =
-      differencesAt.get(locationsKey) ??
-      differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
-    differencesAt.set(locationsKey, differences)
+      differencesByLocations.get(locationsKey) ??
+      differingDirectives(runningResult.collectDirectives(), kubewireResult.collectDirectives()).filter((one) =>
+        isReportable(one, context),
+      )
+    differencesByLocations.set(locationsKey, differences)
     if (differences.length > 0)
-      return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
-    return compareSnippetRules(theirs, ours, sample)
+      return differences.map((one) => explainDirectiveDifference(one, sample, context, runningResult))
+    return compareSnippetRules(runningResult, kubewireResult, sample)
   })
 }
 
 /** One request from one client address, with the result of each nginx.conf. */
 interface SimulatedPair {
   readonly requestText: string
-  readonly theirs: ConfigResult
-  readonly ours: ConfigResult
+  readonly runningResult: ConfigSimulationResult
+  readonly kubewireResult: ConfigSimulationResult
   /** The first difference between the two outcomes, if there is any. */
   readonly finding: RequestFinding | undefined
 }
@@ -219,8 +242,8 @@ interface SimulatedPair {
  */
 function simulateHost(samples: HostRequests, simulators: Simulators): readonly SimulatedPair[] {
   // Each request has two results: first the running side's, then Kubewire's.
-  const resultsByRequest = new Map<string, ConfigResult[]>()
-  const recording =
+  const resultsByRequest = new Map<string, ConfigSimulationResult[]>()
+  const recordingEvaluator =
     (simulate: Simulator): RequestEvaluator =>
     (request) => {
       const key = describeRequest(request)
@@ -230,25 +253,33 @@ function simulateHost(samples: HostRequests, simulators: Simulators): readonly S
       return new Map([['', [result.accessPath]]])
     }
   const findings = groupBy(
-    classifyHost(samples, [recording(simulators.theirs), recording(simulators.ours)], { isExact: true }),
+    classifyHost(samples, [recordingEvaluator(simulators.running), recordingEvaluator(simulators.kubewire)], {
+      reportsChangedDenials: true,
+    }),
     ({ request, client }) => describeRequest(request, client.address),
   )
-  return [...resultsByRequest].map(([requestText, [theirs, ours]]) => {
-    if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
-    return { requestText, theirs, ours, finding: findings.get(requestText)?.[0] }
+  return [...resultsByRequest].map(([requestText, [runningResult, kubewireResult]]) => {
+    if (runningResult === undefined || kubewireResult === undefined) throw new Error('both sides are asked')
+    return { requestText, runningResult, kubewireResult, finding: findings.get(requestText)?.[0] }
   })
 }
 
 function describeRequest(request: SimulatedRequest, address = request.clientAddress): string {
-  return `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
+  return `${printRequest(request).request}${address === sampleInternetAddress ? '' : ` from ${address}`}`
 }
 
 /**
  * Returns `not compared` if only the running nginx.conf has some `if` from a snippet. It may test something that no
  * sample request satisfies, such as a method or a user agent.
  */
-function compareSnippetRules(theirs: ConfigResult, ours: ConfigResult, sample: ComparedSample): SampleResult {
-  const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
+function compareSnippetRules(
+  runningResult: ConfigSimulationResult,
+  kubewireResult: ConfigSimulationResult,
+  sample: ComparedSample,
+): SampleResult {
+  const rule = runningResult.snippetRules.find(
+    (one) => !kubewireResult.snippetRules.some(({ text }) => text === one.text),
+  )
   if (rule === undefined) return sameResult
   return {
     verdict: 'not compared',
@@ -257,7 +288,7 @@ function compareSnippetRules(theirs: ConfigResult, ours: ConfigResult, sample: C
   }
 }
 
-function printResult({ uncertainty, accessPath }: ConfigResult): string {
+function printResult({ uncertainty, accessPath }: ConfigSimulationResult): string {
   return uncertainty ? 'not known' : accessPath.answer.text
 }
 

@@ -54,7 +54,7 @@ function saved(mode, changes = {}, settings = {}) {
 }
 
 const compare = (text, input = inputOf(), options = {}) =>
-  compareProxy(input, { node: 'one', rules: { text, fileName: 'rules.txt' }, ...options })
+  compareProxy(input, { node: 'one', savedRules: { text, fileName: 'rules.txt' }, ...options })
 const causes = (groups) => groups.map(({ cause }) => cause)
 
 describe.each(['iptables', 'nftables'])('%s', (mode) => {
@@ -120,7 +120,7 @@ describe.each(['iptables', 'nftables'])('%s', (mode) => {
   })
 
   it('expects rules for Services that were not selected', () => {
-    expect(compare(saved(mode), inputOf({ tea: [] }), { isPartial: true }).different).toEqual([])
+    expect(compare(saved(mode), inputOf({ tea: [] }), { hasPartialInput: true }).different).toEqual([])
   })
 
   it('does not compare a family that the file lacks, or a guessed address', () => {

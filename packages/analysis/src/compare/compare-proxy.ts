@@ -1,31 +1,43 @@
 // Implements `kubewire proxy compare`. It simulates sample packets against the iptables or nftables rules saved from a
-// node (`running`) and the rules that Kubewire generates from the same objects (`generated`).
+// node (`running`) and the rules that Kubewire generates from the same objects (`kubewire`).
 
 import { buildNftTable, buildRuleset, isNftRuleset, type Machine } from '@kubewire/iptables-gen'
 import { type IpFamily, type Node, printRef, refOf } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import { nftOptionsOf, usesNftables } from '../input/nft-input.ts'
-import { checkNode, localAddresses, nodeNetworks, nodeOf, type ProxySettings } from '../input/proxy-input.ts'
-import { applicableChanges, printVersion, runningVersions } from '../versions/running-version.ts'
+import {
+  checkNodeName,
+  localAddresses,
+  nodeAddressCidrs,
+  type ProxySettings,
+  selectedNodeOf,
+} from '../input/proxy-input.ts'
+import { applicableVersionChanges, detectRunningVersions, printVersion } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
-import { comparePacket, type PacketResults } from './compare-packet.ts'
-import { assumedServices, type Comparison, comparisonOf, type Dump, type SampleResult } from './comparison.ts'
-import { iptablesSide, nftablesSide, type ProxySide } from './proxy-sides.ts'
-import { readRules } from './read-rules.ts'
+import { comparePacket, type PacketResultPair } from './compare-packet.ts'
+import {
+  buildComparison,
+  type Comparison,
+  type DumpFile,
+  findServicesWithAssumedData,
+  type SampleResult,
+} from './comparison.ts'
+import { type ComparedRuleset, wrapIptablesRuleset, wrapNftablesTable } from './proxy-sides.ts'
+import { readSavedRules } from './read-rules.ts'
 import {
   clientsAtRangeEnds,
-  clientsOf,
-  destinationsOf,
-  loopback,
+  ipv4Loopback,
   type PacketDestination,
   type PacketSource,
+  sampleClients,
+  sampleDestinations,
 } from './sample-packets.ts'
 
 /** The saved rules, the node that they come from, and the configuration of that node's kube-proxy. */
 export interface ProxyCompareOptions extends ProxySettings {
-  readonly rules: Dump
+  readonly savedRules: DumpFile
   /** The name of the file that `configuration` was read from, for the report. */
   readonly configFile?: string
   readonly runningVersion?: string
@@ -33,7 +45,7 @@ export interface ProxyCompareOptions extends ProxySettings {
    * True if the input has only some of the Services. Destinations that appear only in the saved rules are then not
    * compared.
    */
-  readonly isPartial?: boolean
+  readonly hasPartialInput?: boolean
   readonly progress?: (text: string) => void
 }
 
@@ -51,23 +63,23 @@ const limitations = [
  * @throws InputError if the rules cannot be used, ArgumentError if the Node is not in the input
  */
 export function compareProxy(input: Input, options: ProxyCompareOptions): Comparison {
-  const running = readRules(options.rules)
-  checkNode([input.snapshot], options)
-  const node = options.node ? nodeOf(input.snapshot, options) : undefined
+  const runningByFamily = readSavedRules(options.savedRules)
+  checkNodeName([input.snapshot], options)
+  const node = options.node ? selectedNodeOf(input.snapshot, options) : undefined
   if (node === undefined) throw new ArgumentError('expected --node with the name of a Node that is in the input')
   // Without a configuration, saved nftables rules imply nftables mode, with the chain layout of kube-proxy.
-  const isNftDump = isNftRuleset(options.rules.text)
+  const isNftDump = isNftRuleset(options.savedRules.text)
   const infersNftMode = options.configuration === undefined && isNftDump
   const settings: ProxyCompareOptions = infersNftMode
-    ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
+    ? { nftablesLayout: 'kube-proxy', ...withoutUndefined(options) }
     : options
   const pods = [...input.snapshot.pods].filter(({ spec }) => spec?.nodeName === options.node)
   // Prefer the version of a kube-proxy Pod on this node to any other in the input.
   const [version] = [pods, input.objects].flatMap((objects) =>
-    runningVersions('kube-proxy', objects, options.runningVersion),
+    detectRunningVersions('kube-proxy', objects, options.runningVersion),
   )
   // The changes in kube-proxy since that version, which may explain a difference.
-  const changes = applicableChanges('kube-proxy', version, isNftDump ? 'nftables' : 'iptables')
+  const versionChanges = applicableVersionChanges('kube-proxy', version, isNftDump ? 'nftables' : 'iptables')
   const inputNotes = [
     options.configFile
       ? `the configuration is from ${options.configFile}`
@@ -75,14 +87,14 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
     printVersion('kube-proxy', version),
   ]
   const results = ([4, 6] as const).flatMap((family) =>
-    compareFamily(input, settings, node, family, running.get(family), changes),
+    compareFamily(input, settings, node, family, runningByFamily.get(family), versionChanges),
   )
-  return comparisonOf('packets', results, {
+  return buildComparison('packets', results, {
     limits: limitations,
     read: inputNotes,
     // Each entry is `[change, affectedObjects?]`. No objects are listed, because these changes affect all of
     // kube-proxy.
-    changes: version ? changes.map((change) => [change]) : [],
+    changes: version ? versionChanges.map((change) => [change]) : [],
   })
 }
 
@@ -92,18 +104,20 @@ function compareFamily(
   settings: ProxyCompareOptions,
   node: Node,
   family: IpFamily,
-  running: ProxySide | undefined,
-  changes: readonly VersionChange[],
+  running: ComparedRuleset | undefined,
+  versionChanges: readonly VersionChange[],
 ): readonly SampleResult[] {
   const options = nftOptionsOf(input, settings, family)
   const { ruleset, ports } = buildRuleset(input.snapshot, options)
-  const generated = usesNftables(settings) ? nftablesSide(buildNftTable(ports, options)) : iptablesSide(ruleset)
-  const rules: NodeRules = { running, generated, machine: { localAddresses: localAddresses(node) } }
-  const nodeIps = nodeNetworks(node).flatMap(({ address }) => (address.family === family ? address : []))
-  const destinations = destinationsOf(ports, settings.isPartial ? undefined : running, nodeIps, family)
-  const clients = clientsOf(node, options, nodeIps[0])
+  const kubewire = usesNftables(settings)
+    ? wrapNftablesTable(buildNftTable(ports, options))
+    : wrapIptablesRuleset(ruleset)
+  const rules: NodeRules = { running, kubewire, machine: { localAddresses: localAddresses(node) } }
+  const nodeIps = nodeAddressCidrs(node).flatMap(({ address }) => (address.family === family ? address : []))
+  const destinations = sampleDestinations(ports, settings.hasPartialInput ? undefined : running, nodeIps, family)
+  const clients = sampleClients(node, options, nodeIps[0])
   // The Services whose cluster IP or endpoints are not in the input, and were inferred.
-  const assumed = assumedServices(input)
+  const servicesWithAssumedData = findServicesWithAssumedData(input)
   const localPolicyServices = servicesWithLocalPolicy(input)
   return destinations.flatMap((destination, index) => {
     settings.progress?.(`IPv${family}: destination ${index + 1} of ${destinations.length}`)
@@ -111,15 +125,15 @@ function compareFamily(
     const results = simulateClients(rules, destination, clients, family)
     // `comparePacket` uses `dropsExternalTraffic` to recognize a known difference: before 1.34, kube-proxy's nftables
     // mode also dropped in-cluster packets where `externalTrafficPolicy: Local` drops external ones.
-    const isDropped = results.some(
-      ({ client, generated }) => client.name === 'outside' && generated.outcomes.has('drop'),
+    const dropsOutsideClient = results.some(
+      ({ client, kubewire }) => client.name === 'outside' && kubewire.outcomes.has('drop'),
     )
     const context = {
       family,
       destination,
-      hasAssumedEndpoints: assumed.has(service),
-      dropsExternalTraffic: isDropped && localPolicyServices.has(service),
-      changes,
+      hasAssumedEndpoints: servicesWithAssumedData.has(service),
+      dropsExternalTraffic: dropsOutsideClient && localPolicyServices.has(service),
+      versionChanges,
     }
     return results.map((result) => comparePacket(result, context))
   })
@@ -128,8 +142,8 @@ function compareFamily(
 /** Both sets of rules of one IP family, and the node that they run on. */
 interface NodeRules {
   /** Undefined if the saved rules have none for this IP family. */
-  readonly running: ProxySide | undefined
-  readonly generated: ProxySide
+  readonly running: ComparedRuleset | undefined
+  readonly kubewire: ComparedRuleset
   readonly machine: Machine
 }
 
@@ -138,23 +152,20 @@ interface NodeRules {
  * ends of that CIDR are simulated too.
  */
 function simulateClients(
-  { running, generated, machine }: NodeRules,
+  { running, kubewire, machine }: NodeRules,
   { protocol, ip, port }: PacketDestination,
   clients: readonly PacketSource[],
   family: IpFamily,
-): readonly PacketResults[] {
-  const simulate = (client: PacketSource): PacketResults => {
+): readonly PacketResultPair[] {
+  const simulate = (client: PacketSource): PacketResultPair => {
     // The source port is arbitrary.
     const packet = { ...client, protocol, destination: ip, destinationPort: port, sourcePort: 40_000 }
-    return { client, running: running?.simulate(packet, machine), generated: generated.simulate(packet, machine) }
+    return { client, running: running?.simulate(packet, machine), kubewire: kubewire.simulate(packet, machine) }
   }
   // Only the node itself can reach its loopback address.
-  const sources = ip.text === loopback.text ? [{ name: 'the node', entry: 'local', source: ip } as const] : clients
+  const sources = ip.text === ipv4Loopback.text ? [{ name: 'the node', entry: 'local', source: ip } as const] : clients
   const results = sources.map(simulate)
-  const ranges = results.flatMap((result) => [
-    ...(result.running?.sourceRanges ?? []),
-    ...result.generated.sourceRanges,
-  ])
+  const ranges = results.flatMap((result) => [...(result.running?.sourceRanges ?? []), ...result.kubewire.sourceRanges])
   return [...results, ...clientsAtRangeEnds(ranges, family).map(simulate)]
 }
 

@@ -3,11 +3,11 @@
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
-import { type Advice, adviceOf } from '../versions/running-version.ts'
+import { buildUpgradeAdvice, type UpgradeAdvice } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 
 /** A file that a running program produced, such as nginx.conf or the output of `iptables-save`. */
-export interface Dump {
+export interface DumpFile {
   readonly text: string
   readonly fileName: string
 }
@@ -59,7 +59,7 @@ export interface Comparison {
   /** Notes on which configuration and version were used, and on what was assumed or skipped. */
   readonly read: readonly string[]
   /** The behaviour changes since the running version that affect this input. */
-  readonly changes: readonly Advice[]
+  readonly changes: readonly UpgradeAdvice[]
 }
 
 /** The result for a sample on which both sides agree. */
@@ -67,10 +67,12 @@ export const sameResult: SampleResult = { verdict: 'same' }
 
 /**
  * Returns the fields that attribute a difference to `changes`, or no fields if the list is empty. Each is a documented
- * change in behaviour since the running version, which `adviceOf` turns into a description and a fix.
+ * change in behaviour since the running version, which `buildUpgradeAdvice` turns into a description and a fix.
  */
-export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
-  const advice = changes.map((change) => adviceOf(change))
+export function attributeToVersionChanges(
+  changes: readonly VersionChange[],
+): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
+  const advice = changes.map((change) => buildUpgradeAdvice(change))
   if (advice.length === 0) return {}
   return {
     known: advice.map(({ change }) => change).join('; '),
@@ -80,7 +82,7 @@ export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, '
 }
 
 /** The advice for an unintended difference that has no more specific fix. */
-const usualFixes = {
+const defaultFixes = {
   queries: 'check that the server has loaded this Corefile, and sees the same objects',
   packets: "save the rules again, and pass the node's configuration with --config",
   requests: "check that nginx.conf is current and from the usual template, and pass the controller's flags",
@@ -90,7 +92,7 @@ const usualFixes = {
  * Counts the results and groups them by cause, the most frequent first. A sample that differs for several causes has
  * one result for each, all with the same `question`. It is counted once, but appears in each group.
  */
-export function comparisonOf(
+export function buildComparison(
   unit: Comparison['unit'],
   results: readonly SampleResult[],
   {
@@ -116,12 +118,14 @@ export function comparisonOf(
       notCompared: notCompared.length,
     },
     different: groupByCause(different).map((group) =>
-      group.intended || group.fix ? group : { ...group, fix: usualFixes[unit] },
+      group.intended || group.fix ? group : { ...group, fix: defaultFixes[unit] },
     ),
     notCompared: groupByCause(notCompared),
     limits,
     read,
-    changes: [...changes].flatMap(([change, objects]) => (isRelevant(change) ? adviceOf(change, objects) : [])),
+    changes: [...changes].flatMap(([change, objects]) =>
+      isRelevant(change) ? buildUpgradeAdvice(change, objects) : [],
+    ),
   }
 }
 
@@ -138,9 +142,9 @@ function groupByCause(disagreements: readonly Disagreement[]): readonly CauseGro
  * Returns the Services, as `Service namespace/name`, whose cluster IP or endpoints the input lacks. Kubewire infers
  * such values and records that as a `CLI_ASSUMED_*` problem. They need not match those of the running program.
  */
-export function assumedServices({ problems }: Input): ReadonlySet<string> {
+export function findServicesWithAssumedData({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code.startsWith('CLI_ASSUMED_')).map(({ object }) => printRef(object)))
 }
 
-/** The reason for not comparing a Service that `assumedServices` returns. */
-export const assumedCause = 'the input lacks the cluster IP or the EndpointSlices of the Service'
+/** The reason for not comparing a Service that `findServicesWithAssumedData` returns. */
+export const assumedDataCause = 'the input lacks the cluster IP or the EndpointSlices of the Service'

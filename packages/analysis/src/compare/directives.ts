@@ -5,16 +5,16 @@
 import { groupBy } from '@kubewire/kube-model'
 import type { SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 
 /** The contents of nested blocks, outermost first: for example `http`, `server`, `location`. */
-export type Levels = readonly (readonly SourceNode[])[]
+export type BlockLevels = readonly (readonly SourceNode[])[]
 
 /**
  * Directive values by name. Directives that set a header include it in the name: `client_max_body_size`,
  * `proxy_set_header host`.
  */
-export type Directives = ReadonlyMap<string, string>
+export type DirectiveValues = ReadonlyMap<string, string>
 
 /** The names of the directives that are not compared. */
 const ignoredDirectives = [
@@ -33,7 +33,7 @@ const ignoredDirectives = [
  * Directives that are treated as absent, mostly because they restate a default. The Server header is compared through
  * `server_tokens` instead. Kubewire's HSTS header is skipped because ingress-nginx sets it in Lua.
  */
-const impliedDirectives = [
+const directivesTreatedAsAbsent = [
   /^(?:ssl_early_data|ssl_reject_handshake|server_name_in_redirect|proxy_intercept_errors|modsecurity|http2) off$/,
   /^(?:grpc_\w+_timeout 60s|http2_max_concurrent_streams 128|proxy_ssl_session_reuse on|default_type text\/html)$/,
   /^more_clear_headers Server$|^more_set_headers (?:Access-Control-Allow-Origin: (?:\*|\$http_origin)|.*\$hsts)$/,
@@ -46,28 +46,30 @@ const impliedDirectives = [
 ]
 
 // Returns the directives of one block that are compared. From its `if` blocks, only the `more_*` directives of the
-// headers-more module are kept, which set the CORS headers. `oncePer` caches the result for each block, because the
+// headers-more module are kept, which set the CORS headers. `memoizeByIdentity` caches the result for each block, because the
 // `http` block grows with the number of hosts.
-const comparedIn = oncePer((level: readonly SourceNode[]) =>
+const comparedDirectivesIn = memoizeByIdentity((level: readonly SourceNode[]) =>
   level
     .flatMap((node) => (node.name === 'if' ? node.children.filter(({ name }) => name.startsWith('more_')) : node))
     .filter(({ name }) => !ignoredDirectives.some((pattern) => pattern.test(name))),
 )
 
-const isImplied = oncePer((node: SourceNode) => impliedDirectives.some((pattern) => pattern.test(printNode(node))))
+const isTreatedAsAbsent = memoizeByIdentity((node: SourceNode) =>
+  directivesTreatedAsAbsent.some((pattern) => pattern.test(printNode(node))),
+)
 
 /**
  * Returns the normalized directives that apply in the innermost block. An inner block overrides outer directives of the
  * same name, except that headers-more directives and ModSecurity rules accumulate.
  */
-export function directivesAt(levels: Levels): Directives {
-  const comparedLevels = levels.map(comparedIn)
+export function normalizedDirectivesAt(levels: BlockLevels): DirectiveValues {
+  const comparedLevels = levels.map(comparedDirectivesIn)
   const entries = [...groupBy(comparedLevels.flat(), ({ name }) => name)]
     .flatMap(([name, all]) =>
       /^(?:more_|modsecurity_rules)/.test(name) ? all : effectiveDirectives(comparedLevels, name),
     )
-    .filter((node) => !isImplied(node))
-    .flatMap((node) => entriesOf(node, levels))
+    .filter((node) => !isTreatedAsAbsent(node))
+    .flatMap((node) => normalizeDirective(node, levels))
   // Join the values of a repeated directive. Some of Kubewire's variables have the prefix `kubewire_`, which is removed
   // so that the names are comparable.
   const directives = new Map<string, string>()
@@ -78,11 +80,11 @@ export function directivesAt(levels: Levels): Directives {
   return directives
 }
 
-/** One entry of `Directives`. */
-type Entry = readonly [name: string, value: string]
+/** One entry of `DirectiveValues`. */
+type DirectiveEntry = readonly [name: string, value: string]
 
 /** Converts a directive to name and value pairs that are comparable between the controllers. */
-function entriesOf(node: SourceNode, levels: Levels): readonly Entry[] {
+function normalizeDirective(node: SourceNode, levels: BlockLevels): readonly DirectiveEntry[] {
   const { name, args } = node
   const [first = '', ...rest] = args
   if (/^(?:\w+_set_header|add_header|error_page)$/.test(name))
@@ -90,7 +92,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly Entry[] {
   if (name.startsWith('more_set_')) return [[`${name} ${first.split(':')[0]?.toLowerCase()}`, args.join(' ')]]
   if (name === 'limit_req' || name === 'limit_conn') {
     const http = levels.slice(0, 1)
-    return [[name, [...rest, ...zoneOf(node, http)].join(' ')]]
+    return [[name, [...rest, ...describeLimitZone(node, http)].join(' ')]]
   }
   // The file names differ, so compare only whether the directive is present.
   if (name === 'ssl_dhparam' || name === 'ssl_session_ticket_key') return [[name, 'a file']]
@@ -101,7 +103,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly Entry[] {
   return [[name, printNode(node).slice(`${name} `.length)]]
 }
 
-function listenEntries({ name, args: [address = '', ...flags] }: SourceNode): readonly Entry[] {
+function listenEntries({ name, args: [address = '', ...flags] }: SourceNode): readonly DirectiveEntry[] {
   const socket = [address, ...['ssl', 'udp', 'quic', 'proxy_protocol'].filter((flag) => flags.includes(flag))].join(' ')
   // Older versions enable HTTP/2 with a `listen` flag, and newer ones with `http2 on`.
   return [[name, socket], ...(flags.includes('http2') ? [['http2', 'on'] as const] : [])]
@@ -111,7 +113,7 @@ function listenEntries({ name, args: [address = '', ...flags] }: SourceNode): re
  * Returns the rate, key and exempt clients of a `limit_req` or `limit_conn`. They replace the zone's generated name,
  * which differs between the controllers.
  */
-function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly string[] {
+function describeLimitZone({ name, args: [zone = ''] }: SourceNode, http: BlockLevels): readonly string[] {
   // `limit_req zone=NAME …` refers to `limit_req_zone KEY zone=NAME:SIZE rate=…`. `limit_conn` has the bare name.
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', _zoneAndSize, ...rate] =
@@ -147,14 +149,14 @@ export const notSet = 'not set'
  * and the entries of a map, are hidden unless they consist only of nginx variables.
  */
 export function differingDirectives(
-  running: Directives,
-  kubewireDirectives: Directives,
+  runningDirectives: DirectiveValues,
+  kubewireDirectives: DirectiveValues,
 ): readonly DirectiveDifference[] {
-  return [...new Set([...running.keys(), ...kubewireDirectives.keys()])].flatMap((name) => {
-    if (running.get(name) === kubewireDirectives.get(name)) return []
+  return [...new Set([...runningDirectives.keys(), ...kubewireDirectives.keys()])].flatMap((name) => {
+    if (runningDirectives.get(name) === kubewireDirectives.get(name)) return []
     return {
       name,
-      running: printValue(name, running.get(name)),
+      running: printValue(name, runningDirectives.get(name)),
       kubewire: printValue(name, kubewireDirectives.get(name)),
     }
   })

@@ -1,12 +1,12 @@
 // The checks of `ingress compare` that do not belong to one host: TCP and UDP ports, `map` and `geo` blocks, and the
 // settings that older ingress-nginx versions embed in Lua. `running` is the parsed nginx.conf of the running
-// ingress-nginx, and `ours` is the one that Kubewire generates from the same objects.
+// ingress-nginx, and `kubewireConfig` is the one that Kubewire generates from the same objects.
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
-import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
+import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../input/find-controller.ts'
-import { type DirectiveDifference, differingDirectives, directivesAt, printNode } from './directives.ts'
-import { luaValue } from './read-nginx-conf.ts'
+import { type DirectiveDifference, differingDirectives, normalizedDirectivesAt, printNode } from './directives.ts'
+import { luaFieldValue } from './read-nginx-conf.ts'
 
 type Config = readonly SourceNode[]
 
@@ -18,22 +18,22 @@ const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as 
  * for ingress-nginx 1.12 and later, which keeps them outside nginx.conf. Kubewire's values come from the second
  * argument, which holds the controller's ConfigMap settings and flags (`options`).
  */
-export function luaDifferences(
+export function luaSettingDifferences(
   running: Config,
   { translation, options }: InferredController,
 ): readonly DirectiveDifference[] {
   const { settings } = translation.value
   // Parsing nginx.conf has removed all whitespace from the Lua code, so the patterns below contain none.
-  const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
+  const code = effectiveDirectives([httpDirectives(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
   // The Lua names use underscores, such as `hsts_max_age` for the ConfigMap key `hsts-max-age`.
-  const compared = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
+  const settingValues = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
     name,
-    running: luaValue(code, name.replaceAll('-', '_')) ?? '',
+    running: luaFieldValue(code, name.replaceAll('-', '_')) ?? '',
     kubewire: String(settings[name]),
   }))
   return [
-    ...compared,
+    ...settingValues,
     { name: 'plugins', running: /plugins\.init\(\{(.*?)\}/.exec(code)?.[1] || 'none', kubewire: 'none' },
     {
       // ingress-nginx loads its Lua module `monitor` only if metrics are enabled.
@@ -48,8 +48,11 @@ export function luaDifferences(
  * Compares the `map` and `geo` blocks whose variable both configurations define. The maps of blocked user agents and
  * referers are compared even if only one configuration has them.
  */
-export function mapDifferences(running: Config, ours: Config): readonly DirectiveDifference[] {
-  return differingDirectives(comparableMaps(running, ours), comparableMaps(ours, running))
+export function mapDifferences(runningConfig: Config, kubewireConfig: Config): readonly DirectiveDifference[] {
+  return differingDirectives(
+    comparableMaps(runningConfig, kubewireConfig),
+    comparableMaps(kubewireConfig, runningConfig),
+  )
 }
 
 /** Returns the sorted entries of each block of `config` that is compared with `other`, keyed like `map $block_ua`. */
@@ -63,7 +66,7 @@ function comparableMaps(config: Config, other: Config): ReadonlyMap<string, stri
 }
 
 function mapsOf(config: Config): readonly SourceNode[] {
-  return ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
+  return ['map', 'geo'].flatMap((name) => effectiveDirectives([httpDirectives(config)], name))
 }
 
 /** Returns the variable that a `map` or `geo` block defines. */
@@ -75,7 +78,11 @@ function definedVariable({ args }: SourceNode): string | undefined {
  * Returns a difference for each TCP or UDP port whose Service or directives differ. Kubewire's additional listeners for
  * SSL passthrough and Gateways are ignored, unless the running configuration has the same port.
  */
-export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
+export function streamDifferences(
+  runningConfig: Config,
+  kubewireConfig: Config,
+  { stream }: Model,
+): readonly DirectiveDifference[] {
   // Maps a label such as `TCP port 5432` to Kubewire's backend. That is named as in ingress-nginx, such as
   // `tcp-shop-db-5432`, so that the two are comparable.
   const backends = new Map(
@@ -84,18 +91,20 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
       `${protocol.toLowerCase()}-${service.namespace}-${service.name}-${servicePort}`,
     ]),
   )
-  const runningPorts = streamPorts(running, new Map())
+  const runningPorts = describeStreamPorts(runningConfig, new Map())
   // `backends` has only the ports of the tcp-services and udp-services ConfigMaps. Any other port of Kubewire is one of
   // its additional listeners.
-  const ourPorts = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || runningPorts.has(port))
-  return differingDirectives(runningPorts, new Map(ourPorts))
+  const kubewirePorts = [...describeStreamPorts(kubewireConfig, backends)].filter(
+    ([port]) => backends.has(port) || runningPorts.has(port),
+  )
+  return differingDirectives(runningPorts, new Map(kubewirePorts))
 }
 
 /**
  * Describes the backend and directives of each `stream` server, keyed by a label such as `TCP port 5432`. `backends`
  * maps such labels to backend names. For any other port, the name is read from the server block.
  */
-function streamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function describeStreamPorts(config: Config, backends: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const ports = new Map<string, string>()
   const streamLevel = effectiveDirectives([config], 'stream')[0]?.children ?? []
   for (const { children } of effectiveDirectives([streamLevel], 'server')) {
@@ -104,9 +113,9 @@ function streamPorts(config: Config, backends: ReadonlyMap<string, string>): Rea
     )
     if (listen === undefined || pass === undefined) continue
     const port = `${listen.args.includes('udp') ? 'UDP' : 'TCP'} port ${listen.args[0]?.split(':').at(-1)}`
-    const backend = backends.get(port) ?? luaValue(lua?.code, 'proxy_upstream_name') ?? pass.args[0]
+    const backend = backends.get(port) ?? luaFieldValue(lua?.code, 'proxy_upstream_name') ?? pass.args[0]
     // Ignore the session limits and `proxy_half_close`, which Kubewire adds to its stream servers.
-    const directives = [...directivesAt([children])].filter(
+    const directives = [...normalizedDirectivesAt([children])].filter(
       ([name]) => !['limit_conn', 'proxy_half_close'].includes(name),
     )
     ports.set(port, [backend, ...directives.map((entry) => entry.join(' ')).sort()].join(', '))

@@ -5,7 +5,7 @@
 
 import { escapeLine, groupBy } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
-import { printAdvice } from '../versions/running-version.ts'
+import { printUpgradeAdvice } from '../versions/running-version.ts'
 import type { CauseGroup, ComparedSample, Comparison } from './comparison.ts'
 
 /**
@@ -17,8 +17,9 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
   if (format === 'json') return printJson(result)
   const { counts, unit, limits, read: inputNotes, changes } = result
   const total = counts.same + counts.different + counts.notCompared
-  const head = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared`
-  const [printGroup, printList] = format === 'text' ? [groupText, listText] : [groupMarkdown, markdownList]
+  const totalsLine = `${total} ${unit}: ${counts.same} same, ${counts.different} different, ${counts.notCompared} not compared`
+  const [printGroup, printList] =
+    format === 'text' ? [printGroupAsText, printListAsText] : [printGroupAsMarkdown, markdownList]
   const printCause = (heading: string, group: CauseGroup): string => {
     const examples = firstPerSubject(group.witnesses)
     const title = `${heading}: ${group.cause} (${examples.length} affected)`
@@ -27,11 +28,17 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
   // `changes` are the behaviour changes since the running version. One with a `setting` can be undone by that ConfigMap
   // key or flag.
   return [
-    printList(head, inputNotes).trimStart(),
-    printList("Settings that keep today's behaviour:", changes.filter(({ setting }) => setting).map(printAdvice)),
+    printList(totalsLine, inputNotes).trimStart(),
+    printList(
+      "Settings that keep today's behaviour:",
+      changes.filter(({ setting }) => setting).map(printUpgradeAdvice),
+    ),
     ...result.different.map((group) => printCause('Different', group)),
     ...result.notCompared.map((group) => printCause('Not compared', group)),
-    printList('Other changes since the running version:', changes.filter(({ setting }) => !setting).map(printAdvice)),
+    printList(
+      'Other changes since the running version:',
+      changes.filter(({ setting }) => !setting).map(printUpgradeAdvice),
+    ),
     printList('This comparison cannot show:', limits),
   ].join('')
 }
@@ -56,7 +63,7 @@ function mergeEqualResults(samples: readonly ComparedSample[]): readonly Compare
   return merged
 }
 
-function listText(title: string, lines: readonly string[]): string {
+function printListAsText(title: string, lines: readonly string[]): string {
   return lines.length === 0 ? '' : `\n${escapeLine(title)}\n${lines.map((line) => `  ${escapeLine(line)}\n`).join('')}`
 }
 
@@ -64,16 +71,20 @@ function remarksOn({ known, fix }: CauseGroup): readonly string[] {
   return [...(known ? [`known difference between versions: ${known}`] : []), ...(fix ? [`fix: ${fix}`] : [])]
 }
 
-function groupText(title: string, group: CauseGroup): string {
+function printGroupAsText(title: string, group: CauseGroup): string {
   const lines = group.witnesses.flatMap(({ question, running, kubewire }) => [
     question,
     `  running:  ${running}`,
     `  kubewire: ${kubewire}`,
   ])
-  return listText(title, [...(group.intended ? [`intended: ${group.intended}`] : []), ...remarksOn(group), ...lines])
+  return printListAsText(title, [
+    ...(group.intended ? [`intended: ${group.intended}`] : []),
+    ...remarksOn(group),
+    ...lines,
+  ])
 }
 
-function groupMarkdown(title: string, group: CauseGroup): string {
+function printGroupAsMarkdown(title: string, group: CauseGroup): string {
   const rows = group.witnesses.map(
     ({ question, running, kubewire }) => `${markdownRow([question, running, kubewire])}\n`,
   )

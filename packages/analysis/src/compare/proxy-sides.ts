@@ -12,7 +12,7 @@ import {
   simulatePacket,
   type TraceableTable,
 } from '@kubewire/iptables-gen'
-import { soleDestination } from '@kubewire/iptables-gen/internal'
+import { exactDestinationOf } from '@kubewire/iptables-gen/internal'
 import type { Cidr } from '@kubewire/kube-model'
 import { distributionOf, type OutcomeDistribution } from './packet-outcomes.ts'
 
@@ -28,7 +28,7 @@ export interface PacketResult {
   /** The ranges that the packet's source was checked against: load balancer source ranges and the Pod network. */
   readonly sourceRanges: readonly SourceRange[]
   /** A rule or condition that the packet reached and the simulator does not understand. */
-  readonly unknown: string | undefined
+  readonly unsupportedRule: string | undefined
 }
 
 /** A destination that has a Service rule. `address` is undefined for a node port. */
@@ -39,11 +39,11 @@ export interface RuleDestination {
 }
 
 /**
- * One of the two rulesets of `proxy compare`. `targets` lists its destinations. `simulate` follows a packet through it
+ * One of the two rulesets of `proxy compare`. `listDestinations` lists its destinations. `simulate` follows a packet through it
  * on a node whose own addresses and other state are in `machine`.
  */
-export interface ProxySide {
-  readonly targets: () => readonly RuleDestination[]
+export interface ComparedRuleset {
+  readonly listDestinations: () => readonly RuleDestination[]
   readonly simulate: (packet: Packet, machine: Machine) => PacketResult
 }
 
@@ -51,19 +51,19 @@ export interface ProxySide {
  * Wraps an iptables ruleset. Only kube-proxy's chains are simulated, because the rules of a CNI plugin or firewall stay
  * in place when the proxy is replaced.
  */
-export function iptablesSide(fullRuleset: Ruleset): ProxySide {
+export function wrapIptablesRuleset(fullRuleset: Ruleset): ComparedRuleset {
   const ruleset = onlyProxyChains(fullRuleset)
   const natRules = (chain: string): readonly Rule[] => ruleset.tables.nat?.get(chain)?.rules ?? []
   return {
-    targets: () =>
+    listDestinations: () =>
       [chainNames.services, chainNames.nodePorts].flatMap(natRules).flatMap((rule) => {
-        const { address, port } = soleDestination(rule)
+        const { address, port } = exactDestinationOf(rule)
         const protocol = rule.matches.find((match) => match.kind === 'protocol')?.protocol
         return port === undefined || protocol === undefined ? [] : { protocol, address, port }
       }),
     simulate(packet, machine) {
       const { outcomes } = simulatePacket(ruleset, packet, machine)
-      const visitedChains = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpOf(rule))))]
+      const visitedChains = [...new Set(outcomes.flatMap(({ steps }) => steps.map(({ rule }) => jumpTargetOf(rule))))]
       // Returns the match conditions of all rules in the visited chains whose name has this prefix.
       const matchesIn = (prefix: RegExp): Rule['matches'] =>
         visitedChains.flatMap((chain) => (prefix.test(chain) ? natRules(chain).flatMap(({ matches }) => matches) : []))
@@ -78,7 +78,7 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
           match.kind === 'source' ? match.cidr : [],
         ),
         // The simulator records an assumption for each condition that it cannot evaluate.
-        unknown: outcomes.flatMap(({ assumptions }) => assumptions)[0],
+        unsupportedRule: outcomes.flatMap(({ assumptions }) => assumptions)[0],
       }
     },
   }
@@ -87,7 +87,8 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
 /** Reduces the built-in chains to their jumps into kube-proxy's chains, which makes all other chains unreachable. */
 function onlyProxyChains({ family, tables }: Ruleset): Ruleset {
   // `isProxyChain` excludes KUBE-FIREWALL, because kube-proxy shares that chain with the kubelet.
-  const jumpsToProxyChain = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
+  const jumpsToProxyChain = (rule: Rule): boolean =>
+    isProxyChain(jumpTargetOf(rule)) || jumpTargetOf(rule) === chainNames.firewall
   const reducedTables = Object.entries(tables).map(([table, chains = new Map()]) => {
     // Only built-in chains have a policy. It becomes ACCEPT, so that a firewall's DROP policy has no effect either.
     const reducedChains = [...chains.values()].map((chain) =>
@@ -99,16 +100,16 @@ function onlyProxyChains({ family, tables }: Ruleset): Ruleset {
 }
 
 /** Returns the chain that a rule jumps to, or `''` if it does not jump. */
-function jumpOf(rule: Rule | undefined): string {
+function jumpTargetOf(rule: Rule | undefined): string {
   return rule?.target?.kind === 'jump' ? rule.target.chain : ''
 }
 
 /** Wraps the nftables table `kube-proxy`. */
-export function nftablesSide(table: TraceableTable): ProxySide {
+export function wrapNftablesTable(table: TraceableTable): ComparedRuleset {
   const keysOf = (map: string): readonly (readonly string[])[] =>
     table.maps.get(map)?.elements.map(({ key }) => key.split(' . ')) ?? []
   return {
-    targets: () =>
+    listDestinations: () =>
       // A key is `ADDRESS . PROTOCOL . PORT`, or `PROTOCOL . PORT` for a node port.
       [...keysOf('service-ips'), ...keysOf('service-nodeports')].map((key) => ({
         address: key.at(-3),
@@ -124,9 +125,9 @@ export function nftablesSide(table: TraceableTable): ProxySide {
       return {
         outcomes: distributionOf(outcomes),
         affinitySeconds: table.sets.get(affinitySet ?? '')?.timeoutSeconds ?? 0,
-        sourceRanges: rules.flatMap(sourceRangesOf),
+        sourceRanges: rules.flatMap(sourceRangesOfRule),
         // The parser marks a rule that it does not understand as `unread`.
-        unknown: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],
+        unsupportedRule: rules.flatMap((rule) => (rule.action.kind === 'unread' && 'text' in rule ? rule.text : []))[0],
       }
     },
   }
@@ -135,8 +136,8 @@ export function nftablesSide(table: TraceableTable): ProxySide {
 type NftRule = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]
 type NftCondition = NftRule['when'][number]
 
-function sourceRangesOf({ when: conditions, action }: NftRule): readonly SourceRange[] {
-  const ranges = conditions.flatMap(rangesOf)
+function sourceRangesOfRule({ when: conditions, action }: NftRule): readonly SourceRange[] {
+  const ranges = conditions.flatMap(sourceRangesOfCondition)
   if (action.kind === 'verdict' && action.verdict.kind === 'drop') return ranges
   // In a rule that does not drop, a single source address is an endpoint whose connections to itself are masqueraded
   // (hairpin), and not a source range.
@@ -144,8 +145,8 @@ function sourceRangesOf({ when: conditions, action }: NftRule): readonly SourceR
 }
 
 /** Returns the ranges against which a condition tests the source address. */
-function rangesOf(condition: NftCondition): readonly SourceRange[] {
-  if (condition.kind === 'not') return rangesOf(condition.condition)
+function sourceRangesOfCondition(condition: NftCondition): readonly SourceRange[] {
+  if (condition.kind === 'not') return sourceRangesOfCondition(condition.condition)
   if (condition.kind === 'source-not-among') return condition.cidrs
   if (condition.kind === 'in-ranges') return condition.field === 'saddr' ? condition.ranges : []
   return condition.kind === 'address' && condition.field === 'saddr' ? [condition.cidr] : []

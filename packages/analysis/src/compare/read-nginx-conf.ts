@@ -5,26 +5,26 @@
 
 import { printProblem } from '@kubewire/kube-model'
 import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
-import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
-import { pathSample, type Sample } from '../diff/samples/sample-requests.ts'
+import { effectiveDirectives, httpDirectives } from '@kubewire/nginx-gen/internal'
+import { ingressPathSample, type RuleSample } from '../diff/samples/sample-requests.ts'
 import { InputError } from '../errors.ts'
-import type { Dump } from './comparison.ts'
+import type { DumpFile } from './comparison.ts'
 
 /**
  * Parses the file. Directives that call ingress-nginx's Lua files become Lua blocks, which the simulator passes to
- * `upstreamLua`.
+ * `simulateIngressNginxLua`.
  *
  * @throws InputError if the file is truncated, or was not written by ingress-nginx
  */
-export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
+export function readNginxConf({ text, fileName }: DumpFile): readonly SourceNode[] {
   const { value: tree, problems } = parseConfig(text, fileName)
   const error = problems.find(({ severity }) => severity === 'error')
   if (error !== undefined)
     throw new InputError(`cut off, or no nginx.conf: ${printProblem({ ...error, fallback: '' })}`)
-  const nodes = sourceTree(tree).flatMap(withLuaBlocks)
-  const serverContents = serversOf(nodes).flatMap(({ children }) => children)
+  const nodes = sourceTree(tree).flatMap(withSimulatableLua)
+  const serverContents = httpServersOf(nodes).flatMap(({ children }) => children)
   const hasControllerLua = serverContents.some(({ children }) =>
-    children.some(({ code }) => code?.includes(rewriteCode)),
+    children.some(({ code }) => code?.includes(controllerRewriteCall)),
   )
   if (!hasControllerLua)
     throw new InputError(
@@ -34,25 +34,25 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
 }
 
 /** The Lua call that ingress-nginx puts in its locations. It identifies the file as ingress-nginx's. */
-const rewriteCode = 'lua_ingress.rewrite('
+const controllerRewriteCall = 'lua_ingress.rewrite('
 
 /** Recursively replaces ingress-nginx's Lua directives with equivalents that the simulator understands. */
-function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
+function withSimulatableLua(node: SourceNode): SourceNode | readonly SourceNode[] {
   const { name, args, children, code } = node
   if (code !== undefined) return convertInlineLua(node, code.replaceAll(/\s/g, ''))
   // Drop the placeholder `-` for the upstream name. It would hide the target of a snippet's own `proxy_pass`.
   if (name === 'set' && args.join(' ') === '$proxy_upstream_name -') return []
-  const runs = (file: string): boolean =>
+  const runsLuaFile = (file: string): boolean =>
     name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
-  if (runs('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${rewriteCode})` }
+  if (runsLuaFile('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${controllerRewriteCall})` }
   // The simulator treats `kubewire.ask()` as an auth subrequest.
-  if (runs('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
+  if (runsLuaFile('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
   // This script computes the target of `from-to-www-redirect`. The directive's arguments are the variable to set, the
-  // Lua file and the target host. `slashlessUri` below defines `$slashless_uri`.
-  if (runs('ngx_srv_redirect'))
+  // Lua file and the target host. `slashlessUriMap` below defines `$slashless_uri`.
+  if (runsLuaFile('ngx_srv_redirect'))
     return { ...node, name: 'set', args: [args[0] ?? '', `$scheme://${args[2]}:$server_port$slashless_uri`] }
-  if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.flatMap(withLuaBlocks) }
-  return { ...node, children: [...children.flatMap(withLuaBlocks), ...slashlessUri] }
+  if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.flatMap(withSimulatableLua) }
+  return { ...node, children: [...children.flatMap(withSimulatableLua), ...slashlessUriMap] }
 }
 
 /**
@@ -69,39 +69,39 @@ function convertInlineLua(node: SourceNode, code: string): SourceNode | readonly
 }
 
 /** Returns the value that whitespace-free Lua code assigns to a table field: `{ssl_redirect=true}` gives `"true"`. */
-export function luaValue(code: string | undefined, field: string): string | undefined {
+export function luaFieldValue(code: string | undefined, field: string): string | undefined {
   return new RegExp(`[{,.]${field}="?([^",}]*)`).exec(code ?? '')?.[1]
 }
 
 /** Infers the range of ingress-nginx versions that could have generated the file. `until` is exclusive. */
-export function versionsOf(nodes: readonly SourceNode[]): {
+export function inferVersionRange(nodes: readonly SourceNode[]): {
   readonly name: string
   readonly since: string
   readonly until?: string
 } {
-  const has = (predicate: (node: SourceNode) => boolean, level = nodes): boolean =>
-    level.some((node) => predicate(node) || has(predicate, node.children))
+  const hasDirective = (predicate: (node: SourceNode) => boolean, level = nodes): boolean =>
+    level.some((node) => predicate(node) || hasDirective(predicate, node.children))
   // Before 1.12, the settings were passed as a Lua table: `lua_ingress.rewrite({…})`.
-  if (!has(({ code = '' }) => code.includes(`${rewriteCode}{`)))
-    return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
+  if (!hasDirective(({ code = '' }) => code.includes(`${controllerRewriteCall}{`)))
+    return hasDirective(({ args }) => args[0] === 'X-Original-Forwarded-Host')
       ? { name: '1.13 or later', since: '1.13' }
       : { name: '1.12', since: '1.12', until: '1.13' }
   // The template lost its AJP support in 1.9, and has the `http2` directive since 1.10.
-  if (has(({ name }) => name === 'ajp_temp_path')) return { name: '1.8', since: '1.8', until: '1.9' }
-  const since = has(({ name }) => name === 'http2') ? '1.10' : '1.9'
+  if (hasDirective(({ name }) => name === 'ajp_temp_path')) return { name: '1.8', since: '1.8', until: '1.9' }
+  const since = hasDirective(({ name }) => name === 'http2') ? '1.10' : '1.9'
   return { name: `${since} to 1.11`, since, until: '1.12' }
 }
 
 /** Defines `$slashless_uri`, the request URI without a trailing slash, for the redirects that this file substitutes. */
-const slashlessUri = sourceTree(
+const slashlessUriMap = sourceTree(
   parseConfig('map $request_uri $slashless_uri { "~^(.*)/$" $1; default $request_uri; }', '').value,
 )
 
 /**
  * Reports whether a Lua block comes from ingress-nginx or ingress-ts itself, so that the simulator knows its effect.
  */
-export function isKnownScript({ code = '' }: SourceNode): boolean {
-  return code.includes(rewriteCode) || code.trim().startsWith('kubewire.')
+export function isControllerLua({ code = '' }: SourceNode): boolean {
+  return code.includes(controllerRewriteCall) || code.trim().startsWith('kubewire.')
 }
 
 /**
@@ -111,10 +111,10 @@ export function isKnownScript({ code = '' }: SourceNode): boolean {
  * The certificates and the redirect status are not in the running nginx.conf, so they come from `model`. Before 1.12
  * the redirect settings are arguments of the Lua call; later versions use nginx variables.
  */
-export function upstreamLua(model: Model, httpsPort: number): LuaPort {
+export function simulateIngressNginxLua(model: Model, httpsPort: number): LuaPort {
   return (code, state) => {
-    if (!code.includes(rewriteCode)) return undefined
-    const isOn = (name: string): boolean => (luaValue(code, name) ?? state.values.get(name)) === 'true'
+    if (!code.includes(controllerRewriteCall)) return undefined
+    const isOn = (name: string): boolean => (luaFieldValue(code, name) ?? state.values.get(name)) === 'true'
     const redirectMode = (): string => {
       if (isOn('force_no_ssl_redirect')) return 'off'
       if (isOn('force_ssl_redirect')) return 'force'
@@ -133,21 +133,21 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
 }
 
 /** Returns the `server` blocks inside the `http` block. */
-export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
-  return effectiveDirectives([httpLevel(nodes)], 'server')
+export function httpServersOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
+  return effectiveDirectives([httpDirectives(nodes)], 'server')
 }
 
 /**
  * Returns a sample (a host with paths to request) for every server name and location, so that hosts and paths missing
  * from Kubewire's configuration are compared too. Named, internal and status locations are skipped.
  */
-export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
-  return serversOf(nodes).flatMap(({ children }) => {
+export function samplesFromNginxConf(nodes: readonly SourceNode[]): readonly RuleSample[] {
+  return httpServersOf(nodes).flatMap(({ children }) => {
     const names = effectiveDirectives([children], 'server_name')
       .flatMap(({ args }) => args)
-      .filter(isHostName)
+      .filter(isRequestableHost)
     const locations = effectiveDirectives([children], 'location').filter(
-      (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
+      (location) => !location.args[0]?.startsWith('@') && !location.children.some(isInternalOrStatus),
     )
     const locationArgs = locations.length === 0 ? [['/']] : locations.map(({ args }) => args)
     return names.map(hostOf).flatMap((host) => locationArgs.map((args) => locationSample(host, args)))
@@ -161,18 +161,18 @@ function hostOf(serverName: string): string {
 }
 
 /** Returns the sample for a location with the arguments `[MODIFIER] PATH`. */
-function locationSample(host: string, args: readonly string[]): Sample {
+function locationSample(host: string, args: readonly string[]): RuleSample {
   const isRegex = args[0]?.startsWith('~') ?? false
   // A fixed value is enough, because `hasTls` only decides whether HTTP or HTTPS is sampled first.
   const hasTls = false
-  return pathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
+  return ingressPathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
 }
 
 /** Excludes `www._`, which `from-to-www-redirect` generates for a rule without a host, and which no client sends. */
-function isHostName(name: string): boolean {
+function isRequestableHost(name: string): boolean {
   return name !== 'www._'
 }
 
-function isNotForClients({ name }: SourceNode): boolean {
+function isInternalOrStatus({ name }: SourceNode): boolean {
   return name === 'internal' || name === 'stub_status'
 }

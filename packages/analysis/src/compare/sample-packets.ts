@@ -3,8 +3,8 @@
 
 import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
-import { frontEnds, outsideAddress } from '../diff/samples/front-ends.ts'
-import type { ProxySide, SourceRange } from './proxy-sides.ts'
+import { externalClientIp, servicePortAddresses } from '../diff/samples/front-ends.ts'
+import type { ComparedRuleset, SourceRange } from './proxy-sides.ts'
 
 /** The destination of a sample packet. */
 export interface PacketDestination {
@@ -20,23 +20,23 @@ export interface PacketSource extends Pick<Packet, 'entry' | 'source' | 'inInter
   readonly name: string
 }
 
-export const loopback: Ip = parseIp('127.0.0.1') as Ip
+export const ipv4Loopback: Ip = parseIp('127.0.0.1') as Ip
 
 /** Returns the addresses of every Service port, and any other destination that the saved rules (`running`) match. */
-export function destinationsOf(
+export function sampleDestinations(
   ports: readonly PortView[],
-  running: ProxySide | undefined,
+  running: ComparedRuleset | undefined,
   nodeIps: readonly Ip[],
   family: IpFamily,
 ): readonly PacketDestination[] {
   const fromRules: PacketDestination[] = []
-  for (const { protocol, address, port } of running?.targets() ?? []) {
+  for (const { protocol, address, port } of running?.listDestinations() ?? []) {
     // A rule for a node port matches no particular address, so one of the node's is used.
     const ip = address === undefined ? nodeIps[0] : parseIp(address)
     if (ip !== undefined) fromRules.push({ protocol, ip, port })
   }
   // In IPv4, kube-proxy can also serve node ports on 127.0.0.1.
-  const nodePortIps = family === 4 ? [...nodeIps, loopback] : nodeIps
+  const nodePortIps = family === 4 ? [...nodeIps, ipv4Loopback] : nodeIps
   const fromServices = ports.flatMap((view) => servicePortDestinations(view, nodePortIps))
   // Remove duplicates. The Services come last, so that the entry which names its Service wins.
   const unique = new Map<string, PacketDestination>()
@@ -50,9 +50,9 @@ export function destinationsOf(
  * have duplicates.
  */
 function servicePortDestinations(view: PortView, nodePortIps: readonly Ip[]): readonly PacketDestination[] {
-  // `frontEnds` uses the node's `name` only for a label, which is discarded here.
-  const withoutNodePort = frontEnds(view, { ip: undefined, name: '' })
-  const withNodePort = nodePortIps.flatMap((ip) => frontEnds(view, { ip, name: '' }))
+  // `servicePortAddresses` uses the node's `name` only for a label, which is discarded here.
+  const withoutNodePort = servicePortAddresses(view, { ip: undefined, name: '' })
+  const withNodePort = nodePortIps.flatMap((ip) => servicePortAddresses(view, { ip, name: '' }))
   const protocol = view.facts.protocol.toLowerCase()
   const service = printRef(view.facts.service)
   return [...withoutNodePort, ...withNodePort].map(({ ip, port }) => ({ protocol, ip, port, service }))
@@ -62,7 +62,7 @@ function servicePortDestinations(view: PortView, nodePortIps: readonly Ip[]): re
  * Returns the standard packet sources: a Pod on the node, the node if its IP is known, and an external client.
  * `detector` is how kube-proxy recognizes traffic from Pods (`--detect-local-mode`).
  */
-export function clientsOf(
+export function sampleClients(
   node: Node,
   { family, detector }: ProxyOptions,
   nodeIp: Ip | undefined,
@@ -70,13 +70,13 @@ export function clientsOf(
   const nodePodCidr = node.spec?.podCIDRs?.map((text) => parseCidr(text)).find((cidr) => cidr?.family === family)
   const podNetwork = nodePodCidr ?? (detector?.kind === 'cidr' ? detector.cidr : undefined)
   // Without a known Pod network, use an arbitrary address that differs from the external client's.
-  const pod = podNetwork?.address ?? ipOf(family, outsideAddress(family).value - 1n)
+  const podIp = podNetwork?.address ?? ipOf(family, externalClientIp(family).value - 1n)
   // If kube-proxy recognizes Pod traffic by an interface prefix such as `cali+`, use a name that matches it.
   const inInterface = detector?.kind === 'interface' ? detector.name.replace(/\+$/, '0') : 'pod0'
   return [
-    { name: 'a Pod', entry: 'arriving', source: pod, inInterface },
+    { name: 'a Pod', entry: 'arriving', source: podIp, inInterface },
     ...(nodeIp === undefined ? [] : [{ name: 'the node', entry: 'local', source: nodeIp } as const]),
-    externalClient(outsideAddress(family), 'outside'),
+    externalClient(externalClientIp(family), 'outside'),
   ]
 }
 

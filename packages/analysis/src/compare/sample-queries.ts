@@ -47,7 +47,7 @@ export function dnsSampleQueries(
   )
   const domains = [
     ...zones.map(({ zone }) => `svc.${zone}`),
-    ...externalZones.flatMap(({ text }) => nameIn(text) ?? []),
+    ...externalZones.flatMap(({ text }) => domainNameIn(text) ?? []),
   ]
   const all = [
     ...zones.flatMap(zoneQueries),
@@ -100,11 +100,11 @@ function directiveQueries(
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
   return tokens.flatMap((token) => {
     const isRegex = /[\\^$(*]/.test(token)
-    const example = isRegex ? nameMatching(token) : token
+    const example = isRegex ? exampleNameMatching(token) : token
     // Also query a subdomain, to test whether the rule matches by suffix.
     return tokenQueries(example, types).flatMap((one) => [
       one,
-      { ...one, name: `${absentLabel}.${one.name}`, isConfiguredName: false },
+      { ...one, name: `${nonexistentLabel}.${one.name}`, isConfiguredName: false },
     ])
   })
 }
@@ -115,7 +115,7 @@ function hostsQueries(fileText: string, block: readonly Directive[], types: read
   const inlineTokens = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
   return [...fileTokens, ...inlineTokens.map(({ text }) => text)].flatMap((token) => {
     const name = reverseNameOf(token)
-    // The final dot lets `nameIn` accept a name with a single label.
+    // The final dot lets `domainNameIn` accept a name with a single label.
     return name ? { name, type: rrType.PTR, isClusterRecord: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
   })
 }
@@ -124,12 +124,12 @@ function hostsQueries(fileText: string, block: readonly Directive[], types: read
  * Returns a name that matches a regular expression of the Corefile, which uses Go's syntax. Named groups are converted
  * to JavaScript's syntax, and `.*` and `[…]*` are made to match at least once so that the name has no empty label.
  */
-function nameMatching(goRegex: string): string {
+function exampleNameMatching(goRegex: string): string {
   return regexExample(goRegex.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
 }
 
 function tokenQueries(token: string, types: readonly number[]): readonly SampleQuery[] {
-  const name = nameIn(token)
+  const name = domainNameIn(token)
   const isConfiguredName = !name?.endsWith('.arpa.')
   return name === undefined ? [] : types.map((type) => ({ name, type, isClusterRecord: false, isConfiguredName }))
 }
@@ -138,10 +138,10 @@ function tokenQueries(token: string, types: readonly number[]): readonly SampleQ
  * Returns the fully qualified domain name in a Corefile token, if it has one. For example, `dns://Example.org:53`
  * gives `example.org.`. The token must contain a dot or a colon, which distinguishes names from keywords.
  */
-function nameIn(token: string): string | undefined {
+function domainNameIn(token: string): string | undefined {
   const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(token)?.[1]
-  // Leave room for `absentLabel` as a prefix within the length limit of a DNS name.
-  return name === undefined || name.length + absentLabel.length > 250 ? undefined : `${name.toLowerCase()}.`
+  // Leave room for `nonexistentLabel` as a prefix within the length limit of a DNS name.
+  return name === undefined || name.length + nonexistentLabel.length > 250 ? undefined : `${name.toLowerCase()}.`
 }
 
 /** Returns the PTR name of an IP address, such as `1.0.0.10.in-addr.arpa.`, or `undefined` for any other text. */
@@ -151,16 +151,16 @@ function reverseNameOf(address: string): string | undefined {
 }
 
 function zoneQueries({ zone, records }: ListedZone): readonly SampleQuery[] {
-  const ofZone = [
+  const fixedQueries = [
     { name: zone, type: rrType.SOA, isClusterRecord: true },
     { name: `dns-version.${zone}`, type: rrType.TXT, isClusterRecord: false },
-    { name: `${absentLabel}.${absentLabel}.svc.${zone}`, type: rrType.A, isClusterRecord: false },
+    { name: `${nonexistentLabel}.${nonexistentLabel}.svc.${zone}`, type: rrType.A, isClusterRecord: false },
   ]
-  return [...ofZone, ...records.flatMap((record) => recordQueries(record, zone))]
+  return [...fixedQueries, ...records.flatMap((record) => recordQueries(record, zone))]
 }
 
 /** A label that no real name is expected to contain. */
-const absentLabel = 'kubewire-absent'
+const nonexistentLabel = 'kubewire-absent'
 
 /**
  * Returns the query for a Service's record, and queries for related names and types, most of which should have no
@@ -174,27 +174,27 @@ function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly 
     .reverse()
   if (kind !== 'svc' || namespace === undefined || serviceName === undefined) return []
   const service = printRef({ kind: 'Service', namespace, name: serviceName })
-  const relatedQuery = (other: string, otherType: number): SampleQuery => ({
-    name: other,
-    type: otherType,
+  const relatedQuery = (relatedName: string, relatedType: number): SampleQuery => ({
+    name: relatedName,
+    type: relatedType,
     service,
     isClusterRecord: false,
   })
   const reverseName = 'address' in data ? reverseNameOf(data.address) : undefined
-  const inNamespace = `${namespace}.svc.${zone}`
+  const namespaceDomain = `${namespace}.svc.${zone}`
   const isServiceAddress = reverseName !== undefined && extraLabels.length === 0
   const otherFamilyType = type === rrType.A ? rrType.AAAA : rrType.A
   return [
     { name, type, service, isClusterRecord: true },
     ...(reverseName === undefined ? [] : [relatedQuery(reverseName, rrType.PTR)]),
     ...(isServiceAddress
-      ? [relatedQuery(name, otherFamilyType), relatedQuery(`_${absentLabel}._tcp.${name}`, rrType.SRV)]
+      ? [relatedQuery(name, otherFamilyType), relatedQuery(`_${nonexistentLabel}._tcp.${name}`, rrType.SRV)]
       : []),
     // The namespace's own name, in upper case because DNS names are case-insensitive.
-    relatedQuery(inNamespace.toUpperCase(), rrType.A),
-    relatedQuery(`${absentLabel}.${inNamespace}`, rrType.A),
+    relatedQuery(namespaceDomain.toUpperCase(), rrType.A),
+    relatedQuery(`${nonexistentLabel}.${namespaceDomain}`, rrType.A),
     // An external name after a Pod's resolver has appended a search domain.
-    relatedQuery(`${absentLabel}.example.org.${inNamespace}`, rrType.A),
+    relatedQuery(`${nonexistentLabel}.example.org.${namespaceDomain}`, rrType.A),
     relatedQuery(`192-0-2-1.${namespace}.pod.${zone}`, rrType.A),
   ]
 }

@@ -7,13 +7,13 @@ import {
   deployment,
   gateway,
   ingress,
+  manifestText,
   object,
   peer,
   policy,
   route,
+  routeRuleTo,
   service,
-  textOf,
-  to,
 } from '../testing/objects.ts'
 import { diffProxy } from './diff.ts'
 import { diff } from './diff-all.ts'
@@ -31,7 +31,7 @@ const site = (annotations, more) => [ingress('x', ['/ Prefix web'], annotations,
 describe('sections', () => {
   const only = (name) => [policy('p', 'web', { ingress: name && [{ from: [peer(name)] }] })]
   const sso = { 'auth-url': 'http://sso.test/' }
-  const routed = [gateway('edge', { gatewayClassName: 'kubewire' }), route('x', [to('web')])]
+  const routed = [gateway('edge', { gatewayClassName: 'kubewire' }), route('x', [routeRuleTo('web')])]
   const balancer = (spec) => service('web', { type: 'LoadBalancer', ...spec })
 
   it('are empty for equal inputs', () => {
@@ -137,20 +137,20 @@ describe('what cannot be compared', () => {
 
   const discovered = (root, text, name = 'x.yaml') =>
     readManifests([
-      { name: 'a.yaml', text: textOf(base) },
+      { name: 'a.yaml', text: manifestText(base) },
       { name: `${root}/${name}`, id: name, text, isDiscovered: true },
     ])
 
   it.each([
     [
       'a route with a variable',
-      (n) => textOf([route('x', [to('web')], { hostnames: [host], parentRefs: [{ name: `g${n}` }] })]),
+      (n) => manifestText([route('x', [routeRuleTo('web')], { hostnames: [host], parentRefs: [{ name: `g${n}` }] })]),
       'x.yaml',
       true,
     ],
     [
       'a variable in lower case',
-      (n) => textOf([route('x', [to(`w${n}`)], { hostnames: [host.toLowerCase()] })]),
+      (n) => manifestText([route('x', [routeRuleTo(`w${n}`)], { hostnames: [host.toLowerCase()] })]),
       'x.yaml',
       true,
     ],
@@ -172,7 +172,7 @@ describe('what cannot be compared', () => {
   })
 
   it('a route with a variable in lower case is a template, not an error', () => {
-    const input = discovered('a', textOf([route('x', [to('web')], { hostnames: [host.toLowerCase()] })]))
+    const input = discovered('a', manifestText([route('x', [routeRuleTo('web')], { hostnames: [host.toLowerCase()] })]))
     expect(input.skipped).toMatchObject([{ reason: 'template' }])
     expect(diff(input, input).problems).toEqual([])
   })
@@ -208,7 +208,7 @@ describe('overlays', () => {
     readManifests(
       Object.entries(overlays).map(([name, objects]) => ({
         name: `${root}/${name}/all.yaml`,
-        text: textOf([deployment('web'), ...objects]),
+        text: manifestText([deployment('web'), ...objects]),
       })),
     )
   const changed = (before, after) => diff(repository('old', before), repository('new', after))

@@ -6,30 +6,30 @@
 // value, or one sample request with its result. `diffEffects` lists the effects that differ between the sides.
 //
 // Some changes, such as an application's own settings, cannot be simulated. The helpers that find them return two
-// lists: `differing` for those that may affect access, and `harmless` for the rest. The report mentions both under
-// `notCompared`, but only `differing` sets `hasUncomparedChanges`.
+// lists: `mayAffectAccess` for those that may affect access, and `harmless` for the rest. The report mentions both under
+// `notCompared`, but only `mayAffectAccess` sets `hasUncomparedChanges`.
 
 import type { Corefile } from '../input/cluster-dns.ts'
-import { listNames } from '../input/describe-skipped.ts'
+import { printCountAndNames } from '../input/describe-skipped.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { brokenConnectionEntries } from './access/broken-connections.ts'
-import { connectionEntries } from './access/connections.ts'
-import { type AccessEntry, inSection } from './access/entry.ts'
-import { portEntries } from './access/ports.ts'
-import { compareRequests, requestEntries } from './access/requests.ts'
-import { diffDns, diffProxy, ingressResult, policiesNotCompared } from './diff.ts'
-import { environmentPairs } from './environment-pairs.ts'
-import { completeSides } from './evaluate/sides.ts'
-import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
+import { networkPolicyEntries } from './access/connections.ts'
+import { type AccessEntry, changesInSection } from './access/entry.ts'
+import { externalPortEntries } from './access/ports.ts'
+import { compareRequests, requestAccessEntries } from './access/requests.ts'
+import { buildIngressDiff, diffDns, diffProxy, policiesNotCompared } from './diff.ts'
+import { buildEnvironmentPairs } from './environment-pairs.ts'
+import { prepareDiffSides } from './evaluate/sides.ts'
+import { podDnsSettingEffects, policyEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
-import { type NetworkDiff, sectionNames } from './report/network-diff.ts'
+import { diffSectionNames, type NetworkDiff } from './report/network-diff.ts'
 import { unrenderedOnlyIn } from './samples/workloads.ts'
-import { applicationChanges } from './uncompared/application-settings.ts'
+import { applicationSettingChanges } from './uncompared/application-settings.ts'
 import { titledListLines } from './uncompared/changed-values.ts'
-import { uncomparedOf } from './uncompared/uncompared.ts'
+import { cachedUncomparedChanges } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
 /**
@@ -49,16 +49,18 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const { uncertainties, ...mainResult } = compare(inputs, options)
+  const { uncertainties, ...mainResult } = compareInputPair(inputs, options)
   // If several directories, such as overlays, define one object, the first comparison sees only the last definition. So
   // each such directory (an environment) that changed is compared separately, and the changes that were not yet
-  // reported are added. `uncovered` lists the changed objects that get no such comparison.
-  const { pairs, uncovered: uncoveredObjects } = environmentPairs(inputs)
+  // reported are added. `uncoveredObjects` lists the changed objects that get no such comparison.
+  const { pairs, uncoveredObjects } = buildEnvironmentPairs(inputs)
   const environments = pairs.map(({ directory, inputs: environmentInputs }) => ({
     directory,
-    result: compare(environmentInputs, options),
+    result: compareInputPair(environmentInputs, options),
   }))
-  const sections = sectionNames.map((section) => [section, mergedSection(section, mainResult, environments)] as const)
+  const sections = diffSectionNames.map(
+    (section) => [section, mergedSection(section, mainResult, environments)] as const,
+  )
   // The changed Helm values, such as `image.tag`, that the report suggests declaring harmless in kubewire.yaml.
   const suggestedValues = [mainResult, ...environments.map(({ result }) => result)].flatMap(
     (one) => one.uncomparedValues ?? [],
@@ -66,7 +68,12 @@ export function diff(
   const uncoveredLines = titledListLines('objects with several definitions that differ', uncoveredObjects)
   const environmentUncertainties = environments.flatMap(({ result }) => result.uncertainties)
   const uncomparedChanges = [
-    ...new Set([...uncoveredLines, ...uncertainties, ...uncomparedOf(inputs).differing, ...environmentUncertainties]),
+    ...new Set([
+      ...uncoveredLines,
+      ...uncertainties,
+      ...cachedUncomparedChanges(inputs).mayAffectAccess,
+      ...environmentUncertainties,
+    ]),
   ]
   const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
@@ -82,7 +89,7 @@ export function diff(
 
 /** Returns one section of the main result, followed by the changes that only an environment has, with its directory. */
 function mergedSection(
-  section: (typeof sectionNames)[number],
+  section: (typeof diffSectionNames)[number],
   mainResult: NetworkDiff,
   environments: readonly { readonly directory: string; readonly result: NetworkDiff }[],
 ): readonly EffectChange[] {
@@ -96,24 +103,24 @@ function mergedSection(
 }
 
 /** Compares one pair of inputs. `uncertainties` lists the changes that may affect access but could not be evaluated. */
-function compare(
+function compareInputPair(
   inputs: readonly [Input, Input],
   options: NonNullable<Parameters<typeof diff>[2]>,
 ): NetworkDiff & { readonly uncertainties: readonly string[] } {
   const [before, after] = inputs
-  // `completeSides` adds placeholders for referenced Services and Secrets that the manifests lack.
-  const sides = completeSides(inputs, options.ingress ?? {})
+  // `prepareDiffSides` adds placeholders for referenced Services and Secrets that the manifests lack.
+  const sides = prepareDiffSides(inputs, options.ingress ?? {})
   // Send sample requests through every Ingress class and Gateway, and not only through the main ingress controller.
-  const requests = compareRequests(sides, { hasAllControllers: true })
+  const requests = compareRequests(sides, { includesAllControllers: true })
   const componentResults = [
-    ingressResult(sides, requests.findings, options.ingress ?? {}),
+    buildIngressDiff(sides, requests.findings, options.ingress ?? {}),
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
   ]
   // The parts of the new input that could not be rendered, such as remote charts, and that the old input lacks.
   const newUnrendered = unrenderedOnlyIn(after, before)
-  const externalEntries = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
-  const connections = connectionEntries(inputs)
+  const externalEntries = [...externalPortEntries(sides), ...requestAccessEntries(inputs, requests.findings)]
+  const connections = networkPolicyEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
   const entries = [
     ...externalEntries,
@@ -121,30 +128,38 @@ function compare(
     ...withoutReportedUrls(endToEnd.entries, externalEntries),
   ]
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
-  const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
-  const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
+  const doubtful = changesInSection(entries, 'doubtful').map((change) =>
+    withUnrenderedCaveat(change, 'after', newUnrendered),
+  )
+  const unsimulated = unsimulatedChanges(sides, requests.matchedRuleIds)
   const oldUnrendered = unrenderedOnlyIn(before, after)
   const sections = {
-    exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', oldUnrendered)),
-    lostProtections: inSection(entries, 'lostProtections'),
-    cut: inSection(entries, 'cut'),
-    opened: inSection(entries, 'opened'),
+    exposed: changesInSection(entries, 'exposed').map((change) =>
+      withUnrenderedCaveat(change, 'before', oldUnrendered),
+    ),
+    lostProtections: changesInSection(entries, 'lostProtections'),
+    cut: changesInSection(entries, 'cut'),
+    opened: changesInSection(entries, 'opened'),
     changes: [
       ...doubtful.map((change) => ({
         ...change,
         after: change.after ?? 'unknown: something that is not evaluated may serve it',
       })),
-      ...inSection(entries, 'changes'),
+      ...changesInSection(entries, 'changes'),
       // `dnsConfig` and `hostAliases`. The second argument limits them to the workloads that both sides have.
-      ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
+      ...diffEffects(podDnsSettingEffects(before, after), podDnsSettingEffects(after, before)),
       ...diffEffects(policyEffects(before), policyEffects(after)),
       // Lost protections already have their own section.
       ...componentResults.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
   // The changed settings of the applications themselves, as opposed to those of the cluster's network.
-  const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
-  const uncertainties = [...describeDoubtful(doubtful), ...unsimulated.differing, ...applications.differing]
+  const applications = applicationSettingChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
+  const uncertainties = [
+    ...describePossibleCuts(doubtful),
+    ...unsimulated.mayAffectAccess,
+    ...applications.mayAffectAccess,
+  ]
   // The separate Ingress, proxy and DNS diffs list NetworkPolicies as not compared. This function does compare them, so
   // that line is removed.
   const policyLines = policiesNotCompared(inputs)
@@ -153,7 +168,8 @@ function compare(
   )
   // The changed Helm values to suggest for `diff.harmlessValues` in kubewire.yaml. If a protection is lost, a changed
   // value may be the cause, so none is suggested.
-  const suggestedValues = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
+  const suggestedValues =
+    sections.lostProtections.length > 0 ? [] : cachedUncomparedChanges(inputs).suggestedHarmlessPaths
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
@@ -172,10 +188,10 @@ function compare(
   }
 }
 
-function describeDoubtful(doubtful: readonly EffectChange[]): readonly string[] {
+function describePossibleCuts(doubtful: readonly EffectChange[]): readonly string[] {
   if (doubtful.length === 0) return []
   const subjects = doubtful.map(({ subject }) => subject)
-  return [`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`]
+  return [`connections that may be cut (see the other changes): ${printCountAndNames(subjects, 20)}`]
 }
 
 /** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway, by any scheme. */
@@ -184,7 +200,7 @@ function withoutReportedUrls(
   reported: readonly AccessEntry[],
 ): readonly AccessEntry[] {
   const urlKeyOf = ({ url }: EffectChange): string | undefined => url?.replace(/^https?:/, '')
-  const cutUrls = new Set(inSection(reported, 'cut').flatMap((change) => urlKeyOf(change) ?? []))
+  const cutUrls = new Set(changesInSection(reported, 'cut').flatMap((change) => urlKeyOf(change) ?? []))
   return entries.filter(({ change }) => !cutUrls.has(urlKeyOf(change) ?? ''))
 }
 
@@ -192,7 +208,11 @@ function withoutReportedUrls(
  * Adds a caveat to a change that has no result on one side, if that side has charts or other parts that were not
  * rendered.
  */
-function withUnknownSide(change: EffectChange, side: 'before' | 'after', unrendered: readonly string[]): EffectChange {
+function withUnrenderedCaveat(
+  change: EffectChange,
+  side: 'before' | 'after',
+  unrendered: readonly string[],
+): EffectChange {
   if (unrendered.length === 0 || change[side] !== undefined) return change
-  return { ...change, [side]: `none, unless in what was not rendered: ${listNames(unrendered)}` }
+  return { ...change, [side]: `none, unless in what was not rendered: ${printCountAndNames(unrendered)}` }
 }

@@ -2,7 +2,18 @@ import { describe, expect, it } from 'vitest'
 import { readManifests } from '../input/read-manifests.ts'
 import { toInput } from '../input/to-input.ts'
 import { controllerSettings, summarizeChanges } from '../testing/changes.ts'
-import { app, configMap, gateway, ingress, object, policy, route, service, textOf, to } from '../testing/objects.ts'
+import {
+  app,
+  configMap,
+  gateway,
+  ingress,
+  manifestText,
+  object,
+  policy,
+  route,
+  routeRuleTo,
+  service,
+} from '../testing/objects.ts'
 import { diffDns, diffIngress, diffProxy } from './diff.ts'
 
 describe('diffIngress', () => {
@@ -48,7 +59,7 @@ describe('diffIngress', () => {
   it('tells the changes of routes and of Ingresses that stay, and what it left out of both', () => {
     const both = (name) => [
       gateway('edge', { gatewayClassName: 'kubewire' }),
-      route('a', [to(name)], { hostnames: ['route.test', 'shop.test'] }),
+      route('a', [routeRuleTo(name)], { hostnames: ['route.test', 'shop.test'] }),
       ingress('b', [`/ Prefix ${name}`]),
     ]
     const { changes, notCompared } = diffIngress(both('tea'), both('milk'))
@@ -79,7 +90,12 @@ describe('what each area leaves out', () => {
     ['nothing', app('web'), [], false],
     ['a policy', [policy('p', '')], [/kubewire diff.*NetworkPolicy default\/p \(added\)/], false],
     ['a policy of another API', [calico], [/other APIs.*NetworkPolicy default\/p \(added\)/], true],
-    ['a second definition', textOf([...app('web'), service('web')]), [/last definition.*Service default\/web/], false],
+    [
+      'a second definition',
+      manifestText([...app('web'), service('web')]),
+      [/last definition.*Service default\/web/],
+      false,
+    ],
     ['a Service without Pods', [service('web')], [/endpoints.*Service default\/web/], false],
     ['a template', skipping('template'), [/template.*a\.yaml/], false],
     ['a file that is no manifest', skipping('not-manifest'), [], false],

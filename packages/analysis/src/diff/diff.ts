@@ -4,26 +4,26 @@
 // `diff` in diff-all.ts combines all three.
 
 import { keyOf, type Problem, printRef } from '@kubewire/kube-model'
-import { isReadKind } from '../input/api-versions.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
 import type { Corefile } from '../input/cluster-dns.ts'
-import { describeSkipped, listNames } from '../input/describe-skipped.ts'
-import { findController, type InferredController } from '../input/find-controller.ts'
+import { describeSkipped, printCountAndNames } from '../input/describe-skipped.ts'
+import { type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
-import { type Input, isUnreadable } from '../input/input.ts'
-import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
+import { type Input, isUnreadableInput } from '../input/input.ts'
+import { checkNodeName, type ProxySettings } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { compareRequests, requestChanges } from './access/requests.ts'
+import { compareRequests, groupRequestChanges } from './access/requests.ts'
 import type { RequestFinding } from './classify/compare-host.ts'
-import { completeSides, type DiffSide } from './evaluate/sides.ts'
-import { withOldAddresses } from './fields/assumed-addresses.ts'
+import { type DiffSide, prepareDiffSides } from './evaluate/sides.ts'
+import { withStableAssumedAddresses } from './fields/assumed-addresses.ts'
 import { dnsChanges } from './fields/dns-effects.ts'
-import { foreignEffects } from './fields/foreign-effects.ts'
+import { effectsOutsideModel } from './fields/foreign-effects.ts'
 import { diffGateways } from './fields/gateway-effects.ts'
 import { ingressChanges } from './fields/ingress-effects.ts'
 import { proxyChanges } from './fields/proxy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
-import { changedObjects } from './uncompared/not-modelled.ts'
-import { uncomparedOf } from './uncompared/uncompared.ts'
+import { describeChangedObjects } from './uncompared/not-modelled.ts'
+import { cachedUncomparedChanges } from './uncompared/uncompared.ts'
 
 /** The result of `diffDns`, `diffProxy` or `diffIngress`. */
 export interface DiffResult {
@@ -42,11 +42,11 @@ export interface DiffResult {
  */
 export function diffDns(before: Source, after: Source, corefile?: Corefile, plugins?: Corefile['plugins']): DiffResult {
   const [oldInput, newInput] = [toInput(before), toInput(after)]
-  // Addresses that manifests lack, such as cluster IPs, are invented. `withOldAddresses` gives each object the one that
+  // Addresses that manifests lack, such as cluster IPs, are invented. `withStableAssumedAddresses` gives each object the one that
   // it got in the old input, so that an invented address does not count as a change.
-  return resultOf(
+  return buildDiffResult(
     [oldInput, newInput],
-    dnsChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, corefile, plugins),
+    dnsChanges(oldInput.snapshot, withStableAssumedAddresses(oldInput)(newInput).snapshot, corefile, plugins),
   )
 }
 
@@ -57,10 +57,10 @@ export function diffDns(before: Source, after: Source, corefile?: Corefile, plug
 export function diffProxy(before: Source, after: Source, settings: ProxySettings = {}): DiffResult {
   const [oldInput, newInput] = [toInput(before), toInput(after)]
   // Throws if the inputs have Nodes, but none with the name in `settings.node`.
-  checkNode([oldInput.snapshot, newInput.snapshot], settings)
-  return resultOf(
+  checkNodeName([oldInput.snapshot, newInput.snapshot], settings)
+  return buildDiffResult(
     [oldInput, newInput],
-    proxyChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, settings),
+    proxyChanges(oldInput.snapshot, withStableAssumedAddresses(oldInput)(newInput).snapshot, settings),
   )
 }
 
@@ -72,50 +72,54 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
  */
 export function diffIngress(before: Source, after: Source, options: IngressOptions = {}): DiffResult {
   const inputs = [toInput(before), toInput(after)] as const
-  const sides = completeSides(inputs, options)
+  const sides = prepareDiffSides(inputs, options)
   // Of the ingress controllers, simulate only the one that `options` selects.
-  return ingressResult(sides, compareRequests(sides, { hasAllControllers: false }).findings, options)
+  return buildIngressDiff(sides, compareRequests(sides, { includesAllControllers: false }).findings, options)
 }
 
 /**
  * Builds the result of `diffIngress` from the old and new input as prepared for simulation (`sides`), and from the
  * findings of the sample requests.
  */
-export function ingressResult(
+export function buildIngressDiff(
   sides: readonly [DiffSide, DiffSide],
   findings: readonly RequestFinding[],
   options: IngressOptions,
 ): DiffResult {
   const inputs = [sides[0].input, sides[1].input] as const
   // The field-by-field comparison of the Gateway API objects, if there are any.
-  const gateways = diffGateways(sides)
+  const gatewayDiff = diffGateways(sides)
   // `lost` has the lost protections on hosts with Gateway API routes, `ofRoutes` the other changes on those hosts, and
   // `ofIngresses` the changes on hosts with only Ingresses.
-  const requests = requestChanges(inputs, findings)
+  const requestChangeGroups = groupRequestChanges(inputs, findings)
   const routeChanges = [
-    ...requests.lost,
-    ...(gateways?.errors ?? []),
-    ...requests.ofRoutes,
-    ...(gateways?.fields ?? []),
+    ...requestChangeGroups.lost,
+    ...(gatewayDiff?.errorChanges ?? []),
+    ...requestChangeGroups.ofRoutes,
+    ...(gatewayDiff?.specChanges ?? []),
   ]
   // In a migration between Ingress and Gateway API, only one input has Ingresses, so their models cannot be compared.
-  if (gateways?.isConversion) return resultOf(inputs, [...routeChanges, ...requests.ofIngresses], gateways.notCompared)
-  const oldController = findController(inputs[0], options)
-  const newController = findController(withOldAddresses(inputs[0])(inputs[1]), options)
+  if (gatewayDiff?.isMigration)
+    return buildDiffResult(inputs, [...routeChanges, ...requestChangeGroups.ofIngresses], gatewayDiff.notCompared)
+  const oldController = inferMainController(inputs[0], options)
+  const newController = inferMainController(withStableAssumedAddresses(inputs[0])(inputs[1]), options)
   const comparesOtherClasses = options.ingressClass === undefined
   const changes = [
     ...ingressChanges(oldController, newController),
     // Also compare what the controller's model omits: Ingresses with errors, TLS Secrets that are not in the input and,
     // with `comparesOtherClasses`, the Ingresses and ConfigMaps of other controllers.
     ...diffEffects(
-      foreignEffects(oldController, comparesOtherClasses),
-      foreignEffects(newController, comparesOtherClasses),
+      effectsOutsideModel(oldController, comparesOtherClasses),
+      effectsOutsideModel(newController, comparesOtherClasses),
     ),
   ]
   // The sample requests already cover a host that moved between an Ingress and a route.
-  const allChanges = [...routeChanges, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
-  const notCompared = [...(gateways?.notCompared ?? []), ...ingressesNotCompared(oldController, newController, options)]
-  return resultOf(inputs, allChanges, notCompared)
+  const allChanges = [...routeChanges, ...changes.filter(({ subject }) => !gatewayDiff?.movedHostSubjects.has(subject))]
+  const notCompared = [
+    ...(gatewayDiff?.notCompared ?? []),
+    ...ingressesNotCompared(oldController, newController, options),
+  ]
+  return buildDiffResult(inputs, allChanges, notCompared)
 }
 
 /** Returns the `notCompared` lines for Ingresses of other classes, and for a missing controller ConfigMap. */
@@ -130,24 +134,25 @@ function ingressesNotCompared(
   const prefix = options.ingressClass === undefined ? 'the behaviour of ' : ''
   if (otherClassIngresses.length > 0)
     lines.push(
-      `${prefix}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
+      `${prefix}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${printCountAndNames(otherClassIngresses)}`,
     )
-  const hasSettings = [before, after].some(({ snapshot, translation }) =>
+  const hasControllerConfigMap = [before, after].some(({ snapshot, translation }) =>
     [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
   )
-  const couldHaveSettings = options.configMap !== undefined || after.snapshot.configMaps.size > 0
-  if (couldHaveSettings && !hasSettings) lines.push("the controller's ConfigMap, which was not found (see --configmap)")
+  const expectsConfigMap = options.configMap !== undefined || after.snapshot.configMaps.size > 0
+  if (expectsConfigMap && !hasControllerConfigMap)
+    lines.push("the controller's ConfigMap, which was not found (see --configmap)")
   return lines
 }
 
 /** Returns a `notCompared` line that names the changed NetworkPolicies, which only `diff` compares. */
 export function policiesNotCompared(inputs: readonly [Input, Input]): readonly string[] {
-  // `isReadKind` checks the API group, which excludes kinds of the same name such as Calico's NetworkPolicy.
-  const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
-  return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${listNames(policies, 20)}`]
+  // `isAnalysedKind` checks the API group, which excludes kinds of the same name such as Calico's NetworkPolicy.
+  const policies = describeChangedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isAnalysedKind(object))
+  return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${printCountAndNames(policies, 20)}`]
 }
 
-function resultOf(
+function buildDiffResult(
   inputs: readonly [Input, Input],
   changes: readonly EffectChange[],
   extraNotCompared: readonly string[] = [],
@@ -155,14 +160,14 @@ function resultOf(
   const problems = inputs.flatMap((input) => input.problems)
   const objectsWithProblem = (code: string, label: string): readonly string[] => {
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
-    return names.length === 0 ? [] : [`${label}: ${listNames(names)}`]
+    return names.length === 0 ? [] : [`${label}: ${printCountAndNames(names)}`]
   }
-  // The changes that no model covers. Those in `differing` may affect access, and those in `harmless` cannot.
-  const uncompared = uncomparedOf(inputs)
+  // The changes that no model covers. Those in `mayAffectAccess` may affect access, and those in `harmless` cannot.
+  const uncompared = cachedUncomparedChanges(inputs)
   const notCompared = [
     ...extraNotCompared,
     ...policiesNotCompared(inputs),
-    ...uncompared.differing,
+    ...uncompared.mayAffectAccess,
     ...uncompared.harmless,
     ...objectsWithProblem('MODEL_YAML', 'documents that do not parse'),
     ...objectsWithProblem('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
@@ -177,7 +182,7 @@ function resultOf(
   return {
     changes,
     notCompared,
-    hasUncomparedChanges: uncompared.differing.length > 0,
-    problems: problems.filter(isUnreadable),
+    hasUncomparedChanges: uncompared.mayAffectAccess.length > 0,
+    problems: problems.filter(isUnreadableInput),
   }
 }

@@ -7,12 +7,12 @@
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations } from '@kubewire/nginx-gen'
-import { nginxPrefix } from '../engine/ingress-rules.ts'
-import { isReadKind } from '../input/api-versions.ts'
+import { nginxAnnotationPrefix } from '../engine/ingress-rules.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
 import { leafDigests } from '../input/digest.ts'
-import { nameOfObject } from '../input/environments.ts'
+import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
-import { differingPaths, endsLike, type NamedDigests } from './uncompared/changed-values.ts'
+import { differingPaths, matchesPathSuffix, type NamedDigests } from './uncompared/changed-values.ts'
 
 /**
  * A changed field, at `path` in the object or file `name`. `before` and `after` are digests, and are `undefined` on the
@@ -32,29 +32,29 @@ const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[
 /** The ingress-nginx annotations that do not affect access. */
 const tuningAnnotations = annotations
   .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
-  .map((name) => `annotations[${JSON.stringify(nginxPrefix + name)}]`)
+  .map((name) => `annotations[${JSON.stringify(nginxAnnotationPrefix + name)}]`)
 
 /**
  * Returns the fields that differ, except for those in the three lists above and the paths that the user has chosen to
  * ignore (`before.harmlessValues`, such as `image.tag`). Which of these exceptions apply depends on the object's kind.
  */
-export function editedFields(before: Input, after: Input): readonly EditedField[] {
+export function findEditedFields(before: Input, after: Input): readonly EditedField[] {
   const { harmlessValues = [] } = before
-  const harmlessIn = (object: KubeObject): readonly string[] => {
+  const harmlessPatternsFor = (object: KubeObject): readonly string[] => {
     if (podTemplateOf(object) !== undefined) return [...releaseFields, ...workloadFields, ...harmlessValues]
-    // `isReadKind` is true for the kinds that Kubewire analyses, such as Service and Ingress. Apart from workloads,
+    // `isAnalysedKind` is true for the kinds that Kubewire analyses, such as Service and Ingress. Apart from workloads,
     // which are handled above, the user's list must not hide changes to them.
-    return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
+    return [...releaseFields, ...(isAnalysedKind(object) ? tuningAnnotations : harmlessValues)]
   }
-  const [oldByName, newByName] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
+  const [oldByName, newByName] = [groupBy(before.objects, printObjectRef), groupBy(after.objects, printObjectRef)]
   const objectEdits = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
     // The manifests may define an object more than once. `name` includes the kind, so any definition will do here.
-    const harmless = definitions.slice(0, 1).flatMap(harmlessIn)
-    return editedValues(digestsOf(oldByName.get(name)), digestsOf(newByName.get(name)), harmless)
+    const harmless = definitions.slice(0, 1).flatMap(harmlessPatternsFor)
+    return findEditedValues(digestsOf(oldByName.get(name)), digestsOf(newByName.get(name)), harmless)
   })
-  return [...objectEdits, ...editedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues)]
+  return [...objectEdits, ...findEditedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues)]
 }
 
 /**
@@ -75,13 +75,14 @@ function nonObjectDigests({ skipped = [], origins = new Map() }: Input): readonl
  * Returns the values that differ between two lists, except the `harmless` paths. Each list item has a name, such as
  * that of an object, and the digests of its values by path. Several definitions of one name are compared in order.
  */
-export function editedValues(
+export function findEditedValues(
   before: readonly NamedDigests[],
   after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): readonly EditedField[] {
   // The empty path represents the whole content, which can never be declared harmless.
-  const isHarmless = (path: string): boolean => path !== '' && harmless.some((pattern) => endsLike(path, pattern))
+  const isHarmless = (path: string): boolean =>
+    path !== '' && harmless.some((pattern) => matchesPathSuffix(path, pattern))
   const oldByName = groupBy(before, ([name]) => name)
   const newByName = groupBy(after, ([name]) => name)
   return [...new Set([...oldByName.keys(), ...newByName.keys()])].flatMap((name) => {

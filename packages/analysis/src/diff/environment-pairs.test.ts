@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest'
 import { readManifests } from '../input/read-manifests.ts'
-import { deployment, ingress, object, service, textOf } from '../testing/objects.ts'
-import { environmentPairs } from './environment-pairs.ts'
+import { deployment, ingress, manifestText, object, service } from '../testing/objects.ts'
+import { buildEnvironmentPairs } from './environment-pairs.ts'
 
 const repository = (root, directories) =>
   readManifests(
     Object.entries(directories).map(([name, objects]) => ({
       name: `${root}/${name}/all.yaml`,
-      text: textOf([objects].flat()),
+      text: manifestText([objects].flat()),
     })),
   )
-const pairsOf = (before, after) => environmentPairs([repository('old', before), repository('new', after)])
-const summary = ({ pairs, uncovered }) => [
+const pairsOf = (before, after) => buildEnvironmentPairs([repository('old', before), repository('new', after)])
+const summary = ({ pairs, uncoveredObjects: uncovered }) => [
   ...pairs.map(({ directory }) => directory),
   ...uncovered.map((line) => line.replaceAll('default/', '')),
 ]
@@ -83,7 +83,7 @@ it.each([
 
 it('pairs the directories of one checkout with themselves', () => {
   const [before, after] = [80, 81].map((port) => repository('.', { a: web(port), b: web(90) }))
-  expect(environmentPairs([before, after]).pairs.map(({ inputs }) => inputs.map(portsOf))).toEqual([
+  expect(buildEnvironmentPairs([before, after]).pairs.map(({ inputs }) => inputs.map(portsOf))).toEqual([
     [['web:80'], ['web:81']],
   ])
 })

@@ -3,15 +3,20 @@
 // one would be missed. This file builds a separate pair of inputs (old and new) for each directory with such a change.
 import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
+import {
+  buildEnvironmentInput,
+  directoriesDefining,
+  duplicateObjectRefs,
+  printObjectRef,
+} from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
-import { changedNames, contentOf, type NamedContent } from './uncompared/not-modelled.ts'
+import { comparableContentOf, describeChangedNames, type NamedContent } from './uncompared/not-modelled.ts'
 
 /** The additional comparisons that `diff` must run. */
 export interface EnvironmentPairs {
   readonly pairs: readonly { readonly directory: string; readonly inputs: readonly [Input, Input] }[]
   /** The changed objects that none of the pairs covers. */
-  readonly uncovered: readonly string[]
+  readonly uncoveredObjects: readonly string[]
 }
 
 // Each pair costs a full comparison.
@@ -25,43 +30,43 @@ interface DirectoryPair {
 
 /**
  * Returns a pair of inputs for each directory in which an object with several definitions has changed. Changes in added
- * or deleted directories, and those beyond `maxPairs`, are listed as `uncovered` instead.
+ * or deleted directories, and those beyond `maxPairs`, are listed as `uncoveredObjects` instead.
  */
-export function environmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
-  const multiplyDefined = new Set([...repeatedNames(before), ...repeatedNames(after)])
-  if (multiplyDefined.size === 0) return { pairs: [], uncovered: [] }
+export function buildEnvironmentPairs([before, after]: readonly [Input, Input]): EnvironmentPairs {
+  const multiplyDefined = new Set([...duplicateObjectRefs(before), ...duplicateObjectRefs(after)])
+  if (multiplyDefined.size === 0) return { pairs: [], uncoveredObjects: [] }
   const multiplyDefinedIn = (input: Input | undefined): readonly NamedContent[] =>
     (input?.objects ?? [])
-      .filter((object) => multiplyDefined.has(nameOfObject(object)))
-      .map((object) => [nameOfObject(object), networkingOf(object)])
+      .filter((object) => multiplyDefined.has(printObjectRef(object)))
+      .map((object) => [printObjectRef(object), networkingFieldsOf(object)])
 
   // `directories` returns one input for each directory. It is absent unless several directories define the same object,
   // and no pair can be built if either side lacks it.
   const oldDirectories = before.directories?.() ?? []
   const newDirectories = after.directories?.() ?? []
   if (oldDirectories.length === 0 || newDirectories.length === 0)
-    return { pairs: [], uncovered: changedNames(multiplyDefinedIn(before), multiplyDefinedIn(after)) }
+    return { pairs: [], uncoveredObjects: describeChangedNames(multiplyDefinedIn(before), multiplyDefinedIn(after)) }
 
   const pairs: EnvironmentPairs['pairs'][number][] = []
-  const uncovered: string[] = []
+  const uncoveredObjects: string[] = []
   for (const { oldDirectory, newDirectory } of pairDirectories(oldDirectories, newDirectories)) {
-    const changed = changedNames(multiplyDefinedIn(oldDirectory), multiplyDefinedIn(newDirectory))
+    const changed = describeChangedNames(multiplyDefinedIn(oldDirectory), multiplyDefinedIn(newDirectory))
     if (changed.length === 0) continue
     const directory = newDirectory?.directory ?? oldDirectory?.directory ?? ''
     if (oldDirectory === undefined || newDirectory === undefined || pairs.length === maxPairs) {
-      uncovered.push(...changed.map((name) => `${name} in ${directory}`))
+      uncoveredObjects.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
-    // `environmentOf` combines this directory with those that are deployed with it. A directory that defines one of the
+    // `buildEnvironmentInput` combines this directory with those that are deployed with it. A directory that defines one of the
     // same objects is taken to belong to another environment. Namespaces do not count, because directories of one
     // environment may share them.
     const defined = [...multiplyDefinedIn(oldDirectory), ...multiplyDefinedIn(newDirectory)].map(([name]) => name)
     const conflictingNames = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
-    const oldEnvironment = environmentOf(before, oldDirectory, directoriesWith(before, conflictingNames))
-    const newEnvironment = environmentOf(after, newDirectory, directoriesWith(after, conflictingNames))
+    const oldEnvironment = buildEnvironmentInput(before, oldDirectory, directoriesDefining(before, conflictingNames))
+    const newEnvironment = buildEnvironmentInput(after, newDirectory, directoriesDefining(after, conflictingNames))
     pairs.push({ directory, inputs: [oldEnvironment, newEnvironment] })
   }
-  return { pairs, uncovered }
+  return { pairs, uncoveredObjects }
 }
 
 /**
@@ -85,9 +90,9 @@ function pairDirectories(oldDirectories: readonly Input[], newDirectories: reado
  * Returns the parts of an object to compare. A workload is reduced to the fields that affect networking, so that a new
  * image does not trigger a comparison. Any other object keeps its content, labels and traffic-related annotations.
  */
-function networkingOf(object: KubeObject): unknown {
+function networkingFieldsOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
-  if (template === undefined) return [contentOf(object), object.metadata?.labels]
+  if (template === undefined) return [comparableContentOf(object), object.metadata?.labels]
   const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}
   const isScaledToZero = (object as { spec?: { replicas?: number } }).spec?.replicas === 0
   return [
@@ -108,7 +113,7 @@ function closestDirectory({ directory = '' }: Input, candidates: readonly Input[
   let closest: Input | undefined
   let longest = 0
   for (const candidate of candidates) {
-    const length = commonEndLength(directory, candidate.directory ?? '')
+    const length = commonSuffixLength(directory, candidate.directory ?? '')
     if (length <= longest) continue
     closest = candidate
     longest = length
@@ -120,7 +125,7 @@ function closestDirectory({ directory = '' }: Input, candidates: readonly Input[
  * Returns the number of trailing components that two paths share. A colon also separates components, as in
  * `REVISION:PATH`.
  */
-function commonEndLength(path: string, otherPath: string): number {
+function commonSuffixLength(path: string, otherPath: string): number {
   const components = path.split(/[/:]/).reverse()
   const otherComponents = otherPath.split(/[/:]/).reverse()
   const firstDifference = components.findIndex((component, index) => component !== otherComponents[index])

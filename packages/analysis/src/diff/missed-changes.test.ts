@@ -5,8 +5,8 @@ import { buildRuleset, printRestore } from '@kubewire/iptables-gen'
 import { printConfig, renderConfig } from '@kubewire/nginx-gen'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { corefileOf, startClusterDns } from '../input/cluster-dns.ts'
-import { findController } from '../input/find-controller.ts'
+import { corefileOf, createClusterDns } from '../input/cluster-dns.ts'
+import { inferMainController } from '../input/find-controller.ts'
 import { proxyOptionsOf } from '../input/proxy-input.ts'
 import { toInput } from '../input/to-input.ts'
 import { diffDns, diffIngress, diffProxy } from './diff.ts'
@@ -115,11 +115,11 @@ const { seeds, numRuns } = process.env.KUBEWIRE_THOROUGH
   : { seeds: [1], numRuns: 60 }
 
 const renderers = {
-  dns: ({ snapshot }) => listClusterZones(startClusterDns(snapshot, corefileOf(snapshot)).server).map(printZone),
+  dns: ({ snapshot }) => listClusterZones(createClusterDns(snapshot, corefileOf(snapshot)).server).map(printZone),
   proxy: ({ snapshot }) =>
     choices.nodeName.map((node) => printRestore(buildRuleset(snapshot, proxyOptionsOf(snapshot, { node }, 4)).ruleset)),
   ingress: (input) => {
-    const model = findController(input).translation.value
+    const model = inferMainController(input).translation.value
     const text = printConfig(renderConfig(model))
     // A backend that no location names has no effect.
     return [text, model.backends.filter(({ name }) => text.includes(name)), model.tls]

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { object, service, slice } from '../testing/objects.ts'
-import { overlayObjects } from './overlay-objects.ts'
+import { endpointSlice, object, service } from '../testing/objects.ts'
+import { simulateKubectlApply } from './overlay-objects.ts'
 
 const addresses = { clusterIP: '10.96.4.4', clusterIPs: ['10.96.4.4'], ipFamilies: ['IPv4'] }
 const livePorts = [
@@ -11,7 +11,7 @@ const livePorts = [
 ]
 const live = { type: 'LoadBalancer', ...addresses, healthCheckNodePort: 32_000, ports: livePorts }
 const applied = (old, spec) =>
-  overlayObjects([object('v1 Service', 'tea', old)], [object('v1 Service', 'tea', spec)])[0].spec
+  simulateKubectlApply([object('v1 Service', 'tea', old)], [object('v1 Service', 'tea', spec)])[0].spec
 
 it.each([
   ['its addresses', {}, addresses],
@@ -63,10 +63,10 @@ it('an object keeps its age and status, and is otherwise what the file says', ()
   const ingress = (spec, metadata, rest) => object('networking.k8s.io/v1 Ingress', 'a', spec, metadata, rest)
   const [age, status] = [{ creationTimestamp: '2000-01-01T00:00:00Z' }, { status: { loadBalancer: {} } }]
   const file = ingress({ rules: [] }, { labels: { a: 'new' } })
-  expect(overlayObjects([ingress({ tls: [] }, { ...age, labels: { b: 'old' } }, status)], [file])).toStrictEqual([
+  expect(simulateKubectlApply([ingress({ tls: [] }, { ...age, labels: { b: 'old' } }, status)], [file])).toStrictEqual([
     ingress({ rules: [] }, { ...age, labels: { a: 'new' } }, status),
   ])
-  expect(overlayObjects([ingress({})], [file])).toStrictEqual([file])
+  expect(simulateKubectlApply([ingress({})], [file])).toStrictEqual([file])
 })
 
 it.each([
@@ -74,21 +74,21 @@ it.each([
   ['other Pods loses them', service('tea', { selector: { app: 'next' } }), ['tea', 'milk', 'milk']],
   ['no Pods any more loses them', service('tea', { selector: undefined }), ['tea', 'milk', 'milk']],
 ])('a Service that selects %s', (_, file, names) => {
-  const objects = ['tea', 'milk'].flatMap((name) => [service(name), slice(name, ['10.0.0.1'])])
-  expect(overlayObjects(objects, [file]).map(({ metadata }) => metadata.name)).toEqual(names)
+  const objects = ['tea', 'milk'].flatMap((name) => [service(name), endpointSlice(name, ['10.0.0.1'])])
+  expect(simulateKubectlApply(objects, [file]).map(({ metadata }) => metadata.name)).toEqual(names)
 })
 
 it('a workload with the name of a Service does not affect its slices', () => {
   const workload = (app) => object('apps/v1 Deployment', 'tea', { selector: { app } })
-  expect(overlayObjects([workload('a'), slice('tea', [])], [workload('b')])).toHaveLength(2)
+  expect(simulateKubectlApply([workload('a'), endpointSlice('tea', [])], [workload('b')])).toHaveLength(2)
 })
 
 it('only slices go with the selector', () => {
   const labelled = object('v1 ConfigMap', 'a', undefined, { labels: { 'kubernetes.io/service-name': 'tea' } })
-  expect(overlayObjects([service('tea'), labelled], [service('tea', { selector: {} })])).toContain(labelled)
+  expect(simulateKubectlApply([service('tea'), labelled], [service('tea', { selector: {} })])).toContain(labelled)
 })
 
 it('a new object is added, in the default namespace unless it names one', () => {
   const file = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'cup' } }
-  expect(overlayObjects([service('milk')], [file])[1].metadata).toEqual({ name: 'cup', namespace: 'default' })
+  expect(simulateKubectlApply([service('milk')], [file])[1].metadata).toEqual({ name: 'cup', namespace: 'default' })
 })

@@ -12,16 +12,19 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 
-/** Returns the `live` objects, with those of `files` added or replacing their live versions. */
-export function overlayObjects(live: readonly KubeObject[], files: readonly KubeObject[]): readonly KubeObject[] {
-  const liveById = new Map(live.map((object) => [idOf(object), object]))
+/** Returns the `liveObjects` objects, with those of `fileObjects` added or replacing their live versions. */
+export function simulateKubectlApply(
+  liveObjects: readonly KubeObject[],
+  fileObjects: readonly KubeObject[],
+): readonly KubeObject[] {
+  const liveById = new Map(liveObjects.map((object) => [idOf(object), object]))
   const merged = new Map(liveById)
   // If a Service's selector changes, its live EndpointSlices list the wrong Pods, so they are left out of the result.
   // The caller then infers the Service's endpoints again.
   const staleServices = new Set<string>()
-  for (const fileObject of files.map(withDefaultNamespace)) {
+  for (const fileObject of fileObjects.map(withDefaultNamespace)) {
     const liveObject = liveById.get(idOf(fileObject))
-    merged.set(idOf(fileObject), liveObject === undefined ? fileObject : applied(liveObject, fileObject))
+    merged.set(idOf(fileObject), liveObject === undefined ? fileObject : withLiveState(liveObject, fileObject))
     if (fileObject.kind !== 'Service' || liveObject === undefined) continue
     if (!deepEqual(selectorOf(liveObject), selectorOf(fileObject))) staleServices.add(keyOf(fileObject))
   }
@@ -40,7 +43,7 @@ function selectorOf(object: KubeObject): unknown {
 }
 
 /** Returns the file's object with the live creation timestamp and status and, for a Service, the live allocations. */
-function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
+function withLiveState(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
   const { creationTimestamp } = liveObject.metadata ?? {}
   const { status } = liveObject as { readonly status?: unknown }
   const object = {
@@ -48,14 +51,14 @@ function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
     metadata: { ...fileObject.metadata, ...(creationTimestamp === undefined ? {} : { creationTimestamp }) },
     ...(status === undefined ? {} : { status }),
   } as KubeObject
-  return fileObject.kind === 'Service' ? appliedService(liveObject, object) : object
+  return fileObject.kind === 'Service' ? withLiveAllocations(liveObject, object) : object
 }
 
 /**
  * Copies to `service` what the API server allocated to the live Service. Cluster IPs, IP families, node ports and
  * `healthCheckNodePort` are copied only if `service` does not set them.
  */
-function appliedService({ spec: liveSpec = {} }: Service, service: Service): Service {
+function withLiveAllocations({ spec: liveSpec = {} }: Service, service: Service): Service {
   const { spec = {} } = service
   const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = liveSpec
   const needsClusterIp = spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === ''

@@ -12,7 +12,7 @@ import type { AuthPolicy, AuthRequirement } from './client.ts'
  * The access controls that apply to one simulated request. `requirements` is valid only for the simulated client
  * address, because an allowed address can replace authentication.
  */
-export interface RequestAccess extends AuthPolicy {
+export interface RequestAccessControls extends AuthPolicy {
   readonly protections: Protections
   /** The value of nginx's `ssl_verify_client`. */
   readonly certificateMode: string
@@ -20,16 +20,16 @@ export interface RequestAccess extends AuthPolicy {
 
 /**
  * Extracts the access controls from the result of simulating a request in nginx. To reach every check, the simulation
- * needs a model (the controller's configuration) from `forSimulation` and a request from `withPassword`.
+ * needs a model (the controller's configuration) from `prepareModelForSimulation` and a request from `withDummyPassword`.
  *
  * @param gateway - How a Gateway routed the request. Absent for an Ingress.
  */
-export function accessOf(
+export function extractAccessControls(
   model: Model,
   { scheme }: SimulatedRequest,
   { trace, decision, features = model.plain, target }: RequestBranch,
   gateway?: GatewayTrace,
-): RequestAccess {
+): RequestAccessControls {
   // The path is needed for the ConfigMap setting `no-auth-locations`, which exempts paths from authentication. For an
   // Ingress, it is that of the innermost nginx location, without the `^` of a regex. It can differ from the rule's: the
   // Prefix path `/a` has the locations `/a` and `/a/`. A Gateway route has its path in `$location_path`.
@@ -67,7 +67,7 @@ export function accessOf(
  * Returns the requirement of an ExternalAuth filter as the Gateway API specifies it, for a Gateway whose controller is
  * not simulated.
  */
-export function filterRequirements({ externalAuth }: RouteFilter, route: ObjectRef): readonly AuthRequirement[] {
+export function externalAuthRequirements({ externalAuth }: RouteFilter, route: ObjectRef): readonly AuthRequirement[] {
   if (externalAuth === undefined) return []
   const { name, namespace = route.namespace, port } = externalAuth.backendRef ?? {}
   const url = `http://${name}.${namespace}.svc:${port}${externalAuth.http?.path ?? ''}`
@@ -78,29 +78,29 @@ export function filterRequirements({ externalAuth }: RouteFilter, route: ObjectR
  * Adds a dummy `Authorization` header, because the simulation stops at a missing password. The client's real
  * credentials are checked afterwards.
  */
-export function withPassword(request: SimulatedRequest): SimulatedRequest {
+export function withDummyPassword(request: SimulatedRequest): SimulatedRequest {
   return { ...request, headers: { authorization: 'Basic x', ...request.headers } }
 }
 
 /** A certificate name pattern that matches even the simulated client, which has no certificate. */
-const anyName = '.*'
+const anyCommonName = '.*'
 
 /**
- * Returns a copy of the model in which a simulated request can reach its backend. Every backend that passes `exists`
- * gets an endpoint, and any certificate name is accepted. Only the servers that pass `isWanted` are kept, because the
+ * Returns a copy of the model in which a simulated request can reach its backend. Every backend that passes `getsEndpoint`
+ * gets an endpoint, and any certificate name is accepted. Only the servers that pass `includesServer` are kept, because the
  * simulation renders every server of the model.
  */
-export function forSimulation(
+export function prepareModelForSimulation(
   model: Model,
-  isWanted: (server: Model['servers'][number]) => boolean,
-  exists: (backend: Backend) => boolean = ({ service }) => service !== undefined,
+  includesServer: (server: Model['servers'][number]) => boolean,
+  getsEndpoint: (backend: Backend) => boolean = ({ service }) => service !== undefined,
 ): Model {
   // The address is arbitrary. Without an endpoint, nginx would answer 503 before it runs the access checks.
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
-  const servers = model.servers.filter(isWanted).map((server) => {
+  const servers = model.servers.filter(includesServer).map((server) => {
     if (server.clientAuth?.kind !== 'verify' || server.clientAuth.matchCn === undefined) return server
-    return { ...server, clientAuth: { ...server.clientAuth, matchCn: anyName } }
+    return { ...server, clientAuth: { ...server.clientAuth, matchCn: anyCommonName } }
   })
-  const backends = model.backends.map((one) => (exists(one) ? { ...one, endpoints } : one))
+  const backends = model.backends.map((one) => (getsEndpoint(one) ? { ...one, endpoints } : one))
   return { ...model, servers, backends }
 }

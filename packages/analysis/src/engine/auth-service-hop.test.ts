@@ -39,7 +39,9 @@ describe('explain', () => {
   ])
 
   it('still requires a login where the authentication service is unreachable', () => {
-    expect(explainAuth([...app('a'), sso, site(`${full}:1`)], { to: 'http://shop.test/' }).login).toBe('required')
+    expect(explainAuth([...app('a'), sso, site(`${full}:1`)], { to: 'http://shop.test/' }).authentication).toBe(
+      'required',
+    )
   })
 })
 

@@ -2,18 +2,23 @@
 // subrequest, and whether a client can reach the sign-in page. Called from nginx-access.ts.
 
 import type { Model } from '@kubewire/nginx-gen'
-import { oncePer } from '../input/completeness.ts'
-import { authServiceOf, describeAuthError, protectedSignIn, runsIngressNginx } from '../layers/external-auth.ts'
-import type { RequestAccess } from './auth-requirements.ts'
-import { simulationOf } from './client-hops.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
+import {
+  describeAuthError,
+  findLoopingSignInUrl,
+  resolveAuthService,
+  runsIngressNginx,
+} from '../layers/external-auth.ts'
+import type { RequestAccessControls } from './auth-requirements.ts'
+import { prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { fails, type Hop, type HopProblem } from './hop.ts'
+import { failingHop, type Hop, type HopProblem } from './hop.ts'
 import type { WebRequest } from './web-request.ts'
 
-type Field = Pick<HopProblem, 'object' | 'field'>
+type FieldLocation = Pick<HopProblem, 'object' | 'field'>
 
 /** Whether the objects show that the controller is ingress-nginx. The result is cached for each list of objects. */
-const isIngressNginx = oncePer(runsIngressNginx)
+const isIngressNginx = memoizeByIdentity(runsIngressNginx)
 
 /**
  * Returns a failing hop (step of the connection) if the client is stopped by a broken auth Service, or by a sign-in
@@ -25,26 +30,26 @@ const isIngressNginx = oncePer(runsIngressNginx)
 export function authServiceHop(
   context: ExplainContext,
   model: Model,
-  { requirements = [], protections: { authUrl }, satisfiesAny }: RequestAccess,
+  { requirements = [], protections: { authUrl }, satisfiesAny }: RequestAccessControls,
   request: WebRequest,
-  fields: { readonly url: Field; readonly signIn: Field },
+  fields: { readonly url: FieldLocation; readonly signIn: FieldLocation },
 ): Hop | undefined {
   if (authUrl === undefined || !requirements.some(({ kind }) => kind === 'external authentication')) return undefined
-  const error = serviceError(context, authUrl)
+  const error = findAuthServiceError(context, authUrl)
   if (error !== undefined) {
     const what = `the auth subrequest fails, so the controller answers 500: ${error.what}`
     // With `satisfy any`, another check may still admit the client, so a broken auth Service only adds a note.
-    if (!satisfiesAny) return fails('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
+    if (!satisfiesAny) return failingHop('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
     context.notes.add(`for clients that need a session, ${what}`)
   }
   // Simulate the request without credentials, to see whether its sign-in URL is protected by the same `auth-url`.
-  const page = protectedSignIn(...simulationOf(model, { ...request, credentials: [] }))
+  const page = findLoopingSignInUrl(...prepareSimulation(model, { ...request, credentials: [] }))
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
   // A client that already has a session is not sent to the sign-in page, so for it the loop only adds a note.
   const hasSession = request.credentials?.some(({ kind }) => kind === 'external authentication')
   if (!hasSession)
-    return fails('route', {
+    return failingHop('route', {
       ...fields.signIn,
       what,
       fix: 'serve that path from an Ingress without auth-url',
@@ -58,10 +63,10 @@ export function authServiceHop(
  * Returns why the auth Service at `url` cannot answer, or undefined. If the input is not enough to decide, adds a note
  * and assumes that it answers.
  */
-function serviceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
-  const service = authServiceOf(context.snapshot, url)
-  // `hasAll` tells whether the input has every Service of the namespace, so that a missing one does not exist.
-  const mayExistElsewhere = service?.error === 'absent' && !context.hasAll('Service', service.ref.namespace)
+function findAuthServiceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
+  const service = resolveAuthService(context.snapshot, url)
+  // `inputHasAll` tells whether the input has every Service of the namespace, so that a missing one does not exist.
+  const mayExistElsewhere = service?.error === 'absent' && !context.inputHasAll('Service', service.ref.namespace)
   if (service === undefined || mayExistElsewhere) {
     context.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
     return undefined

@@ -3,19 +3,19 @@
 // the reference within it.
 
 import { keyOf, printRef, type ServicePort } from '@kubewire/kube-model'
-import { nameOfObject } from '../input/environments.ts'
+import { printObjectRef } from '../input/environments.ts'
 import { similarServices } from '../input/similar-services.ts'
-import { type Edit, withField } from './edit.ts'
+import { type CandidateFix, withField } from './edit.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
-import { fails, type Hop } from './hop.ts'
-import { next, type Plan, type StepInputs } from './plan.ts'
+import { failingHop, type Hop } from './hop.ts'
+import { nextStep, type StepInputs, type StepPlan } from './plan.ts'
 import type { BackendReference } from './web-request.ts'
 
 /**
  * Continues from the controller to the referenced Service port. If the Service or port is missing, returns a hop (the
  * result of a step) that reports this, and suggests a similar one if there is any.
  */
-export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): Plan {
+export function backendHop(context: ExplainContext, { from, reference }: StepInputs['backend']): StepPlan {
   const { service: ref, port, protocol = 'TCP' } = reference
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return [missingServiceHop(context, reference)]
@@ -24,7 +24,7 @@ export function backendHop(context: ExplainContext, { from, reference }: StepInp
   // An ExternalName Service does not need to list its ports.
   if (servicePort === undefined && service.spec?.type !== 'ExternalName')
     return [missingPortHop(context, reference, ports)]
-  return [next('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
+  return [nextStep('service', { from, service, port: servicePort?.port ?? Number(port), protocol, via: 'endpoints' })]
 }
 
 function missingServiceHop(context: ExplainContext, reference: BackendReference): Hop {
@@ -35,9 +35,11 @@ function missingServiceHop(context: ExplainContext, reference: BackendReference)
   let fix = 'correct the name, or create the Service'
   if (inSameNamespace) fix = `name ${inSameNamespace.metadata?.name}`
   else if (closest) fix = `move the ${owner.kind} to namespace ${closest.metadata?.namespace}, or create the Service`
-  const edits = inSameNamespace ? editsOf(context, reference, 'name', inSameNamespace.metadata?.name, fix) : []
+  const candidateFixes = inSameNamespace
+    ? backendReferenceEdits(context, reference, 'name', inSameNamespace.metadata?.name, fix)
+    : []
   const hint = closest ? `; there is Service ${keyOf(closest)}` : ''
-  return missingObjectHop(context, 'service', ref, { object: owner, field, fix, edits }, hint)
+  return missingObjectHop(context, 'service', ref, { object: owner, field, fix, candidateFixes }, hint)
 }
 
 /** `ports` are the Service's ports that have the protocol of the reference. */
@@ -47,15 +49,15 @@ function missingPortHop(context: ExplainContext, reference: BackendReference, po
   const protocolPrefix = protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `
   // Suggest the ports whose `targetPort` the reference names by mistake, or the Service's only port.
   const likelyPorts = ports.filter(({ targetPort }) => targetPort === port || ports.length === 1)
-  return fails('service', {
+  return failingHop('service', {
     what: `${printRef(service)} has no ${protocolPrefix}port ${port}${portList && `, only ${portList}`}`,
     object: owner,
     field,
     fix: "name one of the Service's ports, not its targetPort",
-    edits: likelyPorts.flatMap(({ port: number }) => {
+    candidateFixes: likelyPorts.flatMap(({ port: number }) => {
       // An Ingress writes `port: {number: 80}`, and a route writes `port: 80`.
       const value = owner.kind === 'Ingress' ? { number } : number
-      return editsOf(context, reference, 'port', value, `name the Service's port ${number}`)
+      return backendReferenceEdits(context, reference, 'port', value, `name the Service's port ${number}`)
     }),
   })
 }
@@ -64,13 +66,15 @@ function missingPortHop(context: ExplainContext, reference: BackendReference, po
  * Returns a candidate fix that sets `key` of the backend reference to `value`. Returns none for a ConfigMap entry,
  * which is a string without fields.
  */
-function editsOf(
+function backendReferenceEdits(
   { input }: ExplainContext,
   { owner, field }: BackendReference,
   key: string,
   value: unknown,
-  text: string,
-): readonly Edit[] {
-  const object = input.objects.findLast((one) => nameOfObject(one) === printRef(owner))
-  return object && field.startsWith('spec.') ? [{ text, object: withField(object, `${field}.${key}`, value) }] : []
+  instruction: string,
+): readonly CandidateFix[] {
+  const object = input.objects.findLast((one) => printObjectRef(one) === printRef(owner))
+  return object && field.startsWith('spec.')
+    ? [{ instruction, changedObject: withField(object, `${field}.${key}`, value) }]
+    : []
 }

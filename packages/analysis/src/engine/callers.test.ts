@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
-import { app, deployment, object, peer, pod, policy, service, slice } from '../testing/objects.ts'
-import { callersOfServices } from './callers.ts'
+import { app, deployment, endpointSlice, object, peer, pod, policy, service } from '../testing/objects.ts'
+import { createServiceCallersLookup } from './callers.ts'
 
 const workloads = [...app('shop/api'), ...['shop/web', 'shop/job', 'ops/a', 'ops/b'].map((key) => deployment(key))]
 const from = (...peers) => policy('shop/api', 'api', { ingress: [{ from: peers }] })
@@ -10,7 +10,7 @@ const ops = named('ops')
 const owned = { metadata: { ownerReferences: [{ kind: 'ReplicaSet', name: 'cart' }] } }
 const replicas = [2, 1].map((at) => pod(`shop/cart-${at}`, `10.1.0.${at}`, owned))
 const api = { kind: 'Service', namespace: 'shop', name: 'api' }
-const survey = (...more) => callersOfServices(toInput([...workloads, ...more]))(api)
+const survey = (...more) => createServiceCallersLookup(toInput([...workloads, ...more]))(api)
 const brief = ({ called }) =>
   called.map(
     ({ ports, callers }) => `${ports}: ${callers.map(({ name, example }) => `${name} (${example?.name})`).join(', ')}`,
@@ -44,7 +44,7 @@ it.each([
     'an endpoint outside the cluster, which a client may not call',
     [
       service('shop/api', { selector: undefined }),
-      slice('shop/api', ['203.0.113.7']),
+      endpointSlice('shop/api', ['203.0.113.7']),
       policy('shop/out', '', { policyTypes: ['Egress'] }),
     ],
     ['80/TCP: namespace ops (a), Pods not in the input (undefined)'],
@@ -86,14 +86,16 @@ it('names the workloads behind a Service, and none for an ExternalName', () => {
 
 it('names no workload for a selector that finds none, nor for an endpoint outside the cluster', () => {
   expect(survey(service('shop/api', { selector: { app: 'operated' } })).workloads).toEqual([])
-  expect(survey(service('shop/api', { selector: undefined }), slice('shop/api', ['203.0.113.7'])).workloads).toEqual([])
+  expect(
+    survey(service('shop/api', { selector: undefined }), endpointSlice('shop/api', ['203.0.113.7'])).workloads,
+  ).toEqual([])
 })
 
 it('knows nothing of a Service that is not in the input, or has no port', () => {
-  expect(callersOfServices(toInput([]))(api)).toEqual({ workloads: [], called: [] })
+  expect(createServiceCallersLookup(toInput([]))(api)).toEqual({ workloads: [], called: [] })
   expect(survey(service('shop/api', { ports: undefined })).called).toEqual([])
 })
 
 it('has no example where the backend is the only workload', () => {
-  expect(brief(callersOfServices(toInput(app('shop/api')))(api))).toEqual(['80/TCP: any Pod (undefined)'])
+  expect(brief(createServiceCallersLookup(toInput(app('shop/api')))(api))).toEqual(['80/TCP: any Pod (undefined)'])
 })

@@ -1,4 +1,4 @@
-// For each port of a Service, lists the clients (`Callers`) that may connect under NetworkPolicy. If a namespace has
+// For each port of a Service, lists the clients (`CallerGroup`) that may connect under NetworkPolicy. If a namespace has
 // several workloads and all get the same result, they are listed as one group.
 //
 // The input is a set of manifests, or the objects of a cluster. It need not contain Pods, so a `KnownPod` can also be
@@ -8,12 +8,12 @@ import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-m
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { typicalDnsPod } from '../policy/network-policy.ts'
-import { type Callee, calleesOf, clientsOf, type PolicyAccess, policyAccessOf } from './connections.ts'
+import { buildCallees, type Callee, evaluatePolicyAccess, indexClientPods, type PolicyAccess } from './connections.ts'
 import { createExplainContext, type ExplainContext, peerOf } from './explain-context.ts'
-import { endpointsOf, slicesFor } from './service-endpoints.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */
-export interface Callers {
+export interface CallerGroup {
   /** A label such as `any Pod`, `no Pod`, `namespace shop`, `shop/tea` or `Pods not in the input`. */
   readonly name: string
   /** `allowed`, `denied`, `partly allowed` if only some endpoints are allowed, or `not known`. */
@@ -25,10 +25,10 @@ export interface Callers {
 }
 
 /** Ports of a Service that allow the same clients. */
-export interface CalledPorts {
+export interface PortsWithCallers {
   /** For example `80/TCP`. */
   readonly ports: readonly string[]
-  readonly callers: readonly Callers[]
+  readonly callers: readonly CallerGroup[]
 }
 
 /** The workloads behind a Service, and the clients that may connect to its ports. */
@@ -39,7 +39,7 @@ export interface ServiceCallers {
    * The Service's ports, grouped by the clients that they allow. Empty if the Service has neither a selector nor
    * endpoints.
    */
-  readonly called: readonly CalledPorts[]
+  readonly called: readonly PortsWithCallers[]
 }
 
 /**
@@ -52,14 +52,14 @@ const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels:
  * Returns a function that summarizes one Service. The work is done on demand, because summarizing every Service of a
  * large cluster is slow.
  */
-export function callersOfServices(input: Input): (service: ObjectRef) => ServiceCallers {
+export function createServiceCallersLookup(input: Input): (service: ObjectRef) => ServiceCallers {
   const context = createExplainContext(input, {})
-  // A `Callee` is one port of a Service, with its endpoints. Its `subject` names the Service.
-  const portsByService = groupBy(calleesOf(context).values(), ({ subject }) => subject)
+  // A `Callee` is one port of a Service, with its endpoints. Its `destinationName` names the Service.
+  const portsByService = groupBy(buildCallees(context).values(), ({ destinationName }) => destinationName)
   const clients = distinctClients(context)
   return (service) => {
     const servicePorts = portsByService.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
-    const perPort = servicePorts.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
+    const perPort = servicePorts.map((callee) => ({ callee, callers: groupAllowedCallers(context, clients, callee) }))
     const pods = servicePorts.flatMap(({ endpoints }) =>
       endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
     )
@@ -77,8 +77,8 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
 }
 
 /** Returns `80/TCP` for the port named `TCP 80`. */
-function portLabel({ name }: Callee): string {
-  return name.split(' ').reverse().join('/')
+function portLabel({ protocolAndPort }: Callee): string {
+  return protocolAndPort.split(' ').reverse().join('/')
 }
 
 /**
@@ -90,10 +90,10 @@ function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonl
   if (service === undefined) return []
   return (service.spec?.ports ?? []).flatMap((port) => {
     const { protocol = 'TCP' } = port
-    const endpoints = endpointsOf(context, slicesFor(context, service), port)
+    const endpoints = findServiceEndpoints(context, knownOrInferredSlices(context, service), port)
     return endpoints.length === 0
       ? []
-      : { subject: printRef(ref), name: `${protocol} ${port.port}`, protocol, endpoints }
+      : { destinationName: printRef(ref), protocolAndPort: `${protocol} ${port.port}`, protocol, endpoints }
   })
 }
 
@@ -102,7 +102,7 @@ function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonl
  * replicas. Pods count as replicas if they have an owner and share their namespace and labels.
  */
 function distinctClients(context: ExplainContext): readonly KnownPod[] {
-  const pods = [...clientsOf(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
+  const pods = [...indexClientPods(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
   const keyOf = ({ ref, object, namespace, labels }: KnownPod): string =>
     ref.kind === 'Pod' && object.metadata?.ownerReferences?.length ? JSON.stringify([namespace, labels]) : printRef(ref)
   return [...groupBy(pods, keyOf).values()].flatMap((group) => group.slice(0, 1))
@@ -112,23 +112,27 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
  * Groups the clients that may connect to one port, as broadly as possible: all Pods, then whole namespaces, then single
  * workloads. The Pods behind the port itself are not counted as clients.
  */
-function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
+function groupAllowedCallers(
+  context: ExplainContext,
+  clients: readonly KnownPod[],
+  callee: Callee,
+): readonly CallerGroup[] {
   const isBackend = (pod: KnownPod): boolean =>
     callee.endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod === pod)
   const accessByPod = clients
     .filter((pod) => !isBackend(pod))
-    .map((pod) => ({ pod, access: policyAccessOf(context, peerOf(pod), callee) }))
-  const unknownPodAccess = policyAccessOf(context, peerOf(unknownPod), callee)
+    .map((pod) => ({ pod, access: evaluatePolicyAccess(context, peerOf(pod), callee) }))
+  const unknownPodAccess = evaluatePolicyAccess(context, peerOf(unknownPod), callee)
   const [endpoint] = callee.endpoints
   // As the example, prefer a client in the backend's namespace.
-  const nearby = accessByPod.find(
+  const clientInSameNamespace = accessByPod.find(
     ({ pod }) => endpoint?.peer.kind === 'pod' && pod.namespace === endpoint.peer.pod.namespace,
   )
-  const example = (nearby ?? accessByPod[0])?.pod.ref
+  const example = (clientInSameNamespace ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
   const byNamespace = groupBy(accessByPod, ({ pod }) => pod.namespace)
-  const groups: readonly Callers[] = [
+  const groups: readonly CallerGroup[] = [
     ...[...byNamespace].flatMap(([namespace, members]) => callersInNamespace(namespace, members)),
     { name: 'Pods not in the input', access: unknownPodAccess, example: undefined },
   ]
@@ -139,7 +143,7 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
 function callersInNamespace(
   namespace: string,
   members: readonly { readonly pod: KnownPod; readonly access: PolicyAccess }[],
-): readonly Callers[] {
+): readonly CallerGroup[] {
   const [first] = members
   if (first !== undefined && members.length > 1 && members.every(({ access }) => access === first.access))
     return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]

@@ -4,23 +4,23 @@
 
 import { groupBy, keyOf, type ObjectRef, printRef, type Service } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
-import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.ts'
+import { findControllerPods, findControllerServices, gatewayOfService } from './controller-pods.ts'
 
-type Objects = Pick<Input, 'snapshot' | 'objects'>
+type SnapshotAndObjects = Pick<Input, 'snapshot' | 'objects'>
 
 /**
  * Groups the LoadBalancer and NodePort Services by what they expose. The key is like `Gateway shop/edge` for a Gateway,
  * `controller` for the ingress controller, or `other` for anything else. Called as `exposedServices(input)(options)`;
- * each `oncePer` caches its result by its argument.
+ * each `memoizeByIdentity` caches its result by its argument.
  */
-const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
-  oncePer(({ ingressClass }: Model['options']) => {
+const exposedServicesByTarget = memoizeByIdentity(({ snapshot, objects }: SnapshotAndObjects) =>
+  memoizeByIdentity(({ ingressClass }: Model['options']) => {
     // `true` looks for the Pods of an nginx-based controller, as opposed to another product such as Traefik.
-    const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
-    const controllerServices = servicesOf({ snapshot }, pods)
+    const pods = findControllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
+    const controllerServices = findControllerServices({ snapshot }, pods)
     const exposed = [...snapshot.services].filter(
       ({ spec }) => spec?.type === 'LoadBalancer' || spec?.type === 'NodePort',
     )
@@ -36,8 +36,12 @@ const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
  * Returns the LoadBalancer and NodePort Services through which clients reach nginx: those of `gateway` if it is given
  * and has any, and otherwise those of the ingress controller.
  */
-export function frontServices(input: Objects, { options }: Model, gateway?: ObjectRef): readonly Service[] {
-  const services = exposedServices(input)(options)
+export function servicesExposingNginx(
+  input: SnapshotAndObjects,
+  { options }: Model,
+  gateway?: ObjectRef,
+): readonly Service[] {
+  const services = exposedServicesByTarget(input)(options)
   return (gateway && services.get(printRef(gateway))) ?? services.get('controller') ?? []
 }
 

@@ -1,18 +1,24 @@
 // Checks a client's address and credentials against nginx's access controls, and reports the result as hops (steps of
-// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `fails` and `unknown` build a hop that does
+// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `failingHop` and `unknownHop` build a hop that does
 // not pass, from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and
 // `credentials` are undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
 import type { Decision } from '@kubewire/nginx-gen/internal'
-import { admitsAll } from '../input/access.ts'
-import { oncePer } from '../input/completeness.ts'
-import { forSimulation, type RequestAccess, withPassword } from './auth-requirements.ts'
-import { type AuthPolicy, type Credential, outsideAddress, printRequirement, unmetRequirement } from './client.ts'
-import { frontServices, printSnatWarning, servicesWithSnat } from './client-address.ts'
+import { allowsWholeIpFamily } from '../input/access.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
+import { prepareModelForSimulation, type RequestAccessControls, withDummyPassword } from './auth-requirements.ts'
+import {
+  type AuthPolicy,
+  type Credential,
+  printUnmetRequirement,
+  sampleInternetAddress,
+  unmetRequirement,
+} from './client.ts'
+import { printSnatWarning, servicesExposingNginx, servicesWithSnat } from './client-address.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
+import { failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the object and field that configure an access control. */
@@ -24,8 +30,8 @@ export type FieldLocator = (
  * Returns a cached copy of the model, which is the nginx configuration as data. The first predicate keeps every server.
  * The second gives an endpoint to every backend except the default backend.
  */
-const withEveryBackend = oncePer((model: Model) =>
-  forSimulation(
+const withDummyEndpoints = memoizeByIdentity((model: Model) =>
+  prepareModelForSimulation(
     model,
     () => true,
     ({ name }) => name !== defaultBackendName,
@@ -39,17 +45,17 @@ const withEveryBackend = oncePer((model: Model) =>
  * because nginx would otherwise answer 503 first. The request gets a dummy password, so that it passes basic
  * authentication. The real credentials are checked separately, by `authHops`.
  */
-export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
-  const simulated = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
-  return request.credentials ? [withEveryBackend(model), withPassword(simulated)] : [model, simulated]
+export function prepareSimulation(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
+  const simulated = { ...request, clientAddress: request.clientIp?.text ?? sampleInternetAddress }
+  return request.credentials ? [withDummyEndpoints(model), withDummyPassword(simulated)] : [model, simulated]
 }
 
 /**
  * Returns a hop for the source ranges and one for authentication, each only if it denies the client or might.
  * `decision` is what the simulated nginx did with the request.
  */
-export function clientHops(
-  access: RequestAccess,
+export function accessControlHops(
+  access: RequestAccessControls,
   decision: Decision,
   request: WebRequest,
   fieldOf: FieldLocator,
@@ -57,43 +63,50 @@ export function clientHops(
   const { clientIp, credentials } = request
   const { allowed, denied } = access.protections
   // An allowlist with `0.0.0.0/0` (`::/0` for an IPv6 client) restricts nothing, so the denylist is reported instead.
-  const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
+  const hasAllowList = allowed.length > 0 && !allowsWholeIpFamily(allowed, clientIp)
   const ranges = hasAllowList ? allowed : denied
   const rangesField = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
   const auth = authHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
-    const unknownHop = unknown('route', { ...rangesField, what, fix: 'pass it with --from ADDRESS' })
+    const unknownAddressHop = unknownHop('route', { ...rangesField, what, fix: 'pass it with --from ADDRESS' })
     const unmet = credentials && unmetRequirement(access, credentials)
     // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
     // failure. It never replaces a client certificate.
     const addressMayReplaceCredentials =
       access.satisfiesAny && allowed.length > 0 && unmet?.kind !== 'client certificate'
-    return addressMayReplaceCredentials && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
+    return addressMayReplaceCredentials && credentials
+      ? [{ ...unknownAddressHop, needsLogin: true }]
+      : [unknownAddressHop, ...auth]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
-  return [fails('route', { ...rangesField, what, fix: "allow the client's range" }), ...auth]
+  return [failingHop('route', { ...rangesField, what, fix: "allow the client's range" }), ...auth]
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */
 export function authHops(auth: AuthPolicy, { credentials }: WebRequest, fieldOf: FieldLocator): readonly Hop[] {
   const unmet = credentials && unmetRequirement(auth, credentials)
   if (unmet === undefined) return []
-  const what = `the URL needs a login: it ${printRequirement(unmet)}`
+  const what = `the URL needs a login: it ${printUnmetRequirement(unmet)}`
   return [
-    fails('route', { ...fieldOf(unmet.kind), what, fix: 'log in, or ask with --credentials all', needsLogin: true }),
+    failingHop('route', {
+      ...fieldOf(unmet.kind),
+      what,
+      fix: 'log in, or ask with --credentials all',
+      needsLogin: true,
+    }),
   ]
 }
 
 /** Adds a note if source ranges are configured but nginx may see a node's address instead of the client's. */
-export function noteReplacedAddress(
+export function addSnatWarning(
   { input, notes }: ExplainContext,
   model: Model,
-  { protections }: RequestAccess,
+  { protections }: RequestAccessControls,
   gateway?: ObjectRef,
 ): void {
   if (protections.allowed.length + protections.denied.length === 0) return
-  for (const service of servicesWithSnat(frontServices(input, model, gateway), model))
+  for (const service of servicesWithSnat(servicesExposingNginx(input, model, gateway), model))
     notes.add(printSnatWarning(service))
 }

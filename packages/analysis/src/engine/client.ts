@@ -3,8 +3,8 @@
 
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
-import { oncePer } from '../input/completeness.ts'
-import { isPrivate } from './explain-context.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
+import { isPrivateIp } from './explain-context.ts'
 
 /** A client outside the cluster. */
 export interface Client {
@@ -34,12 +34,12 @@ export interface AuthRequirement {
 }
 
 /** The address of a simulated client on the internet. It is from a documentation range of RFC 5737. */
-export const outsideAddress = '192.0.2.99'
+export const sampleInternetAddress = '192.0.2.99'
 /** One sample address from each RFC 1918 range. */
-export const privateAddresses: readonly string[] = ['10.0.0.1', '172.16.0.1', '192.168.0.1']
+export const samplePrivateAddresses: readonly string[] = ['10.0.0.1', '172.16.0.1', '192.168.0.1']
 
 /** Parses a list of CIDRs and single addresses, skipping invalid entries. The result is cached for each array. */
-export const parsedRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePer(
+export const parseRanges: (ranges: readonly string[]) => readonly Cidr[] = memoizeByIdentity(
   (ranges: readonly string[]): readonly Cidr[] =>
     ranges.flatMap((text) => parseCidrSloppy(withPrefixLength(text)) ?? []),
 )
@@ -50,9 +50,9 @@ function withPrefixLength(range: string): string {
 }
 
 /** Reports whether a list of addresses and CIDRs contains `address`. Invalid entries match nothing. */
-export function isListed(ranges: readonly string[], address: string): boolean {
+export function rangesContain(ranges: readonly string[], address: string): boolean {
   const ip = parseIp(address)
-  return ip !== undefined && parsedRanges(ranges).some((range) => contains(range, ip))
+  return ip !== undefined && parseRanges(ranges).some((range) => contains(range, ip))
 }
 
 /**
@@ -61,11 +61,11 @@ export function isListed(ranges: readonly string[], address: string): boolean {
  */
 export function isPrivateAddress(address: string): boolean {
   const ip = parseIp(address)
-  return ip !== undefined && isPrivate(ip)
+  return ip !== undefined && isPrivateIp(ip)
 }
 
 /** Reports whether a credential satisfies a requirement. */
-export function satisfies({ kind, id }: Credential, requirement: AuthRequirement): boolean {
+export function satisfiesRequirement({ kind, id }: Credential, requirement: AuthRequirement): boolean {
   return requirement.kind === kind && (id === undefined || requirement.accepts.includes(id))
 }
 
@@ -99,7 +99,7 @@ export function unmetRequirement(
   credentials: readonly Credential[],
 ): AuthRequirement | undefined {
   const unmet = requirements.filter(
-    (requirement) => !credentials.some((credential) => satisfies(credential, requirement)),
+    (requirement) => !credentials.some((credential) => satisfiesRequirement(credential, requirement)),
   )
   const isCertificate = ({ kind }: AuthRequirement): boolean => kind === 'client certificate'
   const isMetPasswordOrSession = (one: AuthRequirement): boolean => !isCertificate(one) && !unmet.includes(one)
@@ -108,7 +108,7 @@ export function unmetRequirement(
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */
-export function printRequirement({ kind, accepts }: AuthRequirement): string {
+export function printUnmetRequirement({ kind, accepts }: AuthRequirement): string {
   if (kind === 'external authentication') return `is refused by ${accepts.join(' and ')}`
   return kind === 'basic authentication' ? 'answers 401 without a valid password' : 'requires a client certificate'
 }

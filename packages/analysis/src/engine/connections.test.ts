@@ -2,10 +2,10 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
-import { deployment, peer, pod, policy, service, slice } from '../testing/objects.ts'
-import { calleesOf, clientsOf, commonCallees, policyAccessOf } from './connections.ts'
-import { followQuestion } from './diagnosis.ts'
-import { createExplainContext, nameOf, peerOf } from './explain-context.ts'
+import { deployment, endpointSlice, peer, pod, policy, service } from '../testing/objects.ts'
+import { buildCallees, dnsAndInternetCallees, evaluatePolicyAccess, indexClientPods } from './connections.ts'
+import { followConnection } from './diagnosis.ts'
+import { createExplainContext, peerOf, printPeer } from './explain-context.ts'
 import { verdictOf } from './hop.ts'
 
 const name = fc.constantFrom('a', 'b', '')
@@ -37,10 +37,14 @@ it('says for each client and Service what explain says', async () => {
       ...specs.map((one, at) => policy(`p${at}`, '', one)),
     ])
     const scene = createExplainContext(input, {})
-    for (const client of clientsOf(scene).values())
+    for (const client of indexClientPods(scene).values())
       for (const to of ['a', 'b']) {
-        const access = policyAccessOf(scene, peerOf(client), calleesOf(scene).get(`Service default/${to} TCP 80`))
-        const hops = await followQuestion(scene, {
+        const access = evaluatePolicyAccess(
+          scene,
+          peerOf(client),
+          buildCallees(scene).get(`Service default/${to} TCP 80`),
+        )
+        const hops = await followConnection(scene, {
           from: `deploy/${client.namespace}/${client.ref.name}`,
           to: `svc/default/${to}:80`,
         })
@@ -82,13 +86,13 @@ it.each([
   ['with a named port', [toPort('http')], ['Service default/web:80']],
   [
     'no address outside the cluster',
-    [service('web', { selector: undefined }), slice('web', ['203.0.113.7'])],
+    [service('web', { selector: undefined }), endpointSlice('web', ['203.0.113.7'])],
     undefined,
   ],
   ['nothing, for an ExternalName', [deployment('web'), service('web', { type: 'ExternalName' })], undefined],
 ])('a Service leads to %s', (_, objects, wanted) => {
-  const callee = calleesOf(sceneWith(service('web'), ...objects)).get('Service default/web TCP 80')
-  expect(callee?.endpoints.map((end) => `${nameOf(end.peer)}:${end.port}`)).toEqual(wanted)
+  const callee = buildCallees(sceneWith(service('web'), ...objects)).get('Service default/web TCP 80')
+  expect(callee?.endpoints.map((end) => `${printPeer(end.peer)}:${end.port}`)).toEqual(wanted)
 })
 
 it.each([
@@ -96,7 +100,9 @@ it.each([
   ['NodePort', true],
   ['LoadBalancer', true],
 ])('a Service of type %s is exposed: %s', (type, isExposed) => {
-  expect(calleesOf(sceneWith(service('web', { type }))).get('Service default/web TCP 80')).toMatchObject({ isExposed })
+  expect(buildCallees(sceneWith(service('web', { type }))).get('Service default/web TCP 80')).toMatchObject({
+    isExposed,
+  })
 })
 
 const out = (...egress) => policy('out', 'client', { policyTypes: ['Egress'], egress })
@@ -133,12 +139,14 @@ it.each([
     deployment('new', { labels: { app: 'web', track: 'new' } }),
     ...policies,
   )
-  const client = peerOf(clientsOf(scene).get('Deployment default/client'))
-  expect([...calleesOf(scene).values()].map((callee) => policyAccessOf(scene, client, callee)).join(', ')).toBe(wanted)
+  const client = peerOf(indexClientPods(scene).get('Deployment default/client'))
+  expect(
+    [...buildCallees(scene).values()].map((callee) => evaluatePolicyAccess(scene, client, callee)).join(', '),
+  ).toBe(wanted)
 })
 
 it('names DNS and the internet as snapshots have them', () => {
-  expect([...commonCallees.values()].map((one) => `${one.subject} ${one.name}`)).toEqual([
+  expect([...dnsAndInternetCallees.values()].map((one) => `${one.destinationName} ${one.protocolAndPort}`)).toEqual([
     'cluster DNS UDP 53',
     'the internet TCP 443',
   ])

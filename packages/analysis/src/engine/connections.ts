@@ -1,23 +1,23 @@
 // Evaluates NetworkPolicy between any workload and any Service port, for commands such as `kubewire diff` that need all
 // pairs. It uses the same endpoints and policy decisions as `kubewire explain`, but does not simulate DNS or
-// kube-proxy. A `Peer` is one end of a connection, such as a Pod or an IP address.
+// kube-proxy. A `FlowEnd` is one end of a connection, such as a Pod or an IP address.
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
-import { allMatch, type Peer, typicalDnsPod } from '../policy/network-policy.ts'
+import { allMatch, type FlowEnd, typicalDnsPod } from '../policy/network-policy.ts'
 import { type ExplainContext, peerOf } from './explain-context.ts'
-import { endpointsOf, slicesFor } from './service-endpoints.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
 /**
- * A destination of connections: a Service port, the cluster DNS or the internet. `subject` names the Service or other
+ * A destination of connections: a Service port, the cluster DNS or the internet. `destinationName` names the Service or other
  * destination in reports. `isExposed` is true for a NodePort or LoadBalancer Service.
  */
 export interface Callee {
-  readonly subject: string
+  readonly destinationName: string
   /** The protocol and port, for example `TCP 80`. */
-  readonly name: string
+  readonly protocolAndPort: string
   readonly protocol: string
   /** One endpoint for each workload behind the destination. */
-  readonly endpoints: readonly { readonly peer: Peer; readonly port: number }[]
+  readonly endpoints: readonly { readonly peer: FlowEnd; readonly port: number }[]
   readonly isExposed?: boolean
   readonly service?: Service
 }
@@ -32,16 +32,21 @@ export type PolicyAccess = 'allowed' | 'denied' | 'partly allowed' | 'not known'
  * The cluster DNS and the internet, which are checked for every client in addition to the Services. `typicalDnsPod` is
  * an assumed CoreDNS Pod, and a peer of the kind `address` without an IP is any host outside the cluster.
  */
-export const commonCallees: ReadonlyMap<string, Callee> = new Map([
+export const dnsAndInternetCallees: ReadonlyMap<string, Callee> = new Map([
   [
     'dns',
-    { subject: 'cluster DNS', name: 'UDP 53', protocol: 'UDP', endpoints: [{ peer: peerOf(typicalDnsPod), port: 53 }] },
+    {
+      destinationName: 'cluster DNS',
+      protocolAndPort: 'UDP 53',
+      protocol: 'UDP',
+      endpoints: [{ peer: peerOf(typicalDnsPod), port: 53 }],
+    },
   ],
   [
     'internet',
     {
-      subject: 'the internet',
-      name: 'TCP 443',
+      destinationName: 'the internet',
+      protocolAndPort: 'TCP 443',
       protocol: 'TCP',
       endpoints: [{ peer: { kind: 'address' }, port: 443 }],
     },
@@ -49,39 +54,46 @@ export const commonCallees: ReadonlyMap<string, Callee> = new Map([
 ])
 
 /** Returns the Pods and workloads being analysed, by keys such as `Deployment shop/web`. */
-export function clientsOf({ pods }: ExplainContext): ReadonlyMap<string, KnownPod> {
+export function indexClientPods({ pods }: ExplainContext): ReadonlyMap<string, KnownPod> {
   return new Map(pods.all.map((pod) => [printRef(pod.ref), pod]))
 }
 
-/** Returns the Service ports that lead to Pods, keyed by Service and port, together with `commonCallees`. */
-export function calleesOf(context: ExplainContext): ReadonlyMap<string, Callee> {
+/** Returns the Service ports that lead to Pods, keyed by Service and port, together with `dnsAndInternetCallees`. */
+export function buildCallees(context: ExplainContext): ReadonlyMap<string, Callee> {
   const callees = new Map<string, Callee>()
   for (const service of sortedObjects(context.snapshot.services)) {
     const { ports = [], type } = service.spec ?? {}
     for (const port of ports) {
       const { protocol = 'TCP' } = port
-      const subject = printRef(refOf(service, 'Service'))
-      const name = `${protocol} ${port.port}`
+      const destinationName = printRef(refOf(service, 'Service'))
+      const protocolAndPort = `${protocol} ${port.port}`
       const endpoints = workloadEndpoints(context, service, port)
       const isExposed = type === 'LoadBalancer' || type === 'NodePort'
       if (endpoints.length > 0)
-        callees.set(`${subject} ${name}`, { subject, name, protocol, endpoints, isExposed, service })
+        callees.set(`${destinationName} ${protocolAndPort}`, {
+          destinationName,
+          protocolAndPort,
+          protocol,
+          endpoints,
+          isExposed,
+          service,
+        })
     }
   }
-  return new Map([...callees, ...commonCallees])
+  return new Map([...callees, ...dnsAndInternetCallees])
 }
 
 /** Evaluates the client's egress policies and the ingress policies of each endpoint. */
-export function policyAccessOf(
+export function evaluatePolicyAccess(
   { policies }: ExplainContext,
-  from: Peer,
+  from: FlowEnd,
   { endpoints, protocol }: Callee,
 ): PolicyAccess {
   const endpointDecisions = endpoints.map(({ peer: to, port }) => {
     // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
     const isAssumedDnsPod = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
-    return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
+    return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).verdict))
   })
   // A decision is true, false, or a string that says why it could not be made.
   if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
@@ -93,7 +105,9 @@ export function policyAccessOf(
  * Returns one endpoint for each workload behind a Service port. Replicas are merged, because policies treat them alike.
  */
 function workloadEndpoints(context: ExplainContext, service: Service, port: ServicePort): Callee['endpoints'] {
-  const ready = endpointsOf(context, slicesFor(context, service), port).filter(({ peer }) => peer.kind === 'pod')
+  const ready = findServiceEndpoints(context, knownOrInferredSlices(context, service), port).filter(
+    ({ peer }) => peer.kind === 'pod',
+  )
   const endpoints = ready.length > 0 ? ready : expectedEndpoints(context, service, port)
   const keyOf = ({ peer, port: podPort }: Callee['endpoints'][number]): string => {
     if (peer.kind !== 'pod') return ''
@@ -122,8 +136,8 @@ function expectedEndpoints(
   const number = typeof targetPort === 'number' ? targetPort : port
   const spec = { containers: [{ ports: [{ name: String(targetPort), containerPort: number }] }] }
   // The assumed Pod is unrelated to DNS: `typicalDnsPod` only fills in the other fields of `KnownPod`.
-  const assumed: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
-  return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
+  const assumedPod: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
+  return (selected.length > 0 ? selected : [assumedPod]).flatMap((pod) => {
     const podPort =
       typeof targetPort === 'number' ? targetPort : declaredPorts(pod).find((one) => one.name === targetPort)?.port
     return podPort === undefined ? [] : { peer: peerOf(pod), port: podPort }

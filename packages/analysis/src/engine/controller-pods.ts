@@ -2,21 +2,21 @@
 // command-line flags. ingress-ts is Kubewire's replacement for ingress-nginx.
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { ExplainContext } from './explain-context.ts'
 
 const appOf = ({ labels }: KnownPod): string => labels['app.kubernetes.io/name'] ?? labels['app'] ?? ''
 
 /** Excludes the Jobs, admission webhooks and default backends that a controller's chart also installs. */
-function isServing({ ref, labels }: KnownPod): boolean {
+function isTrafficPod({ ref, labels }: KnownPod): boolean {
   return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
 }
 
-/** Returns the ingress-nginx and ingress-ts Pods of any class. `oncePer` caches the result for each list of Pods. */
-const nginxPods = oncePer((pods: readonly KnownPod[]) =>
+/** Returns the ingress-nginx and ingress-ts Pods of any class. `memoizeByIdentity` caches the result for each list of Pods. */
+const nginxPods = memoizeByIdentity((pods: readonly KnownPod[]) =>
   pods
-    .filter(isServing)
+    .filter(isTrafficPod)
     .filter(
       (pod) =>
         /^ingress-(?:nginx|ts)$/.test(appOf(pod)) ||
@@ -31,31 +31,31 @@ const nginxPods = oncePer((pods: readonly KnownPod[]) =>
  * @param isNginx - If true, finds ingress-nginx and ingress-ts by their class flags. Otherwise finds Traefik, HAProxy,
  * Kong or APISIX by their labels.
  */
-export function controllerPods(
+export function findControllerPods(
   { pods, snapshot }: Pick<ExplainContext, 'pods' | 'snapshot'>,
-  name: string,
+  className: string,
   isNginx: boolean,
 ): readonly KnownPod[] {
-  const controller = snapshot.ingressClasses.get(name)?.spec?.controller
+  const controller = snapshot.ingressClasses.get(className)?.spec?.controller
   if (!isNginx) {
-    const product = /traefik|haproxy|kong|apisix/.exec(`${controller} ${name}`)?.[0]
+    const product = /traefik|haproxy|kong|apisix/.exec(`${controller} ${className}`)?.[0]
     if (product === undefined) return []
-    return pods.all.filter((pod) => isServing(pod) && [product, `${product}-ingress`].includes(appOf(pod)))
+    return pods.all.filter((pod) => isTrafficPod(pod) && [product, `${product}-ingress`].includes(appOf(pod)))
   }
-  const flag = (pod: KnownPod, prefix: string): string | undefined =>
+  const flagValue = (pod: KnownPod, prefix: string): string | undefined =>
     commandArgsOf(pod)
       .find((arg) => arg.startsWith(prefix))
       ?.slice(prefix.length)
   // The fallbacks are ingress-nginx's defaults for these flags. An empty `name` (no class) is treated as `nginx`.
   return nginxPods(pods.all).filter(
     (pod) =>
-      (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
-      (flag(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
+      (flagValue(pod, '--ingress-class=') ?? 'nginx') === (className || 'nginx') ||
+      (flagValue(pod, '--controller-class=') ?? 'k8s.io/ingress-nginx') === controller,
   )
 }
 
 /** Returns the Services that select any of a controller's Pods, except those named like webhook or metrics Services. */
-export function servicesOf(
+export function findControllerServices(
   { snapshot }: Pick<ExplainContext, 'snapshot'>,
   pods: readonly KnownPod[],
 ): readonly Service[] {

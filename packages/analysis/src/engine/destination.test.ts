@@ -3,9 +3,9 @@ import { explain } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   gateway,
   ingress,
   node,
@@ -13,9 +13,9 @@ import {
   pod,
   policy,
   route,
+  routeRuleTo,
   service,
   streamRoute,
-  to,
   withLoadBalancerStatus,
   withMetadata,
 } from '../testing/objects.ts'
@@ -193,7 +193,7 @@ describe('an address', () => {
     ],
     [
       'of an Ingress and of a Service whose Pods are not seen',
-      [withLoadBalancerStatus(site(), lb), withLoadBalancerStatus(front('traefik'), lb)],
+      [withLoadBalancerStatus(site(), lb), withLoadBalancerStatus(controllerService('traefik'), lb)],
       { to: `http://${lb}`, ...host },
       'reaches web',
       viaRoute,
@@ -202,8 +202,8 @@ describe('an address', () => {
       'of an Ingress and of a Service whose Pods are',
       [
         withLoadBalancerStatus(site(), lb),
-        withLoadBalancerStatus(front('traefik', { type: 'NodePort', externalIPs: [lb] }), '203.0.113.2'),
-        controller('traefik'),
+        withLoadBalancerStatus(controllerService('traefik', { type: 'NodePort', externalIPs: [lb] }), '203.0.113.2'),
+        controllerDeployment('traefik'),
         policy('edge/deny', ''),
       ],
       { to: `http://${lb}`, ...host },
@@ -211,7 +211,7 @@ describe('an address', () => {
     ],
     [
       'of an Ingress whose controller has no Service',
-      [withLoadBalancerStatus(site(), lb), controller('traefik')],
+      [withLoadBalancerStatus(site(), lb), controllerDeployment('traefik')],
       { to: `http://${lb}`, ...host },
       'reaches web',
     ],
@@ -329,7 +329,7 @@ describe('a loopback address', () => {
     ['is followed to a controller', [site({ host: '' })], 'http://127.0.0.1', mapped, arrives],
     [
       'is not followed to a Gateway for other hosts',
-      [gateway('edge'), route('x', [to('web')])],
+      [gateway('edge'), route('x', [routeRuleTo('web')])],
       'http://127.0.0.1',
       mapped,
       { path: 'client' },
@@ -418,7 +418,7 @@ describe('a public name', () => {
     ],
     [
       'on that port, if a route of the Gateway has the name',
-      [...stream5432, route('x', [to('web')])],
+      [...stream5432, route('x', [routeRuleTo('web')])],
       'shop.test:5432',
       'reaches web',
     ],

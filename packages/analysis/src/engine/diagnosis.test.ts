@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { explain, readManifests } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, deployment, object, pod, policy, service, textOf } from '../testing/objects.ts'
+import { app, deployment, manifestText, object, pod, policy, service } from '../testing/objects.ts'
 import { outcomeOf } from '../testing/outcome.ts'
 
 const base = [deployment('client'), ...app('web')]
@@ -74,7 +74,7 @@ describe('beside an object that cannot be read', () => {
     ['CLI_DUPLICATE_OBJECT', [], 'reaches web'],
   ])('for %s, with %j: %s', async (code, more, wanted) => {
     const problems = [{ code, object: broken, path: 'spec', message: 'expected a list' }]
-    const diagnosis = await explain({ ...readManifests(textOf([...base, ...more])), problems }, question)
+    const diagnosis = await explain({ ...readManifests(manifestText([...base, ...more])), problems }, question)
     expect(outcomeOf(diagnosis)).toBe(wanted)
     const doubts = diagnosis.hops.filter(({ stage, what, fix }) => stage === 'client' && /a list/.test(what) && fix)
     expect(doubts).toHaveLength(Number(wanted.startsWith('unknown')))
@@ -88,17 +88,17 @@ it('the summary has the question and the hop that decides, or else the last', as
   expect((await explain(base, { ...question, to: 'svc/web:81' })).summary).toMatch(/web:81: .* no port 81/)
 })
 
-it('an answer that reaches has neither a cause nor a fix, and no hop has edits', async () => {
+it('an answer that reaches has neither a cause nor a fix, and no hop has candidate fixes', async () => {
   const keys = async (objects) => {
     const { hops, ...rest } = await explain(objects, question)
     return [rest, ...hops].flatMap(Object.keys)
   }
   expect((await keys(base)).filter((key) => /cause|fix/.test(key))).toEqual([])
-  expect(await keys([...base, service('web', { selector: { app: 'wev' } })])).not.toContain('edits')
+  expect(await keys([...base, service('web', { selector: { app: 'wev' } })])).not.toContain('candidateFixes')
 })
 
 it('a cause has the place of its field in the files', async () => {
-  const input = readManifests([{ name: 'all.yaml', text: textOf(base) }])
+  const input = readManifests([{ name: 'all.yaml', text: manifestText(base) }])
   const { cause } = await explain(input, { ...question, to: 'svc/web:81' })
   expect(cause).toMatchObject({ field: 'spec.ports', position: { file: 'all.yaml', line: 6 } })
 })

@@ -1,106 +1,118 @@
 // The top level of the `explain` engine. It follows the connection that a `Question` describes, producing one hop for
 // each step (DNS, Service, NetworkPolicy and so on), and summarizes the hops as a `Diagnosis`. Each hop has a verdict:
-// `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
+// `reaches`, `fails`, `partly` (only some connections fail) or `unknownHop`.
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { type Input, isUnreadable } from '../input/input.ts'
+import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
-import { forEachCreationOrder } from './creation-orders.ts'
-import { namedService } from './destination.ts'
+import { followInEachCreationOrder } from './creation-orders.ts'
+import { resolveServiceName } from './destination.ts'
 import { type ExplainContext, isExternalClient } from './explain-context.ts'
-import { type Diagnosis, decidingHop, type Hop, type UntriedHop, unknown, verdictOf } from './hop.ts'
-import { follow } from './hops.ts'
-import { lookUp } from './look-up.ts'
-import { next, type PendingStep, type Plan, split } from './plan.ts'
-import { requestTo } from './proxy-service.ts'
-import { followPublished } from './publications.ts'
-import { bestByVerdict, publishedPaths } from './published-paths.ts'
-import { type Question, readClients, readTarget } from './read-question.ts'
+import { type Diagnosis, decidingHop, type Hop, type HopWithCandidateFixes, unknownHop, verdictOf } from './hop.ts'
+import { runPlan } from './hops.ts'
+import { simulateDnsLookup } from './look-up.ts'
+import { nextStep, type PendingStep, type StepPlan, splitTraffic } from './plan.ts'
+import { buildWebRequest } from './proxy-service.ts'
+import { followPublishedHost } from './publications.ts'
+import { bestByVerdict, findPublishedPaths } from './published-paths.ts'
+import { parseConnectionTarget, type Question, resolveClients } from './read-question.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed
  * separately and the results are combined.
  */
-export async function followQuestion(
+export async function followConnection(
   context: ExplainContext,
   question: Question,
   onStep?: (step: PendingStep) => void,
 ): Promise<readonly Hop[]> {
-  const target = readTarget(question)
-  const clients = readClients(context, question)
-  // `readClients` returns a hop instead of clients if the client is not in the input.
+  const target = parseConnectionTarget(question)
+  const clients = resolveClients(context, question)
+  // `resolveClients` returns a hop instead of clients if the client is not in the input.
   if ('stage' in clients) return [clients]
   const namespace = question.namespace || 'default'
-  // One plan for each client. A plan lists the steps to run, and `next` creates a step from its name and input.
-  const plans: Plan[] = []
+  // One plan for each client. A plan lists the steps to run, and `nextStep` creates a step from its name and input.
+  const plans: StepPlan[] = []
   for (const from of clients) {
-    if (target.isService) plans.push([next('namedService', { from, target, namespace })])
-    else if (target.ip !== undefined) plans.push([next('address', { from, target, ip: target.ip })])
-    else plans.push([next('name', { from, target, lookup: await lookUp(context, from, target.host, namespace) })])
+    if (target.isServiceReference) plans.push([nextStep('namedService', { from, target, namespace })])
+    else if (target.ip !== undefined) plans.push([nextStep('address', { from, target, ip: target.ip })])
+    else
+      plans.push([
+        nextStep('name', { from, target, lookup: await simulateDnsLookup(context, from, target.host, namespace) }),
+      ])
   }
   const [first] = clients
   if (first === undefined) return []
   // The oldest of conflicting Ingresses wins, but the input may lack creation times, so try each creation order. If the
-  // orders reach different backends, the verdict is `unknown`. Only the first run reports its steps to `onStep`.
-  const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (orderContext) =>
-    follow(orderContext, [split(plans, 'client Pods')], orderContext === context ? onStep : undefined),
+  // orders reach different backends, the verdict is `unknownHop`. Only the first run reports its steps to `onStep`.
+  const hops = followInEachCreationOrder(
+    context,
+    buildWebRequest(first, target).host,
+    'verdict-and-backends',
+    (orderContext) =>
+      runPlan(orderContext, [splitTraffic(plans, 'client Pods')], orderContext === context ? onStep : undefined),
   )
   const failsFromOutside = isExternalClient(context, first) && verdictOf(hops) === 'fails'
-  if (!target.isService || !failsFromOutside) return hops
-  const { service } = namedService(context, first, target.host, namespace)
+  if (!target.isServiceReference || !failsFromOutside) return hops
+  const { service } = resolveServiceName(context, first, target.host, namespace)
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
-  const published = bestByVerdict(
-    publishedPaths(context, service, target.port, (request) => followPublished(context, first, request)),
+  const bestPublishedPath = bestByVerdict(
+    findPublishedPaths(context, service, target.port, (request) => followPublishedHost(context, first, request)),
   )
-  if (published === undefined || verdictOf(published.hops) === 'fails') return hops
-  context.notes.add(`from outside, the way to the Service is ${published.name}`)
-  context.arrivals.push(...published.arrivals)
-  return published.hops
+  if (bestPublishedPath === undefined || verdictOf(bestPublishedPath.hops) === 'fails') return hops
+  context.notes.add(`from outside, the way to the Service is ${bestPublishedPath.name}`)
+  context.reachedBackends.push(...bestPublishedPath.reachedBackends)
+  return bestPublishedPath.hops
 }
 
 /**
- * Weakens the verdict to `unknown` where input that could not be read or rendered may contain the deciding policy or
+ * Weakens the verdict to `unknownHop` where input that could not be read or rendered may contain the deciding policy or
  * Service.
  */
 export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
-  const asUnknown = (unknownHop: Hop): readonly Hop[] => [
-    unknownHop,
+  const asUnknown = (unreadInputHop: Hop): readonly Hop[] => [
+    unreadInputHop,
     ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
   ]
   const namespaces = hops.flatMap(({ objects }) => objects.map(({ namespace }) => namespace))
   // `skipped` lists the parts of the input that were left out. `alters` names the namespaces whose objects were
   // rendered without such a part, and so may differ from what is deployed.
-  const altering = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
-  if (altering !== undefined)
-    return asUnknown(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))
-  const problem = problems.find(isUnreadable)
+  const alteringSkippedPart = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
+  if (alteringSkippedPart !== undefined)
+    return asUnknown(
+      unknownHop('client', {
+        what: `${alteringSkippedPart.name} may decide: ${alteringSkippedPart.why}`,
+        fix: 'ask a cluster',
+      }),
+    )
+  const problem = problems.find(isUnreadableInput)
   if (problem === undefined) return hops
-  const unknownHop = unknown('client', {
+  const unreadInputHop = unknownHop('client', {
     what: `${printRef(problem.object)} cannot be read and may decide: ${problem.message}`,
     object: problem.object,
     field: problem.path,
     fix: 'correct it, or leave it out with --exclude',
   })
   // With this code, a kustomize overlay failed to render and only its base was read. The overlay may fix a failure in
-  // that base, so failures become `unknown` too.
-  if (problem.code === 'CLI_NOT_RENDERED') return asUnknown(unknownHop)
-  return verdictOf(hops) === 'reaches' ? [...hops, unknownHop] : hops
+  // that base, so failures become `unknownHop` too.
+  if (problem.code === 'CLI_NOT_RENDERED') return asUnknown(unreadInputHop)
+  return verdictOf(hops) === 'reaches' ? [...hops, unreadInputHop] : hops
 }
 
 /**
  * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes. In the
- * context, `arrivals` lists the backends that were reached, and `unobserved` the assumptions that `--probe` could
+ * context, `reachedBackends` lists the backends that were reached, and `unobserved` the assumptions that `--probe` could
  * check.
  *
  * @param description - A description of the connection, which starts the summary line.
  */
-export function diagnosisOf(
-  { input, notes, unobserved, arrivals }: ExplainContext,
+export function buildDiagnosis(
+  { input, notes, unverifiedNotes, reachedBackends }: ExplainContext,
   description: string,
-  path: readonly UntriedHop[],
+  path: readonly HopWithCandidateFixes[],
 ): Diagnosis {
-  // Drop the candidate fixes (`edits`), which are internal, and add the file position of each cause.
-  const hops = path.map(({ edits: _, ...hop }): Hop => {
+  // Drop the candidate fixes (`candidateFixes`), which are internal, and add the file position of each cause.
+  const hops = path.map(({ candidateFixes: _, ...hop }): Hop => {
     const { cause } = hop
     const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)
     return cause && position ? { ...hop, cause: { ...cause, position } } : hop
@@ -114,8 +126,11 @@ export function diagnosisOf(
     ...(cause === undefined ? {} : { cause }),
     ...(fix === undefined ? {} : { fix }),
     hops,
-    backends: verdict === 'fails' ? [] : [...new Map(arrivals.map((one) => [JSON.stringify(one), one])).values()],
-    ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, subject]) => ({ note, ...subject })) }),
+    backends:
+      verdict === 'fails' ? [] : [...new Map(reachedBackends.map((one) => [JSON.stringify(one), one])).values()],
+    ...(unverifiedNotes.size > 0 && {
+      unobserved: [...unverifiedNotes].map(([note, subject]) => ({ note, ...subject })),
+    }),
     notes: [...notes, ...notesOnIgnoredInput(input)],
   }
 }

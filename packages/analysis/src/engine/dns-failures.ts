@@ -1,7 +1,7 @@
 // Finds out why a name does not resolve, for the DNS step of `explain` (dns-hop.ts). The cause is in the Service, in
 // the Pod's DNS settings or in the Corefile.
 //
-// A *hop* is one reported result. `fails` builds one for a certain failure, and `unknown` for a possible one. `zone` is
+// A *hop* is one reported result. `failingHop` builds one for a certain failure, and `unknownHop` for a possible one. `zone` is
 // the cluster domain with its final dot: `cluster.local.`.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
@@ -9,31 +9,35 @@ import { corefileOf } from '../input/cluster-dns.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { withField } from './edit.ts'
-import { type ExplainContext, isPrivate, missingObjectHop } from './explain-context.ts'
-import { fails, type Hop, unknown } from './hop.ts'
+import { type ExplainContext, isPrivateIp, missingObjectHop } from './explain-context.ts'
+import { failingHop, type Hop, unknownHop } from './hop.ts'
 import { isIngressOrRouteHost } from './intended-service.ts'
-import { whyNoBackend } from './no-backend.ts'
+import { explainNoReadyEndpoint } from './no-backend.ts'
 
 export const corednsConfigMap = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
 
 /** Replaces a missing Service selector, which selects no Pod. The empty selector would select all of them. */
-export const selectsNothing = { '': '' }
+export const labelsMatchingNoPod = { '': '' }
 
 /** The API server's Service, which every cluster has even if the input omits it. */
-const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
+const apiServerService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */
-export function inOtherDomain({ snapshot, options }: ExplainContext, name: string, zone: string): Hop | undefined {
+export function wrongClusterDomainHop(
+  { snapshot, options }: ExplainContext,
+  name: string,
+  zone: string,
+): Hop | undefined {
   const [, service = '', namespace, domain = ''] = /([^.]+)\.([^.]+)\.svc\.(.+?)\.?$/.exec(name) ?? []
   const isKnown =
-    snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiService)
+    snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiServerService)
   if (!isKnown || isIngressOrRouteHost({ snapshot }, name)) return undefined
   // A Corefile that mentions the domain may serve or forward it on purpose.
   const corefileTokens = (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/)
   if (corefileTokens.some((token) => token.replace(/\.$/, '') === domain)) return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
   // that is not in the input.
-  const hopOf = domain === 'cluster.local' ? fails : unknown
+  const hopOf = domain === 'cluster.local' ? failingHop : unknownHop
   return hopOf('dns', {
     what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
     object: corednsConfigMap,
@@ -43,65 +47,67 @@ export function inOtherDomain({ snapshot, options }: ExplainContext, name: strin
 }
 
 /** Reports whether the k8s_gateway plugin answered NXDOMAIN in this step or a nested one. */
-export function isDeniedByGateway({ name, result, steps = [] }: Explanation): boolean {
-  return (name === 'k8s_gateway' && result === 'NXDOMAIN') || steps.some(isDeniedByGateway)
+export function isK8sGatewayNxdomain({ name, result, steps = [] }: Explanation): boolean {
+  return (name === 'k8s_gateway' && result === 'NXDOMAIN') || steps.some(isK8sGatewayNxdomain)
 }
 
 /**
  * Returns the hop for a name that k8s_gateway cannot resolve. The plugin reads addresses from `status`, which manifest
  * files lack, so the failure is certain only for a live cluster.
  */
-export function withoutGatewayAddress({ input }: ExplainContext, name: string): Hop {
+export function k8sGatewayNoAddressHop({ input }: ExplainContext, name: string): Hop {
   const problem = {
     what: `k8s_gateway has no object with an address for ${name}`,
     object: corednsConfigMap,
     field: 'data.Corefile',
   }
   return input.isCluster
-    ? fails('dns', { ...problem, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
-    : unknown('dns', { ...problem, fix: 'read the objects from the cluster, which have a status' })
+    ? failingHop('dns', { ...problem, fix: 'check the status of its Ingress, Gateway or Service, or add fallthrough' })
+    : unknownHop('dns', { ...problem, fix: 'read the objects from the cluster, which have a status' })
 }
 
 /**
- * Explains why the name of a Service, or of one of its Pods, has no address. `names` are the queries that the search
+ * Explains why the name of a Service, or of one of its Pods, has no address. `queriedNames` are the queries that the search
  * list produced.
  */
-export function whyNoRecord(
+export function explainMissingRecord(
   context: ExplainContext,
   name: string,
-  intended: ObjectRef,
-  names: readonly string[],
+  serviceRef: ObjectRef,
+  queriedNames: readonly string[],
   zone: string,
   pod: KnownPod | undefined,
 ): Hop {
-  const service = context.snapshot.services.get(intended.name, intended.namespace)
-  const fullName = `${intended.name}.${intended.namespace}.svc.${zone}`
-  if (service === undefined) return missingServiceHop(context, intended)
-  const queriesService = names.includes(fullName)
-  const queriesPodOfService = names.some((one) => one.endsWith(`.${fullName}`))
+  const service = context.snapshot.services.get(serviceRef.name, serviceRef.namespace)
+  const fullName = `${serviceRef.name}.${serviceRef.namespace}.svc.${zone}`
+  if (service === undefined) return missingServiceHop(context, serviceRef)
+  const queriesService = queriedNames.includes(fullName)
+  const queriesPodOfService = queriedNames.some((one) => one.endsWith(`.${fullName}`))
   if (!queriesService && !queriesPodOfService)
-    return fails('dns', {
+    return failingHop('dns', {
       what: `the search list does not complete ${name} to ${fullName}`,
       object: pod?.ref,
       field: 'spec.dnsConfig',
       fix: `use the name ${fullName}`,
     })
   if (service.spec?.clusterIP === 'None') {
-    const selected = context.pods.select(intended.namespace, { matchLabels: service.spec.selector ?? selectsNothing })
+    const selected = context.pods.select(serviceRef.namespace, {
+      matchLabels: service.spec.selector ?? labelsMatchingNoPod,
+    })
     const ready = selected.filter(({ isReady }) => isReady)
     // For the Service's own name, or if no Pod is ready, the cause is the lack of endpoints.
-    if (queriesService || ready.length === 0) return whyNoBackend(context, service)
-    return unknownHostnameHop(name, intended, ready)
+    if (queriesService || ready.length === 0) return explainNoReadyEndpoint(context, service)
+    return unknownHostnameHop(name, serviceRef, ready)
   }
   if (!queriesService)
-    return fails('dns', {
+    return failingHop('dns', {
       what: `${name} does not resolve: only headless Services have names for their Pods`,
-      object: intended,
+      object: serviceRef,
       field: 'spec.clusterIP',
       fix: 'use a Service with clusterIP: None',
     })
-  return fails('dns', {
-    what: `${printRef(intended)} exists, but the Corefile gives no address for it`,
+  return failingHop('dns', {
+    what: `${printRef(serviceRef)} exists, but the Corefile gives no address for it`,
     object: corednsConfigMap,
     field: 'data.Corefile',
     fix: 'check the kubernetes plugin and what comes before it',
@@ -109,13 +115,13 @@ export function whyNoRecord(
 }
 
 /** Returns the hop for a Service that is not in the input. It suggests a Service with a similar name, if any. */
-function missingServiceHop(context: ExplainContext, intended: ObjectRef): Hop {
-  const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
-  const candidates = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
-  const [closest] = similarServices(candidates, intended.name, intended.namespace)
+function missingServiceHop(context: ExplainContext, serviceRef: ObjectRef): Hop {
+  const isApi = keyOf({ metadata: serviceRef }) === keyOf(apiServerService)
+  const candidates = [...context.snapshot.services, ...(isApi ? [] : [apiServerService])]
+  const [closest] = similarServices(candidates, serviceRef.name, serviceRef.namespace)
   const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
   const fix = suggestedName ? `use the name ${suggestedName}` : 'create the Service, or correct the name'
-  return missingObjectHop(context, 'dns', intended, { fix }, closest ? `; there is Service ${keyOf(closest)}` : '')
+  return missingObjectHop(context, 'dns', serviceRef, { fix }, closest ? `; there is Service ${keyOf(closest)}` : '')
 }
 
 /** Explains why `HOSTNAME.SERVICE…` does not resolve, although the headless Service has ready Pods. */
@@ -124,12 +130,12 @@ function unknownHostnameHop(name: string, service: ObjectRef, readyPods: readonl
   const pod = readyPods.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? readyPods[0]
   const problem = { what: `no Pod of the headless ${printRef(service)} has the hostname ${hostname}`, object: pod?.ref }
   if (pod === undefined || isOfStatefulSet(pod))
-    return fails('dns', {
+    return failingHop('dns', {
       ...problem,
       field: pod?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
       fix: `check the replica number, and that serviceName or subdomain is ${service.name}`,
     })
-  return fails('dns', {
+  return failingHop('dns', {
     ...problem,
     field: `${podSpecField(pod)}.${pod.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
     fix: `set hostname: ${hostname} and subdomain: ${service.name}`,
@@ -145,21 +151,21 @@ function podSpecField({ ref }: KnownPod): string {
 }
 
 /** Returns the hop for a Service name that is looked up by a Pod which does not use the cluster DNS. */
-export function withoutClusterDns(pod: KnownPod): Hop {
+export function noClusterDnsHop(pod: KnownPod): Hop {
   const { dnsPolicy = 'ClusterFirst', hostNetwork } = pod.spec
   const field = `${podSpecField(pod)}.dnsPolicy`
-  const wanted = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
-  const fix = `set dnsPolicy: ${wanted}`
+  const requiredDnsPolicy = hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst'
+  const fix = `set dnsPolicy: ${requiredDnsPolicy}`
   const problem = {
     what: `the Pod does not use the cluster's DNS: its dnsPolicy is ${dnsPolicy}${hostNetwork ? ' and it has hostNetwork' : ''}`,
     object: pod.ref,
     field,
     fix,
-    // `explain` applies each of `edits` in memory, to verify the fix before it suggests it.
-    edits: [{ text: fix, object: withField(pod.object, field, wanted) }],
+    // `explain` applies each of `candidateFixes` in memory, to verify the fix before it suggests it.
+    candidateFixes: [{ instruction: fix, changedObject: withField(pod.object, field, requiredDnsPolicy) }],
   }
   // A name server with a private address may be the cluster DNS, at an address that the input does not show.
   const server = parseIp(pod.spec.dnsConfig?.nameservers?.[0] ?? '')
-  const mayUseClusterDns = dnsPolicy === 'None' && server !== undefined && isPrivate(server)
-  return mayUseClusterDns ? unknown('dns', problem) : fails('dns', problem)
+  const mayUseClusterDns = dnsPolicy === 'None' && server !== undefined && isPrivateIp(server)
+  return mayUseClusterDns ? unknownHop('dns', problem) : failingHop('dns', problem)
 }

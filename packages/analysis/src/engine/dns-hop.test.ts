@@ -4,6 +4,7 @@ import {
   app,
   configMap,
   deployment,
+  endpointSlice,
   gateway,
   ingress,
   node,
@@ -12,9 +13,8 @@ import {
   pod,
   policy,
   route,
+  routeRuleTo,
   service,
-  slice,
-  to,
 } from '../testing/objects.ts'
 
 const base = [deployment('client'), ...app('web')]
@@ -92,7 +92,7 @@ describe('a Pod asks for', () => {
     ],
     [
       'a headless Service whose slice lacks its ready Pod',
-      [members(1)[1], pod('db-0', '10.1.0.5'), slice('db', [])],
+      [members(1)[1], pod('db-0', '10.1.0.5'), endpointSlice('db', [])],
       'db:8080',
       'fails at backend: Service db',
     ],
@@ -131,7 +131,7 @@ describe('a Pod asks for', () => {
     [
       'a name in what may be a hidden namespace',
       [],
-      { to: 'gone.shop:81', hidden: ['Namespace'] },
+      { to: 'gone.shop:81', hiddenKinds: ['Namespace'] },
       'fails at dns: Service shop/gone',
     ],
     ['an unknown name that ends in svc', [], 'gone.nowhere.svc:80', 'fails at dns: Service nowhere/gone'],
@@ -208,10 +208,15 @@ describe('a client that is no Pod', () => {
       'http://web',
       'reaches web',
     ],
-    ['or to a route', [gateway('edge'), route('x', [to('web')], { hostnames: ['web'] })], 'http://web', 'reaches web'],
+    [
+      'or to a route',
+      [gateway('edge'), route('x', [routeRuleTo('web')], { hostnames: ['web'] })],
+      'http://web',
+      'reaches web',
+    ],
     [
       'but not to a route for any host',
-      [gateway('edge'), route('x', [to('web')], { hostnames: undefined })],
+      [gateway('edge'), route('x', [routeRuleTo('web')], { hostnames: undefined })],
       'http://web',
       'fails at dns: Service web',
     ],
@@ -458,14 +463,18 @@ describe('the DNS query', () => {
     ['may get to Pods that are not in the files', [kubeDns(), deployment('kube-system/other')], {}, 'reaches web'],
     [
       'finds no DNS Pod on a cluster',
-      [kubeDns(), slice('kube-system/kube-dns', [])],
+      [kubeDns(), endpointSlice('kube-system/kube-dns', [])],
       { isCluster: true },
       'fails at dns: Service kube-system/kube-dns spec.selector',
     ],
-    ['may get to Pods that RBAC hides', [kubeDns()], { hidden: ['Pod'] }, 'reaches web'],
+    ['may get to Pods that RBAC hides', [kubeDns()], { hiddenKinds: ['Pod'] }, 'reaches web'],
     [
       'may get to a server that is no Pod',
-      [kubeDns({ selector: undefined }), deployment('kube-system/other'), slice('kube-system/kube-dns', ['10.0.0.53'])],
+      [
+        kubeDns({ selector: undefined }),
+        deployment('kube-system/other'),
+        endpointSlice('kube-system/kube-dns', ['10.0.0.53']),
+      ],
       { isCluster: true },
       'reaches web',
     ],

@@ -1,59 +1,64 @@
 // The DNS step of `explain`. It checks that the client's query reaches the DNS Pods (dns-query-path.ts), and interprets
 // the simulated lookup from look-up.ts. If the name does not resolve, dns-failures.ts finds the cause.
 //
-// A *hop* is one reported result, and a `Plan` lists hops and the steps still to run. In a plan, `next` names a step to
-// run, `split` divides the connections among branches, and `after` runs a plan and passes its hops to a callback.
-// `passes`, `fails` and `unknown` build a hop. `zone` is the cluster domain with its final dot: `cluster.local.`.
+// A *hop* is one reported result, and a `StepPlan` lists hops and the steps still to run. In a plan, `nextStep` names a step to
+// run, `splitTraffic` divides the connections among branches, and `continueAfter` runs a plan and passes its hops to a callback.
+// `passingHop`, `failingHop` and `unknownHop` build a hop. `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { usesClusterDns } from '../layers/pod-resolver.ts'
 import {
   corednsConfigMap,
-  inOtherDomain,
-  isDeniedByGateway,
-  whyNoRecord,
-  withoutClusterDns,
-  withoutGatewayAddress,
+  explainMissingRecord,
+  isK8sGatewayNxdomain,
+  k8sGatewayNoAddressHop,
+  noClusterDnsHop,
+  wrongClusterDomainHop,
 } from './dns-failures.ts'
-import { pathToDns } from './dns-query-path.ts'
-import { type ExplainContext, isExternalClient, isNode, missingObjectHop } from './explain-context.ts'
-import { fails, type Hop, passes, unknown } from './hop.ts'
-import { intendedService, isIngressOrRouteHost } from './intended-service.ts'
-import { whyNoBackend } from './no-backend.ts'
-import { after, next, type Plan, type StepInputs, split } from './plan.ts'
+import { planDnsQueryPath } from './dns-query-path.ts'
+import { type ExplainContext, isExternalClient, isNodePeer, missingObjectHop } from './explain-context.ts'
+import { failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
+import { guessIntendedService, isIngressOrRouteHost } from './intended-service.ts'
+import { explainNoReadyEndpoint } from './no-backend.ts'
+import { continueAfter, nextStep, type StepInputs, type StepPlan, splitTraffic } from './plan.ts'
 
 /**
  * Resolves the destination's name, and continues to its addresses. A name that the cluster DNS does not answer may go
  * on to the `publicName` step, which finds the Ingress class, Gateway or Service that publishes it.
  */
-export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan {
+export function runDnsStep(context: ExplainContext, step: StepInputs['name']): StepPlan {
   const { from, target, lookup } = step
   const { host: name } = target
   const pod = from.kind === 'pod' ? from.pod : undefined
-  const intended = intendedService(context, name, lookup.namespace, lookup.zone)
-  const toPublicName = next('publicName', { from, target, name })
+  const intendedServiceRef = guessIntendedService(context, name, lookup.namespace, lookup.clusterZone)
+  const toPublicName = nextStep('publicName', { from, target, name })
   const ip = addressInHostsFile(context, pod, name)
   if (ip !== undefined)
-    return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
-  const isFromNode = isNode(context, from)
+    return [passingHop('dns', `/etc/hosts has ${name} as ${ip.text}`), nextStep('address', { from, target, ip })]
+  const isFromNode = isNodePeer(context, from)
   if (isFromNode || isExternalClient(context, from)) {
-    if (intended === undefined || isIngressOrRouteHost(context, name)) return [toPublicName]
+    if (intendedServiceRef === undefined || isIngressOrRouteHost(context, name)) return [toPublicName]
     if (isFromNode) {
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
-      return [unknown('dns', { what, object: intended, fix: 'use the cluster IP, or ask with --from a Pod' })]
+      return [
+        unknownHop('dns', { what, object: intendedServiceRef, fix: 'use the cluster IP, or ask with --from a Pod' }),
+      ]
     }
     const what = `${name} resolves only inside the cluster`
     const fix = 'use the host of an Ingress or route, or ask with --from a Pod'
-    return [fails('dns', { what, object: intended, fix })]
+    return [failingHop('dns', { what, object: intendedServiceRef, fix })]
   }
-  if (pod === undefined) return interpretLookup(context, step, intended)
+  if (pod === undefined) return interpretLookup(context, step, intendedServiceRef)
   if (!usesClusterDns(pod.spec, context.snapshot))
-    return intended
-      ? [withoutClusterDns(pod)]
-      : [passes('dns', `${name} is left to resolvers outside the cluster`), toPublicName]
-  // `after` defers the lookup's result, so that it is omitted if the query cannot reach the DNS Pods.
-  return [...pathToDns(context, pod), after([], () => interpretLookup(context, step, intended))]
+    return intendedServiceRef
+      ? [noClusterDnsHop(pod)]
+      : [passingHop('dns', `${name} is left to resolvers outside the cluster`), toPublicName]
+  // `continueAfter` defers the lookup's result, so that it is omitted if the query cannot reach the DNS Pods.
+  return [
+    ...planDnsQueryPath(context, pod),
+    continueAfter([], () => interpretLookup(context, step, intendedServiceRef)),
+  ]
 }
 
 /** Looks the name up in the client's /etc/hosts, which has `localhost` and the Pod's `hostAliases`. */
@@ -65,29 +70,33 @@ function addressInHostsFile(context: ExplainContext, pod: KnownPod | undefined, 
 }
 
 /** The `dns` hop for a lookup, followed by the steps that continue from it, if there are any. */
-type LookupPlan = readonly [hop: Hop, ...rest: Plan]
+type LookupPlan = readonly [hop: Hop, ...rest: StepPlan]
 
 /**
- * Turns the result of the lookup into a hop and the next step. `intended` is the Service that the name appears to refer
+ * Turns the result of the lookup into a hop and the next step. `intendedServiceRef` is the Service that the name appears to refer
  * to.
  */
-function interpretLookup(context: ExplainContext, step: StepInputs['name'], intended: ObjectRef | undefined): Plan {
+function interpretLookup(
+  context: ExplainContext,
+  step: StepInputs['name'],
+  intendedServiceRef: ObjectRef | undefined,
+): StepPlan {
   const [hop, ...rest] =
-    step.lookup.addresses.length > 0 ? resolvedPlan(context, step) : unresolvedPlan(context, step, intended)
+    step.lookup.addresses.length > 0 ? resolvedPlan(context, step) : unresolvedPlan(context, step, intendedServiceRef)
   // `steps` are the simulated queries, which the hop shows as its details.
   return [{ ...hop, steps: step.lookup.steps }, ...rest]
 }
 
 function resolvedPlan(context: ExplainContext, { from, target, lookup }: StepInputs['name']): LookupPlan {
-  const { addresses, resolvedName, namespace, zone } = lookup
-  const service = intendedService(context, resolvedName, namespace, zone)
+  const { addresses, resolvedName, namespace, clusterZone } = lookup
+  const service = guessIntendedService(context, resolvedName, namespace, clusterZone)
   const firstAddresses = addresses.slice(0, 3).map(({ text }) => text)
   // Manifest files have no real addresses, so name the Service instead.
   const result = !context.input.isCluster && service !== undefined ? printRef(service) : firstAddresses.join(', ')
   return [
-    passes('dns', `${resolvedName.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
-    split(
-      addresses.map((ip) => [next('address', { from, target, ip, named: service })]),
+    passingHop('dns', `${resolvedName.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
+    splitTraffic(
+      addresses.map((ip) => [nextStep('address', { from, target, ip, resolvedServiceRef: service })]),
       'addresses',
     ),
   ]
@@ -97,29 +106,34 @@ function resolvedPlan(context: ExplainContext, { from, target, lookup }: StepInp
 function unresolvedPlan(
   context: ExplainContext,
   step: StepInputs['name'],
-  intended: ObjectRef | undefined,
+  intendedServiceRef: ObjectRef | undefined,
 ): LookupPlan {
-  if (intended === undefined) return outsideNamePlan(context, step)
-  const service = context.snapshot.services.get(intended.name, intended.namespace)
+  if (intendedServiceRef === undefined) return nonServiceNamePlan(context, step)
+  const service = context.snapshot.services.get(intendedServiceRef.name, intendedServiceRef.namespace)
   if (service?.spec?.type === 'ExternalName')
-    return externalNamePlan(context, step, intended, service.spec.externalName)
+    return externalNamePlan(context, step, intendedServiceRef, service.spec.externalName)
   const { from, target, lookup } = step
   const pod = from.kind === 'pod' ? from.pod : undefined
-  return [whyNoRecord(context, target.host, intended, lookup.names, lookup.zone, pod)]
+  return [
+    explainMissingRecord(context, target.host, intendedServiceRef, lookup.searchListNames, lookup.clusterZone, pod),
+  ]
 }
 
 /** Handles a name that does not look like that of a Service. */
-function outsideNamePlan(context: ExplainContext, step: StepInputs['name']): LookupPlan {
+function nonServiceNamePlan(context: ExplainContext, step: StepInputs['name']): LookupPlan {
   const { host: name } = step.target
-  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address.
-  const { steps, openAlias: unresolvedCname, isForwarded, zone } = step.lookup
-  const wrongDomainHop = unresolvedCname === undefined ? inOtherDomain(context, name, zone) : undefined
+  // `unresolvedCname` is the target of a CNAME that the cluster DNS did not resolve to an address.
+  const { steps, unresolvedCname, isForwarded, clusterZone } = step.lookup
+  const wrongDomainHop = unresolvedCname === undefined ? wrongClusterDomainHop(context, name, clusterZone) : undefined
   if (wrongDomainHop) return [wrongDomainHop]
   if (isForwarded || unresolvedCname !== undefined)
-    return [passes('dns', `${name} is left to the upstream resolvers`), publicNameStep(step, unresolvedCname ?? name)]
-  if (steps.some(isDeniedByGateway)) return [withoutGatewayAddress(context, name)]
+    return [
+      passingHop('dns', `${name} is left to the upstream resolvers`),
+      toPublicNameStep(step, unresolvedCname ?? name),
+    ]
+  if (steps.some(isK8sGatewayNxdomain)) return [k8sGatewayNoAddressHop(context, name)]
   return [
-    fails('dns', {
+    failingHop('dns', {
       what: `the Corefile neither answers nor forwards ${name}`,
       object: corednsConfigMap,
       field: 'data.Corefile',
@@ -138,27 +152,27 @@ function externalNamePlan(
   service: ObjectRef,
   externalName = '',
 ): LookupPlan {
-  const { openAlias: unresolvedCname, namespace, zone } = step.lookup
+  const { unresolvedCname, namespace, clusterZone } = step.lookup
   const problem = { object: service, field: 'spec.externalName' }
   if (parseIp(externalName) !== undefined) {
     const what = `${externalName} is an address, but an ExternalName must be a DNS name`
-    return [fails('dns', { ...problem, what, fix: 'use a Service without a selector and an EndpointSlice' })]
+    return [failingHop('dns', { ...problem, what, fix: 'use a Service without a selector and an EndpointSlice' })]
   }
   // The Service that the alias leads to, if it is a name inside the cluster.
-  const serviceOf = (name: string): ObjectRef | undefined => intendedService(context, name, namespace, zone)
+  const serviceOf = (name: string): ObjectRef | undefined => guessIntendedService(context, name, namespace, clusterZone)
   let aliasedRef = unresolvedCname === undefined ? undefined : serviceOf(unresolvedCname)
-  if (externalName.includes(`.svc.${zone.slice(0, -1)}`)) aliasedRef ??= serviceOf(externalName)
+  if (externalName.includes(`.svc.${clusterZone.slice(0, -1)}`)) aliasedRef ??= serviceOf(externalName)
   if (aliasedRef === undefined)
     return [
-      passes('dns', `${step.target.host} is an alias of ${externalName}`, [service]),
-      publicNameStep(step, externalName),
+      passingHop('dns', `${step.target.host} is an alias of ${externalName}`, [service]),
+      toPublicNameStep(step, externalName),
     ]
   const aliasedService = context.snapshot.services.get(aliasedRef.name, aliasedRef.namespace)
-  if (aliasedService) return [whyNoBackend(context, aliasedService)]
+  if (aliasedService) return [explainNoReadyEndpoint(context, aliasedService)]
   const message = `it names ${printRef(aliasedRef)}, which does not exist`
   return [missingObjectHop(context, 'dns', aliasedRef, { ...problem, message, fix: 'correct the name' })]
 }
 
-function publicNameStep({ from, target }: StepInputs['name'], name: string): Plan[number] {
-  return next('publicName', { from, target, name: name.replace(/\.$/, '') })
+function toPublicNameStep({ from, target }: StepInputs['name'], name: string): StepPlan[number] {
+  return nextStep('publicName', { from, target, name: name.replace(/\.$/, '') })
 }

@@ -4,11 +4,11 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
 
 /** A candidate fix. */
-export interface Edit {
+export interface CandidateFix {
   /** The instruction that is shown to the user. */
-  readonly text: string
+  readonly instruction: string
   /** The changed or new object. */
-  readonly object: KubeObject
+  readonly changedObject: KubeObject
 }
 
 /** Returns a copy of an object in which a field, such as `spec.ports[0].targetPort`, is set to `value`. */

@@ -1,13 +1,13 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, deployment, pod, policy, service, slice } from '../testing/objects.ts'
+import { app, deployment, endpointSlice, pod, policy, service } from '../testing/objects.ts'
 
 const base = [deployment('client'), ...app('web')]
 const question = { from: 'deploy/client', to: 'svc/web:80' }
 const declaring = (...ports) => ({ container: { ports: ports.map((containerPort) => ({ containerPort })) } })
 
 describe('an endpoint whose Pod is not in the input', () => {
-  itAnswers([...base, slice('web', ['10.1.0.5'])], question, [
+  itAnswers([...base, endpointSlice('web', ['10.1.0.5'])], question, [
     [
       'gets the connection',
       [],
@@ -26,7 +26,7 @@ describe('an endpoint whose Pod is not in the input', () => {
     [
       'or by one that RBAC hides',
       [],
-      { hidden: ['NetworkPolicy'], from: '10.0.0.9' },
+      { hiddenKinds: ['NetworkPolicy'], from: '10.0.0.9' },
       'unknown at ingress',
       { says: /NetworkPolicy/ },
     ],
@@ -45,7 +45,7 @@ describe('an endpoint whose Pod is not in the input', () => {
 describe('a Pod that is not ready', () => {
   const starting = pod('db', '10.1.0.5', { isReady: false })
   const doubt = 'unknown at backend: Pod db status'
-  const ending = slice('web', [
+  const ending = endpointSlice('web', [
     { addresses: ['10.1.0.5'], conditions: { ready: false, serving: true, terminating: true } },
   ])
   itAnswers([...base, starting], question, [
@@ -150,7 +150,11 @@ describe('a selector that also finds a Pod with other ports', () => {
     ],
     [
       'is not at fault if there is none',
-      [service('web', { selector: undefined }), pod('old', '10.1.0.5', declaring(5432)), slice('web', ['10.1.0.5'])],
+      [
+        service('web', { selector: undefined }),
+        pod('old', '10.1.0.5', declaring(5432)),
+        endpointSlice('web', ['10.1.0.5']),
+      ],
       {},
       'unknown at backend: Service web spec.ports[0].targetPort',
     ],

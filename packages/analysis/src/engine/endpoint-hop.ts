@@ -1,61 +1,63 @@
 // The `endpoint` step of `explain`, which handles the Pod or address that receives a connection. If it is an ingress
 // controller, the path continues. Otherwise the step checks whether anything is likely to listen on the port.
 //
-// A hop is one check along the connection's path. `passes` and `unknown` build a hop with that verdict. Their first
+// A hop is one check along the connection's path. `passingHop` and `unknownHop` build a hop with that verdict. Their first
 // argument is its stage: `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
-import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
+import { declaredPorts, type KnownPod, probablyLacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
-import { runsSameProgram, strayPods } from '../input/stray-pods.ts'
-import { type Flow, rulesOf } from '../policy/network-policy.ts'
+import { runsSameProgram, splitSelectedPodsByPort } from '../input/stray-pods.ts'
+import { type Flow, policyRulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
-import { type ExplainContext, nameOf, noteAssumption, portOf } from './explain-context.ts'
-import { type Hop, type HopProblem, passes, unknown } from './hop.ts'
-import { stateOf } from './no-backend.ts'
-import type { Plan, ServiceCall, StepInputs } from './plan.ts'
-import { beyondEndpoint } from './proxy-service.ts'
+import { type ExplainContext, findPortByNumber, noteAssumption, printPeer } from './explain-context.ts'
+import { type Hop, type HopProblem, passingHop, unknownHop } from './hop.ts'
+import { describeUnreadyPod } from './no-backend.ts'
+import type { ServiceCall, StepInputs, StepPlan } from './plan.ts'
+import { planBeyondEndpoint } from './proxy-service.ts'
 
 /**
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Returns hops or the steps to follow next,
- * and records a known final destination in `context.arrivals`. `call` is the connection to a Service that led here, if
+ * and records a known final destination in `context.reachedBackends`. `call` is the connection to a Service that led here, if
  * there was one.
  */
-export function endpointHop(context: ExplainContext, { flow, call }: StepInputs['endpoint']): Plan {
+export function runEndpointStep(context: ExplainContext, { flow, call }: StepInputs['endpoint']): StepPlan {
   const { to, port, protocol } = flow
   const pod = to.kind === 'pod' ? to.pod : undefined
   // A peer of kind `unseen` is a Pod that is not in the input.
-  const unknownHops = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
+  const unknownHops = to.kind === 'unseen' && call ? unseenPodPolicyHops(context, flow, call) : []
   // The further steps if the endpoint is a controller, or an empty plan for a DNS Pod. Undefined for a final backend.
-  const onward = beyondEndpoint(context, pod, call?.purpose)
-  if (onward !== undefined) return [...unknownHops, ...onward]
+  const onwardPlan = planBeyondEndpoint(context, pod, call?.endpointRole)
+  if (onwardPlan !== undefined) return [...unknownHops, ...onwardPlan]
   if (pod === undefined && call === undefined)
     return [
-      unknown('backend', {
+      unknownHop('backend', {
         what: `no Service or Pod in the input has ${to.ip?.text ?? 'that name'}, so what answers on ${protocol} ${port} is not known`,
         fix: 'try the connection; if it is served by this cluster, add its manifests to the input',
       }),
     ]
-  context.arrivals.push({
+  context.reachedBackends.push({
     ...(call && { service: refOf(call.service, 'Service') }),
     ...(pod && { workload: pod.ref }),
     port,
   })
-  if (pod !== undefined) return [podHop(context, pod, flow, call)]
+  if (pod !== undefined) return [checkPodListens(context, pod, flow, call)]
   return unknownHops.length > 0
     ? unknownHops
-    : [passes('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
+    : [passingHop('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
 }
 
-/** Returns an `unknown` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
-function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
+/** Returns an `unknownHop` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
+function unseenPodPolicyHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
-  const policy = context.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
-  // `hasAll` is false if the input may lack some of the namespace's policies.
-  const mayHaveUnreadPolicy = context.input.isCluster && !context.hasAll('NetworkPolicy', namespace)
+  const policy = context.policies.all.find(
+    (one) => one.metadata?.namespace === namespace && policyRulesOf(one, 'ingress'),
+  )
+  // `inputHasAll` is false if the input may lack some of the namespace's policies.
+  const mayHaveUnreadPolicy = context.input.isCluster && !context.inputHasAll('NetworkPolicy', namespace)
   if (policy === undefined && !mayHaveUnreadPolicy) return []
   return [
-    unknown('ingress', {
-      what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${nameOf(to)}, whose labels are not known`,
+    unknownHop('ingress', {
+      what: `${policy ? printRef(refOf(policy)) : 'a NetworkPolicy'} may select ${printPeer(to)}, whose labels are not known`,
       object: policy && refOf(policy),
       fix: `it needs the Pods and policies of namespace ${namespace}`,
     }),
@@ -66,45 +68,50 @@ function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceC
  * Checks whether the Pod is likely to listen on the port. Manifests cannot prove that it does not, so the verdict is
  * never `fails`.
  */
-function podHop(context: ExplainContext, pod: KnownPod, flow: Flow, call: ServiceCall | undefined): Hop {
+function checkPodListens(context: ExplainContext, pod: KnownPod, flow: Flow, call: ServiceCall | undefined): Hop {
   const { from, port } = flow
   const name = printRef(pod.ref)
   const isUnreadyPod = pod.ref.kind === 'Pod' && !pod.isReady
   const bypassesReadiness = call === undefined || call.service.spec?.publishNotReadyAddresses
   if (isUnreadyPod && bypassesReadiness)
-    return unknown('backend', {
-      what: `${name} gets the connection but is not ready: ${stateOf(pod.object)}`,
+    return unknownHop('backend', {
+      what: `${name} gets the connection but is not ready: ${describeUnreadyPod(pod.object)}`,
       object: pod.ref,
       field: 'status',
       fix: 'see its events and logs',
     })
   const isSelf = from.kind === 'pod' && from.pod === pod && call === undefined
   if (isSelf && declaredPorts(pod).length === 0)
-    return unknown('backend', {
+    return unknownHop('backend', {
       what: `the connection stays in ${name}, which declares no port`,
       object: pod.ref,
       fix: 'to call another Pod, use the name of its Service',
     })
   const loopbackFlag = isSelf ? undefined : loopbackArgument(pod, port)
   if (loopbackFlag !== undefined)
-    return unknown('backend', {
+    return unknownHop('backend', {
       what: `${name} is started with ${loopbackFlag}, so it may listen on loopback only`,
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
-  return portHop(context, pod, flow, call)
+  return checkDeclaredPort(context, pod, flow, call)
 }
 
 /**
- * Compares the connection's port with the ports that the Pod declares. The verdict is `unknown` if the Pod seems to
+ * Compares the connection's port with the ports that the Pod declares. The verdict is `unknownHop` if the Pod seems to
  * lack the port, or the Service seems to select the Pod by mistake.
  */
-function portHop(context: ExplainContext, pod: KnownPod, { port, protocol }: Flow, call: ServiceCall | undefined): Hop {
+function checkDeclaredPort(
+  context: ExplainContext,
+  pod: KnownPod,
+  { port, protocol }: Flow,
+  call: ServiceCall | undefined,
+): Hop {
   const name = printRef(pod.ref)
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
-  // `lacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. It is
+  // `probablyLacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. It is
   // false for a Pod that declares no port.
-  if (selectorProblem === undefined && !lacksPort(pod, port)) {
+  if (selectorProblem === undefined && !probablyLacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       noteAssumption(
         context,
@@ -112,11 +119,11 @@ function portHop(context: ExplainContext, pod: KnownPod, { port, protocol }: Flo
         [pod.ref],
         `${name} does not declare port ${port}; it is assumed to listen there`,
       )
-    return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
+    return passingHop('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
 
-  return unknown('backend', {
+  return unknownHop('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
     ...((call && targetPortField(call, protocol)) ?? { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
@@ -130,7 +137,7 @@ function targetPortField(
   { service, port }: ServiceCall,
   protocol: string,
 ): Pick<HopProblem, 'object' | 'field'> | undefined {
-  const servicePort = portOf(service, port, protocol)
+  const servicePort = findPortByNumber(service, port, protocol)
   if (servicePort === undefined) return undefined
   return {
     object: refOf(service, 'Service'),
@@ -149,12 +156,15 @@ function wideSelectorProblem(
   { service }: ServiceCall,
 ): Partial<HopProblem> | undefined {
   const { selector = {} } = service.spec ?? {}
-  const { podsWithPort, podsWithoutPort } = strayPods(pods, service, port)
+  const { podsWithPort, podsWithoutPort } = splitSelectedPodsByPort(pods, service, port)
   const [first] = podsWithPort
   if (first === undefined || !podsWithoutPort.includes(podWithoutPort)) return undefined
   // Declaring ports is optional. A Pod that runs the same program without declaring any, such as a canary, is assumed
   // to listen like the others.
-  if (!lacksPort(podWithoutPort, port) && podsWithPort.some((pod) => runsSameProgram(podWithoutPort, pod, port)))
+  if (
+    !probablyLacksPort(podWithoutPort, port) &&
+    podsWithPort.some((pod) => runsSameProgram(podWithoutPort, pod, port))
+  )
     return undefined
   const narrowerSelectors: readonly Labels[] = Object.entries(first.labels)
     .filter(
@@ -168,9 +178,9 @@ function wideSelectorProblem(
     field: 'spec.selector',
     message: `it selects ${printRef(podWithoutPort.ref)} as well as ${printRef(first.ref)}, which has port ${port}`,
     fix: `unless both listen on ${port}, select only ${printRef(first.ref)}`,
-    edits: narrowerSelectors.map((labels) => ({
-      text: `unless both listen on ${port}, select ${printLabels(labels)}`,
-      object: withField(service, 'spec.selector', labels),
+    candidateFixes: narrowerSelectors.map((labels) => ({
+      instruction: `unless both listen on ${port}, select ${printLabels(labels)}`,
+      changedObject: withField(service, 'spec.selector', labels),
     })),
   }
 }

@@ -6,10 +6,10 @@ import { deployment, node, pod } from '../testing/objects.ts'
 import {
   createExplainContext,
   externalAddresses,
+  externalDnsHostnames,
   isExternalClient,
-  nameOf,
   peerAt,
-  publishedNames,
+  printPeer,
 } from './explain-context.ts'
 
 describe('a Service that the input lacks', () => {
@@ -27,7 +27,7 @@ describe('a Service that the input lacks', () => {
     [
       'may be hidden by RBAC',
       [],
-      { hidden: ['Service'] },
+      { hiddenKinds: ['Service'] },
       `${unknown} web`,
       { says: /cannot be read/, fix: /list Service/ },
     ],
@@ -67,7 +67,7 @@ describe('an address', () => {
   ])('%s', (_, address, inputOf, owner, isOutside) => {
     const scene = createExplainContext(inputOf(objects), {})
     const peer = peerAt(scene, parseIp(address))
-    expect([`${peer.kind} ${nameOf(peer)}`, isExternalClient(scene, peer)]).toEqual([owner, isOutside])
+    expect([`${peer.kind} ${printPeer(peer)}`, isExternalClient(scene, peer)]).toEqual([owner, isOutside])
   })
 })
 
@@ -94,5 +94,5 @@ it.each([
   [{ [current]: 'new.test' }, ['new.test']],
   [{ [alpha]: 'old.test', [current]: 'new.test' }, ['new.test']],
 ])('the annotations %j publish %j, as k8s_gateway reads them', (annotations, names) => {
-  expect(publishedNames(annotations)).toEqual(names)
+  expect(externalDnsHostnames(annotations)).toEqual(names)
 })

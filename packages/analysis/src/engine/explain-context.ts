@@ -19,15 +19,15 @@ import type { Input } from '../input/input.ts'
 import { type KnownPod, type PodIndex, podIndex } from '../input/pod-index.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { withAssumedSecrets } from '../input/referenced-secrets.ts'
-import { type Peer, privateNetworks } from '../policy/network-policy.ts'
-import { type PolicyIndex, policyIndex } from '../policy/policy-index.ts'
-import { type Arrival, fails, type Hop, type HopProblem, unknown } from './hop.ts'
+import { type FlowEnd, privateNetworks } from '../policy/network-policy.ts'
+import { buildPolicyIndex, type PolicyIndex } from '../policy/policy-index.ts'
+import { type Arrival, failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
 
 /** Options of `explain`. */
 export interface ExplainOptions {
   /**
    * Treats the files as the whole cluster, so that a missing object causes a failure. By default, a missing object
-   * gives the verdict `unknown`.
+   * gives the verdict `unknownHop`.
    */
   readonly isComplete?: boolean
   /** The flags of the ingress-nginx or ingress-ts controller. Defaults to the flags of its workload in the input. */
@@ -56,12 +56,12 @@ export interface ExplainContext {
    * The notes that state an assumption, each with the stage of the connection (such as `backend`) and the objects that
    * it concerns. `--probe` drops such a note once it has observed that stage.
    */
-  readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
+  readonly unverifiedNotes: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
   readonly isOnPrivateNetwork?: boolean
   /** The backends that the connection has reached so far. */
-  readonly arrivals: Arrival[]
-  hasAll(kind: string, namespace?: string): boolean
+  readonly reachedBackends: Arrival[]
+  inputHasAll(kind: string, namespace?: string): boolean
 }
 
 /**
@@ -81,11 +81,11 @@ export function createExplainContext(
     snapshot: input.snapshot,
     options,
     pods: podIndex(input.objects),
-    policies: policyIndex(input, isComplete),
+    policies: buildPolicyIndex(input, isComplete),
     notes: new Set(),
-    unobserved: new Map(),
-    arrivals: [],
-    hasAll: (kind, namespace) => hasAllOfKind(input, isComplete, kind, namespace),
+    unverifiedNotes: new Map(),
+    reachedBackends: [],
+    inputHasAll: (kind, namespace) => hasAllOfKind(input, isComplete, kind, namespace),
   }
 }
 
@@ -97,14 +97,14 @@ export function noteAssumption(
   note: string,
 ): void {
   context.notes.add(note)
-  context.unobserved.set(note, { stage, objects })
+  context.unverifiedNotes.set(note, { stage, objects })
 }
 
 /**
- * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
- * is known not to exist, and `unknown` otherwise.
+ * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `failingHop` if the object
+ * is known not to exist, and `unknownHop` otherwise.
  *
- * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `fails`.
+ * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `failingHop`.
  * @param hint - text to append to the description, such as a similar name
  */
 export function missingObjectHop(
@@ -117,14 +117,14 @@ export function missingObjectHop(
   // The cluster provides these two Services itself, so their absence from files does not show that they are missing.
   const isBuiltIn = ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref))
   if (isBuiltIn && !context.input.isCluster)
-    return unknown(stage, {
+    return unknownHop(stage, {
       what: `${printRef(ref)} belongs to the cluster, and is not in the files`,
       object: ref,
       fix: 'ask a cluster',
     })
-  if (context.hasAll(ref.kind, ref.namespace))
-    return fails(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...problem })
-  return unknown(stage, {
+  if (context.inputHasAll(ref.kind, ref.namespace))
+    return failingHop(stage, { what: `${printRef(ref)} does not exist${hint}`, object: ref, ...problem })
+  return unknownHop(stage, {
     what: `${printRef(ref)} ${context.input.isCluster ? 'cannot be read' : 'is not in the files'}${hint}`,
     object: ref,
     fix: completenessAdvice(context.input, ref.kind, ref.namespace),
@@ -132,12 +132,12 @@ export function missingObjectHop(
 }
 
 /** Reports whether an address is in a private range, and so could belong to the cluster. */
-export function isPrivate(ip: Ip): boolean {
+export function isPrivateIp(ip: Ip): boolean {
   return privateNetworks.some((network) => contains(network, ip))
 }
 
 /** Reports whether a client has the address of a Node. A node has kube-proxy's rules, so it can reach cluster IPs. */
-export function isNode({ snapshot }: ExplainContext, peer: Peer): boolean {
+export function isNodePeer({ snapshot }: ExplainContext, peer: FlowEnd): boolean {
   const text = peer.kind === 'address' ? peer.ip?.text : undefined
   return (
     text !== undefined &&
@@ -149,35 +149,35 @@ export function isNode({ snapshot }: ExplainContext, peer: Peer): boolean {
  * Reports whether a client is certainly outside the cluster. A public address is not enough, because nodes and Pod
  * ranges can have public addresses.
  */
-export function isExternalClient(context: ExplainContext, peer: Peer): boolean {
+export function isExternalClient(context: ExplainContext, peer: FlowEnd): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
   // An address peer without an IP stands for any address outside the cluster.
   if (ip === undefined) return true
   const { podNetworks } = context.policies.environment
-  return !isPrivate(ip) && !isNode(context, peer) && !podNetworks.some((network) => contains(network, ip))
+  return !isPrivateIp(ip) && !isNodePeer(context, peer) && !podNetworks.some((network) => contains(network, ip))
 }
 
 /**
  * Returns the owner of an address: a known Pod, a possible Pod that is not in the input (`unseen`), or a plain address.
  */
-export function peerAt(context: ExplainContext, ip: Ip): Peer {
-  const pod = context.pods.at(ip.text)
+export function peerAt(context: ExplainContext, ip: Ip): FlowEnd {
+  const pod = context.pods.findByAddress(ip.text)
   if (pod !== undefined) return { kind: 'pod', pod, ip }
   const mayBePod =
-    !isNode(context, { kind: 'address', ip }) &&
-    !context.hasAll('Pod') &&
+    !isNodePeer(context, { kind: 'address', ip }) &&
+    !context.inputHasAll('Pod') &&
     context.policies.environment.podNetworks.some((network) => contains(network, ip))
   return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
 }
 
 /** Wraps a Pod as one end of a connection, using its first address. */
-export function peerOf(pod: KnownPod): Peer {
+export function peerOf(pod: KnownPod): FlowEnd {
   return { kind: 'pod', pod, ip: pod.addresses[0] }
 }
 
 /** Names one end of a connection for a message. */
-export function nameOf(peer: Peer): string {
+export function printPeer(peer: FlowEnd): string {
   if (peer.kind === 'pod') return printRef(peer.pod.ref)
   return peer.kind === 'unseen' ? peer.name : (peer.ip?.text ?? 'an address outside the cluster')
 }
@@ -200,19 +200,19 @@ export function externalAddresses({ spec = {}, status }: Service): readonly stri
 /**
  * Returns the Service port with this number and protocol. A Service may list the same number once for each protocol.
  */
-export function portOf({ spec }: Service, port: number, protocol: string): ServicePort | undefined {
+export function findPortByNumber({ spec }: Service, port: number, protocol: string): ServicePort | undefined {
   return spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
 }
 
 /** Returns the Services whose cluster IP, external IP or load balancer has this address or host name. */
-export function servicesAt({ snapshot }: ExplainContext, address: string): readonly Service[] {
+export function servicesWithAddress({ snapshot }: ExplainContext, address: string): readonly Service[] {
   return sortedObjects(snapshot.services).filter((service) =>
     [service.spec?.clusterIP, ...(service.spec?.clusterIPs ?? []), ...externalAddresses(service)].includes(address),
   )
 }
 
 /** Returns the host names in an object's external-dns annotation. Both external-dns and k8s_gateway publish them. */
-export function publishedNames(annotations: { readonly [key: string]: string } = {}): readonly string[] {
+export function externalDnsHostnames(annotations: { readonly [key: string]: string } = {}): readonly string[] {
   const listed =
     annotations['external-dns.kubernetes.io/hostname'] ?? annotations['external-dns.alpha.kubernetes.io/hostname']
   return String(listed ?? '')

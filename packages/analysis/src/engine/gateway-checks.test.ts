@@ -8,12 +8,12 @@ import {
   gatewayClass,
   object,
   route,
+  routeRuleTo,
   service,
-  to,
   withMetadata,
 } from '../testing/objects.ts'
 
-const site = route('x', [to('web')])
+const site = route('x', [routeRuleTo('web')])
 const base = [...app('web'), gateway('edge'), site]
 const question = { to: 'http://shop.test/' }
 const http = { name: 'http', protocol: 'HTTP', port: 80 }
@@ -80,14 +80,14 @@ describe('a listener with', () => {
 describe('a route of another namespace', () => {
   const far = [
     ...app('shop/web'),
-    route('shop/x', [to('web')], { parentRefs: [{ name: 'edge', namespace: 'default' }] }),
+    route('shop/x', [routeRuleTo('web')], { parentRefs: [{ name: 'edge', namespace: 'default' }] }),
   ]
   const admitting = (namespaces, hostname) =>
     listening({ ...http, hostname, allowedRoutes: { namespaces } }, { name: 'db', protocol: 'TCP', port: 1 })
   const selector = { from: 'Selector', selector: { matchLabels: { team: 'a' } } }
   const namespace = (team) => object('v1 Namespace', 'shop', undefined, { labels: { team } })
   const cause = 'HTTPRoute shop/x spec.parentRefs[0]'
-  const twice = route('shop/x', [to('web', { method: 'PUT' })], {
+  const twice = route('shop/x', [routeRuleTo('web', { method: 'PUT' })], {
     parentRefs: [
       { name: 'a', namespace: 'default' },
       { name: 'edge', namespace: 'default' },
@@ -110,7 +110,9 @@ describe('a route of another namespace', () => {
       'is not admitted to a listener that does not exist',
       [
         admitting(selector),
-        route('shop/x', [to('web')], { parentRefs: [{ name: 'edge', namespace: 'default', sectionName: 'typo' }] }),
+        route('shop/x', [routeRuleTo('web')], {
+          parentRefs: [{ name: 'edge', namespace: 'default', sectionName: 'typo' }],
+        }),
       ],
       {},
       `${fails} ${cause}`,
@@ -139,7 +141,7 @@ describe('a certificate', () => {
     ['may be created later, if it is not in the files', [near], { isComplete: true }, 'reaches web'],
     ['must exist on a cluster', [near], { isCluster: true }, `${fails} ${listeners}`, { says: /Secret default\/tls/ }],
     ['exists there', [near, object('v1 Secret', 'tls')], { isCluster: true }, 'reaches web'],
-    ['may be hidden by RBAC', [near], { hidden: ['Secret'] }, 'reaches web'],
+    ['may be hidden by RBAC', [near], { hiddenKinds: ['Secret'] }, 'reaches web'],
     ['may be no Secret', [secure({ group: 'x.test', kind: 'Vault', name: 'tls' })], { isCluster: true }, 'reaches web'],
     ['of another namespace needs a grant', [far], { isComplete: true }, `${fails} ${cause}`],
     ['which other files may have', [far], {}, `${unknown} ${cause}`],
@@ -201,7 +203,7 @@ describe('on a cluster, a Gateway with', () => {
       `${fails} Gateway edge spec.gatewayClassName`,
       { says: /GatewayClass typo/ },
     ],
-    ['a class that RBAC hides', [], { hidden: ['GatewayClass'] }, 'reaches web'],
+    ['a class that RBAC hides', [], { hiddenKinds: ['GatewayClass'] }, 'reaches web'],
   ])
 })
 

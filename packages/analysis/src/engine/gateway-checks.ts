@@ -1,8 +1,8 @@
 // The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
 // ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
-// `unknown`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
+// `unknownHop`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
 //
-// ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have a `model`. A Gateway's
+// ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have a `nginxModel`. A Gateway's
 // parameters are the ConfigMap in its `spec.infrastructure.parametersRef`. The `'route'` argument of a hop names the
 // stage of the connection to which the hop belongs.
 
@@ -17,14 +17,14 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
-import { admitsAll, gatewayAccess } from '../input/access.ts'
-import { attachedPolicies, targetManifest } from '../input/attached-policies.ts'
+import { allowsWholeIpFamily, inferGatewayAccess } from '../input/access.ts'
+import { attachedPolicies, routeOrGatewayManifest } from '../input/attached-policies.ts'
 import { completenessAdvice } from '../input/completeness.ts'
-import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
+import { isSpecMandatedReason, placeholderTlsSecretName } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
-import { isListed } from './client.ts'
+import { rangesContain } from './client.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
-import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
+import { failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
 import { controllerSettingRef, type WebRequest } from './web-request.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
@@ -33,21 +33,21 @@ export interface ParentGateway {
   /** The routes that refer to the Gateway and could take the connection, whether or not the Gateway accepts them. */
   readonly routes: readonly ResolvedRoute[]
   /** The nginx model, if ingress-ts serves the Gateway. */
-  readonly model: Model | undefined
+  readonly nginxModel: Model | undefined
   /** True if routes refer to the Gateway but it is not in the input. */
-  readonly isAssumed: boolean
+  readonly isMissingFromInput: boolean
 }
 
 /**
  * Returns a hop if the listener cannot carry traffic: it is invalid, is not programmed, or lacks its Gateway,
  * GatewayClass or TLS Secret.
  */
-export function listenerHops(
+export function checkListener(
   context: ExplainContext,
-  { gateway, model, routes, isAssumed }: ParentGateway,
+  { gateway, nginxModel, routes, isMissingFromInput }: ParentGateway,
   listener: ResolvedListener,
 ): readonly Hop[] {
-  if (isAssumed)
+  if (isMissingFromInput)
     return [
       missingObjectHop(context, 'route', gateway.ref, {
         object: routes[0]?.ref,
@@ -57,11 +57,11 @@ export function listenerHops(
     ]
   const { fault: failure, ref, object } = listener
   // For a controller that is not simulated, trust the error only if every conformant implementation would report it.
-  if (failure !== undefined && (model !== undefined || isSpecReason(failure.reason))) {
+  if (failure !== undefined && (nginxModel !== undefined || isSpecMandatedReason(failure.reason))) {
     // The missing ReferenceGrant may exist outside the input.
-    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.hasAll('ReferenceGrant')
+    const mayHaveGrant = failure.reason === 'RefNotPermitted' && !context.inputHasAll('ReferenceGrant')
     return [
-      (mayHaveGrant ? unknown : fails)('route', {
+      (mayHaveGrant ? unknownHop : failingHop)('route', {
         what: `listener ${object.name} is invalid: ${failure.message}`,
         object: ref,
         field: failure.path ?? '',
@@ -74,13 +74,13 @@ export function listenerHops(
     namespace,
     name,
   }))
-  // `vendorCertificate` is a placeholder for a certificate that the implementation provides without a Secret.
+  // `placeholderTlsSecretName` is a placeholder for a certificate that the implementation provides without a Secret.
   const [missingSecret] = secrets.filter(
-    ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
+    ({ name, namespace }) => name !== placeholderTlsSecretName && !context.snapshot.secrets.get(name, namespace),
   )
   // Report a missing Secret only for a live cluster. If manifest files lack it, cert-manager or a secret store may
   // still create it.
-  if (missingSecret !== undefined && context.input.isCluster && context.hasAll('Secret', missingSecret.namespace))
+  if (missingSecret !== undefined && context.input.isCluster && context.inputHasAll('Secret', missingSecret.namespace))
     return [
       missingObjectHop(context, 'route', missingSecret, {
         object: ref,
@@ -90,7 +90,7 @@ export function listenerHops(
     ]
   const className = gateway.object.spec?.gatewayClassName ?? ''
   const gatewayClass = (context.snapshot as GatewaySnapshot).gatewayClasses?.get(className)
-  const knowsAllClasses = context.input.isCluster && context.hasAll('GatewayClass')
+  const knowsAllClasses = context.input.isCluster && context.inputHasAll('GatewayClass')
   if (gatewayClass === undefined && knowsAllClasses)
     return [
       missingObjectHop(
@@ -100,11 +100,11 @@ export function listenerHops(
         { object: gateway.ref, field: 'spec.gatewayClassName', fix: 'use a class that exists' },
       ),
     ]
-  return statusHops(context, gateway.ref, listener)
+  return checkGatewayStatus(context, gateway.ref, listener)
 }
 
 /** Returns a hop if the Gateway's status says that it, or the listener, is not accepted or not programmed. */
-function statusHops(
+function checkGatewayStatus(
   { snapshot }: ExplainContext,
   gateway: ObjectRef,
   { ref, object }: ResolvedListener,
@@ -119,18 +119,18 @@ function statusHops(
     ?.conditions?.find((one) => one.type === 'Programmed' && one.status === 'False')
   if (listenerFailure !== undefined) {
     const what = `the controller has not programmed listener ${object.name}: ${listenerFailure.message}`
-    return [fails('route', { what, object: ref, field: 'status.listeners', fix })]
+    return [failingHop('route', { what, object: ref, field: 'status.listeners', fix })]
   }
   const unmetConditions = (status?.conditions ?? []).filter(
     (one) => /^(?:Accepted|Programmed)$/.test(one.type) && one.status !== 'True',
   )
-  const reported = unmetConditions.find((one) => one.status === 'False') ?? unmetConditions[0]
-  if (reported === undefined) return []
-  const { type, reason, message } = reported
-  const what = `${printRef(gateway)} has ${type}=${reported.status} (${reason}): ${message}`
+  const reportedCondition = unmetConditions.find((one) => one.status === 'False') ?? unmetConditions[0]
+  if (reportedCondition === undefined) return []
+  const { type, reason, message } = reportedCondition
+  const what = `${printRef(gateway)} has ${type}=${reportedCondition.status} (${reason}): ${message}`
   // `ListenersNotValid` may concern other listeners, so this one may still work.
-  const isCertain = reported.status === 'False' && reason !== 'ListenersNotValid'
-  return [(isCertain ? fails : unknown)('route', { what, object: gateway, field: 'status.conditions', fix })]
+  const isCertain = reportedCondition.status === 'False' && reason !== 'ListenersNotValid'
+  return [(isCertain ? failingHop : unknownHop)('route', { what, object: gateway, field: 'status.conditions', fix })]
 }
 
 /**
@@ -140,33 +140,50 @@ function statusHops(
  * @param hasService - True if the Gateway has a Service. The Service step of `explain` has then already checked the
  * load balancer's ranges.
  */
-export function sourceRangeHops(
+export function checkSourceRanges(
   { snapshot }: ExplainContext,
-  { gateway, model }: ParentGateway,
+  { gateway, nginxModel }: ParentGateway,
   { clientIp, path }: WebRequest,
   hasService: boolean,
 ): readonly Hop[] {
   const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
-  const [namespace = '', name = ''] = (model?.options.configMap ?? '').split('/')
+  const [namespace = '', name = ''] = (nginxModel?.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
-  const access = gatewayObject && gatewayAccess(snapshot, gatewayObject)
+  const access = gatewayObject && inferGatewayAccess(snapshot, gatewayObject)
   // The Gateway's parameters apply only if ingress-ts serves it.
-  const simulatedAccess = model && access
+  const simulatedAccess = nginxModel && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
   const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
   // A list in the Gateway's parameters replaces the ConfigMap key of the same name.
-  const nginxList = (key: string, gatewayRanges: readonly string[] = []): Omit<RangeList, 'isDeny' | 'isCertain'> => {
+  const nginxList = (
+    key: string,
+    gatewayRanges: readonly string[] = [],
+  ): Omit<RangeList, 'isDenylist' | 'isDenialCertain'> => {
     if (gatewayRanges.length > 0)
       return { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
     const ranges = (settings[key] ?? '').split(/[\s,]+/).filter(Boolean)
     return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
   }
-  const balancerRanges = access && !hasService ? access.ranges : []
+  const balancerRanges = access && !hasService ? access.loadBalancerRanges : []
   const lists: readonly RangeList[] = [
-    { object: gateway.ref, field: 'spec.infrastructure', ranges: balancerRanges, isDeny: false, isCertain: true },
-    { ...nginxList('whitelist-source-range', simulatedAccess?.allowed), isDeny: false, isCertain: !mayBeExempt },
-    { ...nginxList('denylist-source-range', simulatedAccess?.denied), isDeny: true, isCertain: !mayBeExempt },
-    { ...nginxList('block-cidrs'), isDeny: true, isCertain: !mayBeExempt },
+    {
+      object: gateway.ref,
+      field: 'spec.infrastructure',
+      ranges: balancerRanges,
+      isDenylist: false,
+      isDenialCertain: true,
+    },
+    {
+      ...nginxList('whitelist-source-range', simulatedAccess?.nginxAllowlist),
+      isDenylist: false,
+      isDenialCertain: !mayBeExempt,
+    },
+    {
+      ...nginxList('denylist-source-range', simulatedAccess?.nginxDenylist),
+      isDenylist: true,
+      isDenialCertain: !mayBeExempt,
+    },
+    { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
   ]
   return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
 }
@@ -174,27 +191,27 @@ export function sourceRangeHops(
 /** An allowlist or denylist of source ranges, with the object and field that configure it. */
 interface RangeList extends Pick<HopProblem, 'object' | 'field'> {
   readonly ranges: readonly string[]
-  readonly isDeny: boolean
+  readonly isDenylist: boolean
   /** False if a client that the list denies may still be admitted. */
-  readonly isCertain: boolean
+  readonly isDenialCertain: boolean
 }
 
 /** Returns a hop if the list denies the client or might, and undefined if it admits the client. */
 function rangeListHop(
-  { ranges, isDeny, isCertain, ...origin }: RangeList,
+  { ranges, isDenylist, isDenialCertain, ...origin }: RangeList,
   clientIp: WebRequest['clientIp'],
 ): Hop | undefined {
-  if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return undefined
-  const rule = isDeny ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
+  if (ranges.length === 0 || (!isDenylist && allowsWholeIpFamily(ranges, clientIp))) return undefined
+  const rule = isDenylist ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
   if (clientIp === undefined)
-    return unknown('route', {
+    return unknownHop('route', {
       ...origin,
       ranges,
       what: `${rule}, and the client's address is not known`,
       fix: 'pass it with --from ADDRESS',
     })
-  const isInRanges = isListed(ranges, clientIp.text)
-  const isAllowed = isDeny ? !isInRanges : isInRanges
+  const isInRanges = rangesContain(ranges, clientIp.text)
+  const isAllowed = isDenylist ? !isInRanges : isInRanges
   if (isAllowed) return undefined
   const problem = {
     ...origin,
@@ -202,59 +219,62 @@ function rangeListHop(
     what: `${rule}, and the client is ${clientIp.text}`,
     fix: "allow the client's range",
   }
-  return isCertain ? fails('route', problem) : unknown('route', problem)
+  return isDenialCertain ? failingHop('route', problem) : unknownHop('route', problem)
 }
 
 /**
- * If ingress-ts serves the Gateway, returns an `unknown` hop for each authentication setting in the Gateway's
+ * If ingress-ts serves the Gateway, returns an `unknownHop` hop for each authentication setting in the Gateway's
  * parameters, and for `global-auth-url`.
  */
-export function authenticationHops({ snapshot }: ExplainContext, { gateway, model }: ParentGateway): readonly Hop[] {
-  if (model === undefined) return []
-  const unknownHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
-    unknown('route', {
+export function unevaluatedAuthHops(
+  { snapshot }: ExplainContext,
+  { gateway, nginxModel }: ParentGateway,
+): readonly Hop[] {
+  if (nginxModel === undefined) return []
+  const unevaluatedHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
+    unknownHop('route', {
       what: `not evaluated: ${setting}, which decides whether the request passes`,
       ...origin,
       fix: 'try the request with credentials',
     })
   return [
-    ...gatewayAccess(snapshot, gateway.object).authentication.map((key) =>
-      unknownHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
+    ...inferGatewayAccess(snapshot, gateway.object).authParameterKeys.map((key) =>
+      unevaluatedHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
     ),
-    ...(model.settings['global-auth-url']
-      ? [unknownHop('global-auth-url', controllerSettingRef(model, 'global-auth-url'))]
+    ...(nginxModel.settings['global-auth-url']
+      ? [unevaluatedHop('global-auth-url', controllerSettingRef(nginxModel, 'global-auth-url'))]
       : []),
   ]
 }
 
 /**
- * Returns the hop for a connection that matches no listener. `wanted` is the listener protocol that the connection
+ * Returns the hop for a connection that matches no listener. `listenerProtocol` is the listener protocol that the connection
  * needs, such as `HTTPS`.
  */
-export function noListener(
+export function noListenerHop(
   context: ExplainContext,
   parent: ParentGateway,
   { port, protocol, host }: WebRequest,
-  wanted: string,
+  listenerProtocol: string,
 ): Hop {
   const { ref: object, listeners } = parent.gateway
   const vendorListener = listeners.find(
     (one) => one.object.port === port && !/^(?:HTTPS?|TLS|TCP|UDP)$/.test(one.object.protocol),
   )
-  if (vendorListener !== undefined && parent.model === undefined)
-    return unknown('route', {
+  if (vendorListener !== undefined && parent.nginxModel === undefined)
+    return unknownHop('route', {
       what: `a listener of protocol ${vendorListener.object.protocol} is not evaluated`,
       object,
       field: 'spec.listeners',
       fix: 'try the connection',
     })
   const listenerList = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
-  // For a TCP or UDP connection, `wanted` equals `protocol`, and the host plays no part.
-  const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
+  // For a TCP or UDP connection, `listenerProtocol` equals `protocol`, and the host plays no part.
+  const what = `${printRef(object)} has no ${listenerProtocol} listener on port ${port}${listenerProtocol === protocol ? '' : ` for ${host}`}`
   // If a route for this connection is not accepted, that is the more useful cause.
   return (
-    parent.routes.map((route) => notAttached(context, parent, route)).find(Boolean) ??
-    fails('route', {
+    parent.routes.map((route) => checkRouteAttachment(context, parent, route)).find(Boolean) ??
+    failingHop('route', {
       what,
       object,
       field: 'spec.listeners',
@@ -265,16 +285,16 @@ export function noListener(
 }
 
 /** Returns a hop if the Gateway does not accept the route, and undefined otherwise. */
-export function notAttached(
+export function checkRouteAttachment(
   context: ExplainContext,
-  { gateway, model }: ParentGateway,
+  { gateway, nginxModel }: ParentGateway,
   route: ResolvedRoute,
 ): Hop | undefined {
   const keys = [gateway, ...gateway.listenerSets].map(({ ref }) => printRef(ref))
-  const accepted = route.parents
+  const acceptedConditions = route.parents
     .filter(({ parentRef }) => keys.includes(parentKey(route.ref, parentRef)))
     .flatMap(({ conditions }) => conditions.filter(({ type }) => type === 'Accepted'))
-  const failure = accepted.find(({ status }) => status === 'False')
+  const failure = acceptedConditions.find(({ status }) => status === 'False')
   if (failure === undefined) return undefined
   const problem = {
     what: `${printRef(route.ref)} is not accepted: ${failure.message}`,
@@ -287,18 +307,18 @@ export function notAttached(
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
   // A namespace selector cannot be evaluated if the labels of the route's Namespace are unknown.
   if (bySelector && context.policies.environment.namespaceLabels(route.ref.namespace ?? '') === undefined)
-    return unknown('route', {
+    return unknownHop('route', {
       ...problem,
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
       fix: completenessAdvice(context.input, 'Namespace'),
     })
   // For a controller that is not simulated, only a reason that the specification mandates is certain.
-  const isCertain = model !== undefined || isSpecReason(failure.reason)
-  return isCertain ? fails('route', problem) : unknown('route', problem)
+  const isCertain = nginxModel !== undefined || isSpecMandatedReason(failure.reason)
+  return isCertain ? failingHop('route', problem) : unknownHop('route', problem)
 }
 
 /** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */
-export function routeStatusHops(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
+export function checkRouteStatus(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
   const { status } = (route ?? {}) as {
     readonly status?: {
       readonly parents?: readonly {
@@ -307,19 +327,19 @@ export function routeStatusHops(route: GatewayRoute | undefined, gateway: Object
       }[]
     }
   }
-  const accepted = (status?.parents ?? [])
+  const acceptedConditions = (status?.parents ?? [])
     .filter(
       ({ parentRef }) =>
         parentRef?.name === gateway.name && (parentRef.namespace ?? route?.metadata?.namespace) === gateway.namespace,
     )
     .flatMap(({ conditions = [] }) => conditions.filter(({ type }) => type === 'Accepted'))
-  const [first] = accepted
+  const [first] = acceptedConditions
   if (route === undefined || first === undefined) return []
   // A route may refer to several listeners of the Gateway. It is rejected only if none of them accepts it.
-  const isRejected = accepted.every((condition) => condition.status === 'False')
+  const isRejected = acceptedConditions.every((condition) => condition.status === 'False')
   if (!isRejected) return []
   return [
-    fails('route', {
+    failingHop('route', {
       what: `the controller has not accepted the route: ${first.message}`,
       object: refOf(route),
       field: 'status.parents',
@@ -330,10 +350,10 @@ export function routeStatusHops(route: GatewayRoute | undefined, gateway: Object
 
 /**
  * Checks the vendor-specific policies attached to `targets`, which are not evaluated. A policy that looks like access
- * control yields an `unknown` hop. Other policies and vendor annotations only add a note.
+ * control yields an `unknownHop` hop. Other policies and vendor annotations only add a note.
  */
-export function vendorPolicies(context: ExplainContext, targets: readonly ObjectRef[]): readonly Hop[] {
-  const annotations = targets.flatMap((ref) => vendorAnnotations(targetManifest(context.snapshot, ref)))
+export function checkVendorPolicies(context: ExplainContext, targets: readonly ObjectRef[]): readonly Hop[] {
+  const annotations = targets.flatMap((ref) => vendorAnnotations(routeOrGatewayManifest(context.snapshot, ref)))
   if (annotations.length > 0) context.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
   return [...new Set(targets.flatMap((ref) => attachedPolicies(context.input, ref)))]
     .filter(isVendorNetworking)
@@ -343,7 +363,7 @@ export function vendorPolicies(context: ExplainContext, targets: readonly Object
         /security|auth|access(?!log)|jwt|oidc|rbac/i.test(key ?? ''),
       )
       if (mayDeny)
-        return [unknown('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]
+        return [unknownHop('route', { what, object: refOf(policy), fix: 'check that policy, or try the request' })]
       context.notes.add(what)
       return []
     })

@@ -3,7 +3,7 @@ import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
   configMap,
-  controller,
+  controllerDeployment,
   deployment,
   gateway,
   gatewayClass,
@@ -11,9 +11,9 @@ import {
   object,
   policy,
   route,
+  routeRuleTo,
   service,
   streamRoute,
-  to,
   withMetadata,
 } from '../testing/objects.ts'
 
@@ -24,8 +24,9 @@ const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateR
 const tls = { name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }
 const tcp = { name: 'db', protocol: 'TCP', port: 5432 }
 const listening = (...listeners) => gateway('edge', { listeners })
-const site = route('x', [to('a')])
-const forHosts = (...hostnames) => route('x', [to('a')], { hostnames: hostnames.length > 0 ? hostnames : undefined })
+const site = route('x', [routeRuleTo('a')])
+const forHosts = (...hostnames) =>
+  route('x', [routeRuleTo('a')], { hostnames: hostnames.length > 0 ? hostnames : undefined })
 const passed = (...hostnames) => streamRoute('TLSRoute', 'a', { hostnames })
 const noListener = 'fails at route: Gateway edge spec.listeners'
 
@@ -85,11 +86,11 @@ describe('the Pods of a Gateway', () => {
     ],
     [
       'are those of Traefik for its class',
-      [ofClass('public'), gatewayClass('public', 'traefik.io/gateway-controller'), controller('traefik')],
+      [ofClass('public'), gatewayClass('public', 'traefik.io/gateway-controller'), controllerDeployment('traefik')],
       {},
       found,
     ],
-    ['are those of ingress-ts for its class', [ofClass('kubewire'), controller('ingress-ts')], {}, found],
+    ['are those of ingress-ts for its class', [ofClass('kubewire'), controllerDeployment('ingress-ts')], {}, found],
     ['also under the labels of ingress-nginx', [ofClass('kubewire'), part('controller')], {}, found],
     ['but not its default backend', [ofClass('kubewire'), part('default-backend')], {}, 'reaches a'],
     ['nor its webhook', [ofClass('kubewire'), part('admission-webhook')], {}, 'reaches a'],
@@ -105,7 +106,7 @@ describe('the Pods of a Gateway', () => {
     ],
     [
       'are none of these for another class',
-      [controller('ingress-ts'), controller('ingress-nginx'), controller('traefik')],
+      [controllerDeployment('ingress-ts'), controllerDeployment('ingress-nginx'), controllerDeployment('traefik')],
       {},
       'reaches a',
     ],
@@ -180,7 +181,7 @@ describe('the listener that takes a connection', () => {
       [
         gateway('edge', { allowedListeners: { namespaces: { from: 'Same' } } }),
         set,
-        route('x', [to('a')], { parentRefs: [{ kind: 'ListenerSet', name: 'more' }] }),
+        route('x', [routeRuleTo('a')], { parentRefs: [{ kind: 'ListenerSet', name: 'more' }] }),
       ],
       'http://shop.test:8080/',
       'reaches a',
@@ -207,7 +208,7 @@ describe('the listener that takes a connection', () => {
       'is missing for a bare port, whatever a route lacks',
       [
         gateway('edge', { addresses: [{ value: 'shop.test' }] }),
-        route('x', [to('a')], { parentRefs: [{ name: 'edge', sectionName: 'typo' }] }),
+        route('x', [routeRuleTo('a')], { parentRefs: [{ name: 'edge', sectionName: 'typo' }] }),
       ],
       'shop.test:22',
       noListener,
@@ -218,7 +219,7 @@ describe('the listener that takes a connection', () => {
       [
         own(http),
         configMap('edge/ingress-ts-controller', { 'denylist-source-range': '192.0.2.0/24' }),
-        route('x', [to('gone')]),
+        route('x', [routeRuleTo('gone')]),
       ],
       { from: '192.0.2.7' },
       'fails at route: ConfigMap edge/ingress-ts-controller data.denylist-source-range',
@@ -226,7 +227,7 @@ describe('the listener that takes a connection', () => {
     ],
   ])
 
-  const open = route('x', [to('b')], { hostnames: undefined })
+  const open = route('x', [routeRuleTo('b')], { hostnames: undefined })
   itAnswers(base, { to: 'https://shop.test/' }, [
     [
       'is the TLS one, which conflicts, if only that has a route for the name',
@@ -247,13 +248,13 @@ describe('a Gateway that is not in the files', () => {
   const absent = 'unknown at route: Gateway edge'
   const [toA, toB] = ['a', 'b'].map((name) => ({ backends: [`Deployment ${name}:8080`] }))
   const onPort = (port) => streamRoute('TCPRoute', 'a', { parentRefs: [{ name: 'far' }, { name: 'edge', port }] })
-  const web = route('x', [to('b')])
+  const web = route('x', [routeRuleTo('b')])
 
   itAnswers(base, { to: 'http://shop.test/' }, [
     ['is followed to the backend of an HTTPRoute', [site], {}, absent, toA],
     [
       'does not exist if they are complete',
-      [route('x', [to('gone')])],
+      [route('x', [routeRuleTo('gone')])],
       { isComplete: true },
       'fails at route: HTTPRoute x spec.parentRefs',
       { path: 'route HTTPRoute x' },
@@ -273,9 +274,9 @@ describe('a Gateway that is not in the files', () => {
     [
       'takes HTTP on the port that an HTTPRoute names',
       [
-        route('x', [to('a')], {
+        route('x', [routeRuleTo('a')], {
           parentRefs: [{ name: 'edge', port: 80 }],
-          rules: [to('b', { method: 'PUT' }), to('a')],
+          rules: [routeRuleTo('b', { method: 'PUT' }), routeRuleTo('a')],
         }),
       ],
       {},

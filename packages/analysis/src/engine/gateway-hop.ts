@@ -4,7 +4,7 @@
 //
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
 // listens. A request's `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A hop is one step of the path
-// that `explain` reports. A Gateway `isAssumed` if routes refer to it but the input does not contain it.
+// that `explain` reports. A Gateway `isMissingFromInput` if routes refer to it but the input does not contain it.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -17,15 +17,15 @@ import {
   type ResolvedListener,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
-import { isStreamKind, isStreamListener } from '@kubewire/kube-model/internal/gateway'
+import { isStreamListener, isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
-import { gatewayAccess } from '../input/access.ts'
+import { inferGatewayAccess } from '../input/access.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import { gatewayNameLabels, gatewayOfService } from './controller-pods.ts'
-import { type ExplainContext, publishedNames } from './explain-context.ts'
-import { noListener, type ParentGateway, sourceRangeHops } from './gateway-checks.ts'
-import { andThen } from './hop.ts'
+import { type ExplainContext, externalDnsHostnames } from './explain-context.ts'
+import { checkSourceRanges, noListenerHop, type ParentGateway } from './gateway-checks.ts'
+import { continueUnlessFailed } from './hop.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { EntryPoint, RouteResult } from './plan.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
@@ -43,7 +43,7 @@ const wrongKindPenalty = 1.5
 export const unmatchedRank = 4
 
 // Selects ingress-ts Pods that run under the ingress-nginx chart, with only the image replaced.
-const underUpstreamChart = {
+const nginxChartPodSelector = {
   matchLabels: { 'app.kubernetes.io/name': 'ingress-nginx' },
   matchExpressions: [
     { key: 'app.kubernetes.io/component', operator: 'NotIn', values: ['admission-webhook', 'default-backend'] },
@@ -53,28 +53,34 @@ const underUpstreamChart = {
 const addressAnnotation = /(?:lb-ipam-ips|lbipam\.cilium\.io\/ips|loadbalancerIPs)$/i
 
 /** Returns an `EntryPoint` (a candidate to receive the request) for each Gateway. */
-export function gatewayEntryPoints(context: ExplainContext, model: Model, request: WebRequest): readonly EntryPoint[] {
-  // `ownResolution` has the Gateways that ingress-ts serves. `others` has the rest, including those that routes refer
+export function buildGatewayEntryPoints(
+  context: ExplainContext,
+  nginxModel: Model,
+  request: WebRequest,
+): readonly EntryPoint[] {
+  // `ingressTsResolution` has the Gateways that ingress-ts serves. `otherGateways` has the rest, including those that routes refer
   // to but the input lacks.
-  const ownResolution = model.gateway?.resolution
-  const others = resolveOtherGateways(context.snapshot, ownResolution)
+  const ingressTsResolution = nginxModel.gateway?.resolution
+  const otherGateways = resolveOtherGateways(context.snapshot, ingressTsResolution)
   const services = groupBy([...context.snapshot.services], (service) => {
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
   })
   const gateways = [
-    ...withRoutes(ownResolution).map((one) => ({ ...one, model })),
+    ...gatewaysWithRoutes(ingressTsResolution).map((one) => ({ ...one, nginxModel })),
     // Only a Gateway that ingress-ts serves has an nginx model. Below, `model === undefined` tests for that.
-    ...withRoutes(others.resolution).map((one) => ({ ...one, model: undefined })),
+    ...gatewaysWithRoutes(otherGateways.resolution).map((one) => ({ ...one, nginxModel: undefined })),
   ]
   return gateways.map((one) => {
-    const parent = { ...one, isAssumed: others.assumed.has(keyOf(one.gateway.object)) }
-    return entryPointOf(context, parent, services.get(printRef(one.gateway.ref)) ?? [], request)
+    const parent = { ...one, isMissingFromInput: otherGateways.placeholderGatewayKeys.has(keyOf(one.gateway.object)) }
+    return buildEntryPoint(context, parent, services.get(printRef(one.gateway.ref)) ?? [], request)
   })
 }
 
 /** Returns each Gateway with the routes that refer to it or to one of its ListenerSets. */
-function withRoutes(resolution: GatewayResolution | undefined): readonly Pick<ParentGateway, 'gateway' | 'routes'>[] {
+function gatewaysWithRoutes(
+  resolution: GatewayResolution | undefined,
+): readonly Pick<ParentGateway, 'gateway' | 'routes'>[] {
   const references = (resolution?.routes ?? []).flatMap((route) =>
     (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
   )
@@ -85,46 +91,49 @@ function withRoutes(resolution: GatewayResolution | undefined): readonly Pick<Pa
   })
 }
 
-function entryPointOf(
+function buildEntryPoint(
   context: ExplainContext,
   parent: ParentGateway,
   services: readonly Service[],
   request: WebRequest,
 ): EntryPoint {
-  const { gateway, model, isAssumed } = parent
+  const { gateway, nginxModel, isMissingFromInput } = parent
   const snapshot: GatewaySnapshot = context.snapshot
   const gatewayObject = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const className = gatewayObject?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
   const withListenerPort = (sent: WebRequest): WebRequest => (isTraefik ? withTraefikPort(parent, sent) : sent)
-  const use = portUse(parent, withListenerPort(request))
-  const { trafficKind } = use
+  const listenerMatch = matchListener(parent, withListenerPort(request))
+  const { trafficKind } = listenerMatch
   const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
-    hasOtherController: model === undefined && !isAssumed,
+    hasOtherController: nginxModel === undefined && !isMissingFromInput,
     // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
-    sharesAddress: model !== undefined && !hasOwnAddress && trafficKind === 'requests',
-    rank: rankOf(parent, use, request),
-    pods: controllerPods(context, parent, { isTraefik }),
+    usesMainControllerAddress: nginxModel !== undefined && !hasOwnAddress && trafficKind === 'requests',
+    hostMatchRank: rankGatewayForHost(parent, listenerMatch, request),
+    pods: findGatewayPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
-    // `privacy` says whether the Gateway's load balancer is internal.
-    privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
+    // `loadBalancerScope` says whether the Gateway's load balancer is internal.
+    loadBalancerScope: {
+      ...inferGatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }),
+      object: gateway.ref,
+    },
     trafficKind,
     // `currentRequest` differs from `request` after a redirect.
     route: (from, currentRequest) => {
       // A request with credentials is simulated later, and that simulation applies nginx's source ranges. For such a
       // request, omit the model here, so that the ranges are not applied twice.
       const isSimulated = currentRequest.credentials !== undefined && trafficKind === 'requests'
-      const access = sourceRangeHops(
+      const rangeHops = checkSourceRanges(
         context,
-        isSimulated ? { ...parent, model: undefined } : parent,
+        isSimulated ? { ...parent, nginxModel: undefined } : parent,
         currentRequest,
         services.length > 0,
       )
       const result = throughListener(context, parent, from, withListenerPort(currentRequest))
-      return { ...result, hops: andThen(access, () => result.hops) }
+      return { ...result, plan: continueUnlessFailed(rangeHops, () => result.plan) }
     },
   }
 }
@@ -135,23 +144,25 @@ const traefikPorts: Record<number, number> = { 80: 8000, 443: 8443 }
 /** Translates the request's port as Traefik's Service would, unless a listener has the port itself. */
 function withTraefikPort({ gateway }: ParentGateway, request: WebRequest): WebRequest {
   if (gateway.listeners.some(({ object }) => object.port === request.port)) return request
-  return { ...request, port: traefikPorts[request.port] ?? request.port, publicPort: request.port }
+  return { ...request, port: traefikPorts[request.port] ?? request.port, clientFacingPort: request.port }
 }
 
 /**
  * Returns the Pods, in any namespace, that serve a Gateway. ingress-ts and Traefik serve all Gateways from the same
  * Pods. Other controllers create Pods that are labelled with the Gateway's name.
  */
-function controllerPods(
+function findGatewayPods(
   { pods }: ExplainContext,
-  { gateway, model }: ParentGateway,
+  { gateway, nginxModel }: ParentGateway,
   { isTraefik }: { readonly isTraefik: boolean },
 ): EntryPoint['pods'] {
-  if (model === undefined && !isTraefik)
+  if (nginxModel === undefined && !isTraefik)
     return gatewayNameLabels.flatMap((key) => pods.select(undefined, { matchLabels: { [key]: gateway.ref.name } }))
   const matchLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
   const sharedPods = pods.select(undefined, { matchLabels })
-  return sharedPods.length === 0 && model !== undefined ? pods.select(undefined, underUpstreamChart) : sharedPods
+  return sharedPods.length === 0 && nginxModel !== undefined
+    ? pods.select(undefined, nginxChartPodSelector)
+    : sharedPods
 }
 
 /**
@@ -161,11 +172,11 @@ function controllerPods(
 function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRoute[]): readonly string[] {
   const { status } = (gateway ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
   const infrastructure = gateway?.spec?.infrastructure
-  const streamRoutes = routes.filter(({ ref }) => isStreamKind(ref.kind))
+  const streamRoutes = routes.filter(({ ref }) => isStreamRouteKind(ref.kind))
   const annotated = [gateway?.metadata, infrastructure, ...streamRoutes.map(({ object }) => object.metadata)]
   return [
     ...[...(status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
-    ...annotated.flatMap((part) => publishedNames(part?.annotations)),
+    ...annotated.flatMap((part) => externalDnsHostnames(part?.annotations)),
     ...Object.entries(infrastructure?.annotations ?? {})
       .filter(([key]) => addressAnnotation.test(key))
       .flatMap(([, value]) => String(value).split(/[\s,]+/)),
@@ -173,18 +184,24 @@ function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRout
 }
 
 /** Returns the hops from the listener through the routes that may take the connection, or a hop for a closed port. */
-function throughListener(context: ExplainContext, parent: ParentGateway, from: Peer, request: WebRequest): RouteResult {
+function throughListener(
+  context: ExplainContext,
+  parent: ParentGateway,
+  from: FlowEnd,
+  request: WebRequest,
+): RouteResult {
   const { host, protocol, lacksUrl } = request
-  const { trafficKind, listener } = portUse(parent, request)
+  const { trafficKind, listener } = matchListener(parent, request)
   if (trafficKind === 'streams') {
-    const routes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
-    return { hops: throughStreamRoutes(context, { ...parent, routes }, listener, from, request) }
+    const routes = parent.routes.filter(({ ref }) => isStreamRouteKind(ref.kind))
+    return { plan: throughStreamRoutes(context, { ...parent, routes }, listener, from, request) }
   }
   if (trafficKind === undefined && !isHttp(request))
-    return { hops: [noListener(context, { ...parent, routes: [] }, request, protocol)] }
-  const web = routesForHost(parent, host, ['HTTPRoute', 'GRPCRoute'])
+    return { plan: [noListenerHop(context, { ...parent, routes: [] }, request, protocol)] }
+  const httpRoutes = routesForHost(parent, host, ['HTTPRoute', 'GRPCRoute'])
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
-  const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
+  const routes =
+    httpRoutes.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : httpRoutes
   const listenerScheme = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
   // Without a URL, the listener determines the scheme.
   const scheme = lacksUrl && listener ? listenerScheme : request.scheme
@@ -192,20 +209,20 @@ function throughListener(context: ExplainContext, parent: ParentGateway, from: P
 }
 
 /** What a Gateway does on the port of a connection. */
-interface PortUse {
+interface ListenerMatch {
   readonly trafficKind: EntryPoint['trafficKind']
   /** The listener whose hostname matches most specifically. */
   readonly listener: ResolvedListener | undefined
 }
 
 /** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
-function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
+function matchListener({ gateway, isMissingFromInput }: ParentGateway, request: WebRequest): ListenerMatch {
   const { host, port, protocol: transport } = request
   // For `a.b.c`, the covering hostnames are `a.b.c`, `*.b.c`, `*.c` and `*`, in this order.
   const hostnames = coveringHostnames(host)
   const listenerProtocols = transport === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [transport]
   const usable = gateway.listeners.filter(({ object }) => listenerProtocols.includes(object.protocol))
-  if (isAssumed) return assumedPortUse(usable, hostnames, request)
+  if (isMissingFromInput) return inferListenerMatch(usable, hostnames, request)
   const onPort = usable.filter(({ object }) => object.port === port)
   if (onPort.length === 0) return { listener: undefined, trafficKind: undefined }
   const listener = mostSpecificListener(onPort, hostnames, transport)
@@ -214,14 +231,14 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
 }
 
 /** For a Gateway that is not in the input, infers the use of the port from the routes of its placeholder listeners. */
-function assumedPortUse(
+function inferListenerMatch(
   listeners: readonly ResolvedListener[],
   hostnames: readonly string[],
   request: WebRequest,
-): PortUse {
+): ListenerMatch {
   const { port, scheme, lacksUrl } = request
   const takesStream = (one: ResolvedListener): boolean => {
-    if (one.object.protocol === 'TLS') return hasRouteNaming(one, hostnames) && (lacksUrl || scheme === 'https')
+    if (one.object.protocol === 'TLS') return hasRouteForHostnames(one, hostnames) && (lacksUrl || scheme === 'https')
     if (!isStreamListener(one.object)) return false
     return one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port))
   }
@@ -241,13 +258,13 @@ function mostSpecificListener(
     object.protocol === transport ? anyHostname : hostname
   for (const name of hostnames) {
     const tied = listeners.filter((one) => hostnameOf(one) === name)
-    if (tied.length > 0) return tied.find((one) => hasRouteNaming(one, hostnames)) ?? tied[0]
+    if (tied.length > 0) return tied.find((one) => hasRouteForHostnames(one, hostnames)) ?? tied[0]
   }
   return undefined
 }
 
 /** Reports whether one of the listener's routes lists one of these hostnames, other than `*`. */
-function hasRouteNaming({ routes }: ResolvedListener, hostnames: readonly string[]): boolean {
+function hasRouteForHostnames({ routes }: ResolvedListener, hostnames: readonly string[]): boolean {
   return routes.some((route) => route.hostnames.some((name) => name !== anyHostname && hostnames.includes(name)))
 }
 
@@ -271,25 +288,31 @@ function routesForHost(
 }
 
 /** Returns the lowest rank that one of the Gateway's routes or listeners has for the host. */
-function rankOf(parent: ParentGateway, { trafficKind, listener }: PortUse, request: WebRequest): number {
+function rankGatewayForHost(
+  parent: ParentGateway,
+  { trafficKind, listener }: ListenerMatch,
+  request: WebRequest,
+): number {
   if (trafficKind === undefined && !isHttp(request)) return unmatchedRank
   const { host, protocol: transport } = request
-  const names = coveringHostnames(host)
+  const matchingHostnames = coveringHostnames(host)
   const listenerHostnames = parent.gateway.listeners
     .map(({ hostname }) => hostname)
-    .filter((one) => names.includes(one))
+    .filter((one) => matchingHostnames.includes(one))
   const rankOfHostname = (hostname: string): number => {
     if (hostname === host) return exactHostRank
     return hostname === anyHostname ? anyHostRank : wildcardRank
   }
   // The best rank among the routes of these kinds, or `Infinity` if none matches the host.
   const rankBy = (...kinds: string[]): number => {
-    const named = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
-      hostnames.filter((one) => names.includes(one)),
+    const routeHostnames = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
+      hostnames.filter((one) => matchingHostnames.includes(one)),
     )
     // A route without hostnames inherits those of the listeners.
-    const all = named.includes(anyHostname) ? [...named, ...listenerHostnames] : named
-    return Math.min(...all.map(rankOfHostname))
+    const effectiveHostnames = routeHostnames.includes(anyHostname)
+      ? [...routeHostnames, ...listenerHostnames]
+      : routeHostnames
+    return Math.min(...effectiveHostnames.map(rankOfHostname))
   }
   const httpRank = rankBy('HTTPRoute', 'GRPCRoute')
   const tlsRank = rankBy('TLSRoute')

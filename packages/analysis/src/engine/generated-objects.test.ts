@@ -1,7 +1,7 @@
 // What operators and releases create is not in the files.
 import { expect, it } from 'vitest'
 import { explain } from '../index.ts'
-import { app, deployment, gateway, object, peer, policy, route, textOf, to } from '../testing/objects.ts'
+import { app, deployment, gateway, manifestText, object, peer, policy, route, routeRuleTo } from '../testing/objects.ts'
 import { outcomeOf, runningCluster } from '../testing/outcome.ts'
 
 const base = [...app('web'), deployment('client')]
@@ -32,11 +32,11 @@ it.each([
     'reaches',
   ],
 ])('%s', async (_, objects, verdict) => {
-  expect((await explain(textOf([...base, ...objects]), inside)).verdict).toBe(verdict)
+  expect((await explain(manifestText([...base, ...objects]), inside)).verdict).toBe(verdict)
 })
 
-const wildcard = [gateway('edge'), route('all', [to('web')], { hostnames: ['*.shop.test'] })]
-const exact = [gateway('edge'), route('one', [to('web')], { hostnames: ['a.shop.test'] })]
+const wildcard = [gateway('edge'), route('all', [routeRuleTo('web')], { hostnames: ['*.shop.test'] })]
+const exact = [gateway('edge'), route('one', [routeRuleTo('web')], { hostnames: ['a.shop.test'] })]
 const release = (values) => object('helm.toolkit.fluxcd.io/v2 HelmRelease', 'r', { values })
 const operated = object('x.test/v1 Dashboard', 'd', { hostnames: ['a.shop.test'] })
 const outside = { to: 'http://a.shop.test/' }
@@ -49,7 +49,7 @@ it.each([
   ['a release that calls the host', [...wildcard, release({ url: 'https://a.shop.test/' })], 'reaches web'],
   ['a route for the very host', [...exact, operated], 'reaches web'],
 ])('a host and %s', async (_, objects, outcome) => {
-  expect(outcomeOf(await explain(textOf([...base, ...objects]), outside))).toBe(outcome)
+  expect(outcomeOf(await explain(manifestText([...base, ...objects]), outside))).toBe(outcome)
 })
 
 it('a cluster has what was generated', async () => {

@@ -7,11 +7,11 @@ import {
   ingress,
   object,
   route,
+  routeRuleTo,
   streamRoute,
-  to,
   withLoadBalancerStatus,
 } from '../testing/objects.ts'
-import { readTarget } from './read-question.ts'
+import { parseConnectionTarget } from './read-question.ts'
 
 const byHeader = { to: 'https://203.0.113.7/', headers: ['Host: shop.test'], isComplete: true }
 const noted = { notes: /server name is taken to be shop.test.*client sends none.*--resolve/ }
@@ -41,7 +41,7 @@ describe('a Gateway', () => {
   const edge = (listener) =>
     gateway('edge', { listeners: [{ name: 'a', port: 443, ...listener }], addresses: [{ value: '203.0.113.7' }] })
   const https = { protocol: 'HTTPS', tls: { options: { 'x.test/certificate': 'a' } } }
-  const named = [edge({ ...https, hostname: 'shop.test' }), route('x', [to('a')])]
+  const named = [edge({ ...https, hostname: 'shop.test' }), route('x', [routeRuleTo('a')])]
   const tls = [
     edge({ protocol: 'TLS', tls: { mode: 'Passthrough' } }),
     streamRoute('TLSRoute', 'a', { hostnames: ['shop.test'] }),
@@ -50,7 +50,7 @@ describe('a Gateway', () => {
   itAnswers([...app('a'), gatewayClass('other')], byHeader, [
     ['chooses an HTTPS listener by the Host header', named, {}, 'reaches a', noted],
     ['or by the URL with --resolve', named, byName, 'reaches a'],
-    ['needs none for a listener without a hostname', [edge(https), route('x', [to('a')])], {}, 'reaches a'],
+    ['needs none for a listener without a hostname', [edge(https), route('x', [routeRuleTo('a')])], {}, 'reaches a'],
     ['chooses a TLSRoute by the Host header', tls, {}, 'reaches a', noted],
     ['also with --resolve', tls, byName, 'reaches a'],
   ])
@@ -62,5 +62,5 @@ it.each([
   ['https://shop.test/', 'shop.test:443:name.test'],
   ['shop.test:443', 'shop.test:443:192.0.2.1'],
 ])('rejects %s with --resolve %s', (to, resolve) => {
-  expect(() => readTarget({ to, resolve })).toThrow('--resolve')
+  expect(() => parseConnectionTarget({ to, resolve })).toThrow('--resolve')
 })

@@ -5,11 +5,15 @@
 import { type Ingress, parseIp, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
-import { hostRank } from './ingress-rules.ts'
+import { rankHostMatch } from './ingress-rules.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the explanation and fix for a client whose URL has a different host than its Host header. */
-export function serverNameMismatch(serverName: string, host: string, port: number): Pick<HopProblem, 'what' | 'fix'> {
+export function describeServerNameMismatch(
+  serverName: string,
+  host: string,
+  port: number,
+): Pick<HopProblem, 'what' | 'fix'> {
   const isAddress = parseIp(serverName) !== undefined
   const url = `https://${host}${port === 443 ? '' : `:${port}`}/`
   return {
@@ -21,31 +25,34 @@ export function serverNameMismatch(serverName: string, host: string, port: numbe
 /**
  * Adds a note if the URL's host differs from the Host header. The simulation uses the Host header as the TLS server
  * name, but most clients use the URL's host. The request's `serverName` is the URL's host, and is set only if it
- * differs from the Host header (`host`). `publicPort` is the port that the client connects to, if the controller's
+ * differs from the Host header (`host`). `clientFacingPort` is the port that the client connects to, if the controller's
  * Service maps it to another `port`.
  */
-export function noteServerName({ notes }: ExplainContext, { serverName, host, port, publicPort }: WebRequest): void {
+export function noteServerNameMismatch(
+  { notes }: ExplainContext,
+  { serverName, host, port, clientFacingPort }: WebRequest,
+): void {
   if (serverName === undefined) return
-  const { what, fix } = serverNameMismatch(serverName, host, publicPort ?? port)
+  const { what, fix } = describeServerNameMismatch(serverName, host, clientFacingPort ?? port)
   notes.add(`the TLS server name is taken to be ${host}. With curl, ${what}; ${fix}`)
 }
 
 /**
  * Returns a failure if the Ingress's TLS Secret for the host does not exist. That is known only if the input has all
- * Secrets of the namespace, which `hasAll` reports. Only the names of Secrets are read.
+ * Secrets of the namespace, which `inputHasAll` reports. Only the names of Secrets are read.
  */
-export function missingTlsSecret(
-  { snapshot, hasAll }: ExplainContext,
+export function checkTlsSecretExists(
+  { snapshot, inputHasAll }: ExplainContext,
   ingress: Ingress,
   host: string,
 ): HopProblem | undefined {
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object
   const entries = ingress.spec?.tls ?? []
-  // `hostRank` is undefined unless the TLS entry's host, which may be a wildcard, matches.
-  const index = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
+  // `rankHostMatch` is undefined unless the TLS entry's host, which may be a wildcard, matches.
+  const index = entries.findIndex(({ hosts }) => hosts?.some((one) => rankHostMatch(one, host) !== undefined))
   const name = entries[index]?.secretName
-  if (!name || !hasAll('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
+  if (!name || !inputHasAll('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined
   const sameName = [...snapshot.secrets].filter(({ metadata }) => metadata?.name === name)
   const otherNamespaces = sameName.map(({ metadata }) => metadata?.namespace).filter(Boolean)
   const hint = `; namespace ${otherNamespaces.sort()[0]} has one of that name, but an Ingress uses only those of its own`

@@ -1,28 +1,28 @@
 import { expect, it } from 'vitest'
 import {
-  andThen,
   combineAlternatives,
-  combineShares,
+  combineTrafficShares,
+  continueUnlessFailed,
   decidingHop,
-  fails,
+  failingHop,
   furtherFailures,
-  passes,
-  unknown,
+  passingHop,
+  unknownHop,
   verdictOf,
 } from './hop.ts'
 
 const web = { kind: 'Service', namespace: 'default', name: 'web' }
-const trouble = (what) => ({ what, fix: `fix ${what}`, edits: [{ text: what, object: {} }] })
+const trouble = (what) => ({ what, fix: `fix ${what}`, candidateFixes: [{ instruction: what, changedObject: {} }] })
 const makers = {
-  reaches: (what) => passes('service', what),
-  fails: (what) => fails('service', trouble(what)),
-  unknown: (what) => unknown('service', trouble(what)),
-  partly: (what) => ({ ...fails('service', trouble(what)), verdict: 'partly' }),
+  reaches: (what) => passingHop('service', what),
+  fails: (what) => failingHop('service', trouble(what)),
+  unknown: (what) => unknownHop('service', trouble(what)),
+  partly: (what) => ({ ...failingHop('service', trouble(what)), verdict: 'partly' }),
 }
 /** One hop for each verdict, named by its position. */
 const hopsOf = (verdicts) => verdicts.split(' ').map((verdict, at) => makers[verdict](`#${at}`))
 /** One path for each verdict, which begins with a hop that passes. */
-const pathsOf = (verdicts) => hopsOf(verdicts).map((hop) => [passes('dns', 'resolved'), hop])
+const pathsOf = (verdicts) => hopsOf(verdicts).map((hop) => [passingHop('dns', 'resolved'), hop])
 
 it.each([
   ['reaches reaches', 'reaches', undefined, []],
@@ -42,7 +42,7 @@ it.each([
   ['unknown', 2],
   ['fails', 1],
 ])('a path that %s has %i hops with the next one', (verdict, count) => {
-  expect(andThen(hopsOf(verdict), () => hopsOf('reaches'))).toHaveLength(count)
+  expect(continueUnlessFailed(hopsOf(verdict), () => hopsOf('reaches'))).toHaveLength(count)
 })
 
 it.each([
@@ -54,7 +54,7 @@ it.each([
   ['reaches fails unknown', 'partly', /1 of 3 endpoints, #1$/],
   ['unknown fails', 'unknown', /1 of 2 endpoints, #1.*#0$/],
 ])('connections that are shared among "%s": %s', (verdicts, verdict, what) => {
-  expect(combineShares(pathsOf(verdicts), 'endpoints')).toMatchObject([
+  expect(combineTrafficShares(pathsOf(verdicts), 'endpoints')).toMatchObject([
     { verdict: 'reaches', what: 'resolved' },
     { verdict, what: expect.stringMatching(what) },
   ])
@@ -77,19 +77,24 @@ it.each([
 })
 
 it('a fault that may not be on the way has no fix to try', () => {
-  expect(combineAlternatives(pathsOf('reaches fails'), 'either', 'choose')[1].edits).toEqual([])
+  expect(combineAlternatives(pathsOf('reaches fails'), 'either', 'choose')[1].candidateFixes).toEqual([])
 })
 
 it('no ways are no hops', () => {
-  expect([combineShares([], 'endpoints'), combineAlternatives([], 'either', 'choose')]).toEqual([[], []])
+  expect([combineTrafficShares([], 'endpoints'), combineAlternatives([], 'either', 'choose')]).toEqual([[], []])
 })
 
 it('a hop has only the keys that apply, since it is printed as JSON', () => {
-  expect(passes('dns', 'resolved')).toStrictEqual({ stage: 'dns', verdict: 'reaches', what: 'resolved', objects: [] })
-  expect(fails('dns', { what: 'lost', fix: 'wait' }).cause).toStrictEqual({ field: '', message: 'lost' })
-  expect(fails('dns', { what: 'lost', fix: 'wait', object: web, field: 'spec', message: 'why' })).toMatchObject({
+  expect(passingHop('dns', 'resolved')).toStrictEqual({
+    stage: 'dns',
+    verdict: 'reaches',
+    what: 'resolved',
+    objects: [],
+  })
+  expect(failingHop('dns', { what: 'lost', fix: 'wait' }).cause).toStrictEqual({ field: '', message: 'lost' })
+  expect(failingHop('dns', { what: 'lost', fix: 'wait', object: web, field: 'spec', message: 'why' })).toMatchObject({
     objects: [web],
     cause: { object: web, field: 'spec', message: 'why' },
-    edits: [],
+    candidateFixes: [],
   })
 })

@@ -3,10 +3,10 @@
 // alternative paths into one verdict. The "input" is the objects that were read from manifests or from a cluster.
 
 import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
-import type { Edit } from './edit.ts'
+import type { CandidateFix } from './edit.ts'
 
 /**
- * Whether a connection arrives. `partly` means that some connections arrive and others do not. `unknown` means that the
+ * Whether a connection arrives. `partly` means that some connections arrive and others do not. `unknownHop` means that the
  * input is not enough to decide.
  */
 export type Verdict = 'reaches' | 'fails' | 'partly' | 'unknown'
@@ -36,9 +36,9 @@ export interface Hop {
   /** The DNS queries, rules or nginx directives that led to the verdict. */
   readonly steps?: readonly Explanation[]
   readonly cause?: Cause
-  /** What to change or, if the verdict is `unknown`, how to find out. */
+  /** What to change or, if the verdict is `unknownHop`, how to find out. */
   readonly fix?: string
-  /** True if the verdict is `unknown` but some endpoints, backends or clients certainly fail. */
+  /** True if the verdict is `unknownHop` but some endpoints, backends or clients certainly fail. */
   readonly failsForSome?: boolean
   /** True if this hop requires a password, a session or a client certificate. */
   readonly needsLogin?: boolean
@@ -69,10 +69,10 @@ export interface Diagnosis {
   readonly summary: string
   /** Absent if the verdict is `reaches`. */
   readonly cause?: Cause
-  /** What to change or, if the verdict is `unknown`, how to find out. */
+  /** What to change or, if the verdict is `unknownHop`, how to find out. */
   readonly fix?: string
   readonly hops: readonly Hop[]
-  /** Every backend that may receive the connection. Empty if the verdict is `fails`. */
+  /** Every backend that may receive the connection. Empty if the verdict is `failingHop`. */
   readonly backends?: readonly Arrival[]
   /** If the verdict is `reaches`, what could still fail on this path, the most likely first. */
   readonly assumptions?: readonly Assumption[]
@@ -83,7 +83,7 @@ export interface Diagnosis {
 }
 
 /** Creates a hop that the connection gets past. */
-export function passes(
+export function passingHop(
   stage: Hop['stage'],
   what: string,
   objects: readonly ObjectRef[] = [],
@@ -104,35 +104,35 @@ export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
    * Changes to the objects that may fix the problem, the best first. `explain` simulates them to find out. Without any,
    * `fix` is offered.
    */
-  readonly edits?: readonly Edit[]
+  readonly candidateFixes?: readonly CandidateFix[]
   readonly steps?: readonly Explanation[]
 }
 
 /** A hop whose candidate fixes have not been simulated yet. */
-export type UntriedHop = Hop & Pick<HopProblem, 'edits'>
+export type HopWithCandidateFixes = Hop & Pick<HopProblem, 'candidateFixes'>
 
 /** Creates a hop at which the connection fails. */
-export function fails(stage: Hop['stage'], problem: HopProblem): UntriedHop {
-  const { what, object, field = '', message = what, fix, edits = [], steps, needsLogin, ranges } = problem
+export function failingHop(stage: Hop['stage'], problem: HopProblem): HopWithCandidateFixes {
+  const { what, object, field = '', message = what, fix, candidateFixes = [], steps, needsLogin, ranges } = problem
   const cause = { ...(object === undefined ? {} : { object }), field, message }
   return {
-    ...passes(stage, what, object === undefined ? [] : [object], steps),
+    ...passingHop(stage, what, object === undefined ? [] : [object], steps),
     verdict: 'fails',
     cause,
     fix,
-    edits,
+    candidateFixes,
     ...(needsLogin && { needsLogin }),
     ...(ranges && { ranges }),
   }
 }
 
 /** Creates a hop whose outcome cannot be determined from the input. */
-export function unknown(stage: Hop['stage'], problem: HopProblem): Hop {
-  return { ...fails(stage, problem), verdict: 'unknown' }
+export function unknownHop(stage: Hop['stage'], problem: HopProblem): Hop {
+  return { ...failingHop(stage, problem), verdict: 'unknown' }
 }
 
 /**
- * Returns the hop that determines a path's verdict: the first that is `fails`, else `unknown`, else `partly`. Returns
+ * Returns the hop that determines a path's verdict: the first that is `failingHop`, else `unknownHop`, else `partly`. Returns
  * undefined if every hop passes.
  */
 export function decidingHop(hops: readonly Hop[]): Hop | undefined {
@@ -140,7 +140,7 @@ export function decidingHop(hops: readonly Hop[]): Hop | undefined {
   return firstWith('fails') ?? firstWith('unknown') ?? firstWith('partly')
 }
 
-/** Returns the `fails` and `partly` hops other than the deciding one, such as a second policy that denies access. */
+/** Returns the `failingHop` and `partly` hops other than the deciding one, such as a second policy that denies access. */
 export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
   const deciding = decidingHop(hops)
   return hops.filter((hop) => hop !== deciding && (hop.verdict === 'fails' || hop.verdict === 'partly'))
@@ -153,7 +153,7 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
 
 /**
  * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
- * input. The list is empty if the verdict is `fails`.
+ * input. The list is empty if the verdict is `failingHop`.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
@@ -168,18 +168,18 @@ export function routedServices({ verdict, hops, backends = [] }: Diagnosis): rea
 }
 
 /** Appends `rest()` to a path, unless the path has already failed. */
-export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): readonly (Hop | T)[] {
+export function continueUnlessFailed<T>(hops: readonly Hop[], rest: () => readonly T[]): readonly (Hop | T)[] {
   return verdictOf(hops) === 'fails' ? hops : [...hops, ...rest()]
 }
 
 /**
  * Combines paths that each carry a share of the connections, such as one for each endpoint. Returns the worst path, in
- * the order `fails`, `partly`, `unknown`, `reaches`. If only some paths fail, the failing hops of the result become
- * `partly`, or `unknown` if every path that does not fail is `unknown`.
+ * the order `failingHop`, `partly`, `unknownHop`, `reaches`. If only some paths fail, the failing hops of the result become
+ * `partly`, or `unknownHop` if every path that does not fail is `unknownHop`.
  *
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */
-export function combineShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
+export function combineTrafficShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
   const withVerdict = (verdict: Verdict): readonly (readonly Hop[])[] =>
     paths.filter((hops) => verdictOf(hops) === verdict)
   const failingPaths = withVerdict('fails')
@@ -199,7 +199,7 @@ export function combineShares(paths: readonly (readonly Hop[])[], noun: string):
 
 /**
  * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
- * first failing path, or else the first that is not `reaches`, with its `fails` and `partly` hops changed to `unknown`.
+ * first failing path, or else the first that is not `reaches`, with its `failingHop` and `partly` hops changed to `unknownHop`.
  * For those hops, `what` says what is not known, and `fix` says how to find out.
  */
 export function combineAlternatives(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
@@ -209,7 +209,7 @@ export function combineAlternatives(paths: readonly (readonly Hop[])[], what: st
     paths.find((hops) => verdictOf(hops) === 'fails') ?? paths.find((hops) => verdictOf(hops) !== 'reaches') ?? first
   return worst.map((hop) =>
     hop.verdict === 'fails' || hop.verdict === 'partly'
-      ? { ...hop, verdict: 'unknown', what: `${what}; in one case, ${hop.what}`, fix, edits: [] }
+      ? { ...hop, verdict: 'unknown', what: `${what}; in one case, ${hop.what}`, fix, candidateFixes: [] }
       : hop,
   )
 }

@@ -1,12 +1,12 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, gateway, route, to } from '../testing/objects.ts'
+import { app, gateway, route, routeRuleTo } from '../testing/objects.ts'
 
 const question = { to: 'http://shop.test/', isComplete: true }
 const http = { name: 'http', protocol: 'HTTP', port: 80 }
 const https = { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'tls' }] } }
 const listening = (...listeners) => gateway('edge', { listeners })
-const on = (sectionName, rules = [to('web')], name = 'x') =>
+const on = (sectionName, rules = [routeRuleTo('web')], name = 'x') =>
   route(name, rules, { parentRefs: [{ name: 'edge', sectionName }] })
 const prefix = (value) => ({ path: { type: 'PathPrefix', value } })
 
@@ -56,27 +56,27 @@ describe('a request', () => {
     ['finds no route at all', [listening(named)], {}, 'fails at route: Gateway edge'],
     [
       'finds no rule in the route of its listener',
-      [on('https', [to('web')], 'a'), on('http', [to('web', prefix('/a'))])],
+      [on('https', [routeRuleTo('web')], 'a'), on('http', [routeRuleTo('web', prefix('/a'))])],
       { method: 'PUT', isComplete: false },
       'fails at route: HTTPRoute x spec.rules',
       { says: /PUT \// },
     ],
     [
       'finds a route that is not accepted',
-      [on('http', [to('web', prefix('/a'))], 'a'), on('typo')],
+      [on('http', [routeRuleTo('web', prefix('/a'))], 'a'), on('typo')],
       {},
       `fails ${elsewhere}[0]`,
     ],
     [
       'finds no rule, on a Gateway that is not in the files',
       [
-        route('x', [to('web', prefix('/a'))], {
+        route('x', [routeRuleTo('web', prefix('/a'))], {
           parentRefs: [
             { name: 'far', sectionName: 'a' },
             { name: 'far', sectionName: 'b' },
           ],
         }),
-        route('a', [to('web')], { hostnames: ['a.test'], parentRefs: [{ name: 'far' }] }),
+        route('a', [routeRuleTo('web')], { hostnames: ['a.test'], parentRefs: [{ name: 'far' }] }),
       ],
       { isComplete: false },
       'fails at route: HTTPRoute x spec.rules',
@@ -96,7 +96,7 @@ describe('a filter that is not evaluated', () => {
   itAnswers([...app('web'), gateway('edge')], question, [
     [
       'of a rule',
-      [route('x', [{ ...to('web'), filters }])],
+      [route('x', [{ ...routeRuleTo('web'), filters }])],
       {},
       open,
       { says: /Auth a/, backends: ['Deployment web:8080'] },
@@ -109,7 +109,7 @@ describe('a filter that is not evaluated', () => {
       { says: /ExternalAuth/ },
     ],
     ['may answer without a backend', [route('x', [{ filters }])], {}, open],
-    ['is not one that changes a header', [route('x', [{ ...to('web'), filters: header }])], {}, 'reaches web'],
+    ['is not one that changes a header', [route('x', [{ ...routeRuleTo('web'), filters: header }])], {}, 'reaches web'],
   ])
 })
 
@@ -143,14 +143,14 @@ describe.each(['other', 'kubewire'])('a redirect of class %s', (gatewayClassName
       [
         edge,
         {
-          ...moved(full, to('web')),
-          spec: { ...moved(full, to('web')).spec, parentRefs: [{ name: 'edge', port: 8080 }] },
+          ...moved(full, routeRuleTo('web')),
+          spec: { ...moved(full, routeRuleTo('web')).spec, parentRefs: [{ name: 'edge', port: 8080 }] },
         },
       ],
       alt,
       'reaches web',
     ],
-    ['to another prefix is followed', [moved(partial, to('web', prefix('/new/a')))], {}, 'reaches web'],
+    ['to another prefix is followed', [moved(partial, routeRuleTo('web', prefix('/new/a')))], {}, 'reaches web'],
     [
       'to a prefix that no rule has fails',
       [moved(partial)],

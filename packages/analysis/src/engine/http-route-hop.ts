@@ -1,8 +1,8 @@
 // Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`. The result is a
-// list of hops. A hop is one reported step of the connection; `passes`, `fails` and `unknown` build one with that
+// list of hops. A hop is one reported step of the connection; `passingHop`, `failingHop` and `unknownHop` build one with that
 // verdict.
 //
-// `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway, `parent.model`
+// `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway, `parent.nginxModel`
 // describes the nginx configuration, and the request is simulated against it. For other controllers it is undefined.
 
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
@@ -15,95 +15,104 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { simulateController } from '@kubewire/nginx-gen/internal'
 import { completenessAdvice } from '../input/completeness.ts'
-import { weighted, writtenRoute } from '../input/gateway-input.ts'
-import type { Peer } from '../policy/network-policy.ts'
-import { accessOf, filterRequirements } from './auth-requirements.ts'
-import { authHops, clientHops, noteReplacedAddress, simulationOf } from './client-hops.ts'
+import { backendRefsWithWeight, routeManifest } from '../input/gateway-input.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { externalAuthRequirements, extractAccessControls } from './auth-requirements.ts'
+import { accessControlHops, addSnatWarning, authHops, prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
 import {
-  authenticationHops,
-  listenerHops,
-  noListener,
-  notAttached,
+  checkListener,
+  checkRouteAttachment,
+  checkRouteStatus,
+  checkVendorPolicies,
+  noListenerHop,
   type ParentGateway,
-  routeStatusHops,
-  vendorPolicies,
+  unevaluatedAuthHops,
 } from './gateway-checks.ts'
-import { andThen, combineShares, fails, type Hop, passes, unknown } from './hop.ts'
+import { combineTrafficShares, continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
-import { printBackendRefs, toRouteBackends } from './route-backends.ts'
-import { modifiedPath, sentByRule } from './sent-request.ts'
+import { planRouteBackends, printBackendRefs } from './route-backends.ts'
+import { applyPathModifier, buildRouteBackendRequest } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Picks the listener and the matching rule, checks access, and continues to the rule's redirect or backends. */
 export function throughHttpRoutes(
   context: ExplainContext,
   parent: ParentGateway,
-  from: Peer,
+  from: FlowEnd,
   request: WebRequest,
 ): RouteResult {
-  const { gateway, model } = parent
+  const { gateway, nginxModel } = parent
   const listeners = listenersFor(parent, request)
   const [listener] = listeners
-  if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
-  const listenerProblems = listenerHops(context, parent, listener)
-  if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
-  const chosen = chooseRule(listeners, request, model, gateway.ref)
-  if (chosen === undefined) return { hops: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
+  if (listener === undefined) return { plan: [noListenerHop(context, parent, request, request.scheme.toUpperCase())] }
+  const listenerProblems = checkListener(context, parent, listener)
+  if (listenerProblems[0]?.verdict === 'fails') return { plan: listenerProblems }
+  const chosen = chooseRule(listeners, request, nginxModel, gateway.ref)
+  if (chosen === undefined) return { plan: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
   // `rule` has its backends and filters resolved, whereas `declaredRule` is the same rule as written in the manifest.
-  const { route, rule, isRegex: isChoiceUncertain } = chosen
+  const { route, rule, isChoiceUncertain } = chosen
   const field = `spec.rules[${rule.index}]`
   const origin = { object: route.ref, field }
-  const declaredRoute = writtenRoute(context.snapshot, route.ref)
+  const declaredRoute = routeManifest(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
   // The hops of the access checks, such as authentication: empty if the client is admitted, and undefined if the checks
   // cannot be evaluated. In that case, any filter or authentication that may deny the client is reported as unknown.
   const accessChecks = isChoiceUncertain ? undefined : accessCheckHops(context, parent, request, origin, declaredRule)
-  const unevaluated = [
+  const unevaluatedFeatures = [
     ...(isChoiceUncertain ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
     ...(accessChecks === undefined ? unevaluatedFilters(declaredRule) : []),
   ]
   const fix = "see the implementation's documentation, or try the request"
-  const unknownHops = unevaluated.map((what) => unknown('route', { what: `not evaluated: ${what}`, ...origin, fix }))
+  const unknownHops = unevaluatedFeatures.map((what) =>
+    unknownHop('route', { what: `not evaluated: ${what}`, ...origin, fix }),
+  )
   const checks = [
     ...listenerProblems,
-    ...routeStatusHops(declaredRoute, gateway.ref),
+    ...checkRouteStatus(declaredRoute, gateway.ref),
     ...unknownHops,
-    ...vendorPolicies(context, [route.ref, gateway.ref]),
+    ...checkVendorPolicies(context, [route.ref, gateway.ref]),
   ]
   // A resolved rule has at least one target (destination), even without backends. The filters are stored on targets.
   const redirect = rule.targets[0]?.filters.redirect
   if (redirect !== undefined) {
     const { statusCode = 302 } = redirect
-    const location = locationOf(redirect, rule, request)
+    const redirectUrl = buildRedirectUrl(redirect, rule, request)
     return {
-      hops: [passes('route', `${printRef(route.ref)} answers ${statusCode} to ${location}`, [route.ref]), ...checks],
-      location,
+      plan: [
+        passingHop('route', `${printRef(route.ref)} answers ${statusCode} to ${redirectUrl}`, [route.ref]),
+        ...checks,
+      ],
+      redirectUrl,
     }
   }
   // Missing backends are not reported if a filter that is not evaluated may answer the request itself.
-  const mayNeedNoBackend = weighted(declaredRule.backendRefs).length === 0 && unknownHops.length > 0
-  const matched = passes(
+  const mayNeedNoBackend = backendRefsWithWeight(declaredRule.backendRefs).length === 0 && unknownHops.length > 0
+  const matchedRuleHop = passingHop(
     'route',
     `${printRef(route.ref)} ${field} on ${printRef(gateway.ref)} leads to ${printBackendRefs(declaredRule.backendRefs)}`,
     [gateway.ref, route.ref],
   )
   return {
-    hops: andThen([matched, ...checks, ...(accessChecks ?? authenticationHops(context, parent))], () =>
-      mayNeedNoBackend ? [] : toRouteBackends(context, parent, from, route, [rule]),
+    plan: continueUnlessFailed(
+      [matchedRuleHop, ...checks, ...(accessChecks ?? unevaluatedAuthHops(context, parent))],
+      () => (mayNeedNoBackend ? [] : planRouteBackends(context, parent, from, route, [rule])),
     ),
     // Returns the request as the given backend Service receives it.
-    sends: (service) => sentByRule(rule, declaredRule, service, request),
+    backendRequestFor: (service) => buildRouteBackendRequest(rule, declaredRule, service, request),
   }
 }
 
 /**
  * Returns the listener on the request's port with the most specific matching hostname, if any. If the Gateway is not in
- * the input (`isAssumed`), its listeners are only inferred, so all of them are returned.
+ * the input (`isMissingFromInput`), its listeners are only inferred, so all of them are returned.
  */
-function listenersFor({ gateway, isAssumed }: ParentGateway, request: WebRequest): readonly ResolvedListener[] {
-  if (isAssumed) return gateway.listeners
+function listenersFor(
+  { gateway, isMissingFromInput }: ParentGateway,
+  request: WebRequest,
+): readonly ResolvedListener[] {
+  if (isMissingFromInput) return gateway.listeners
   const onPort = gateway.listeners.filter(
     ({ object }) => object.port === request.port && object.protocol.toLowerCase() === request.scheme,
   )
@@ -120,11 +129,11 @@ function noRuleHop(
   request: WebRequest,
 ): Hop {
   const { gateway, routes } = parent
-  const unattached = routes.map((route) => notAttached(context, parent, route)).find(Boolean)
+  const unattached = routes.map((route) => checkRouteAttachment(context, parent, route)).find(Boolean)
   if (unattached !== undefined) return unattached
   const attached = routes.find((route) => listeners.some((listener) => listener.routes.includes(route)))
   if (attached !== undefined)
-    return fails('route', {
+    return failingHop('route', {
       what: `no rule matches ${request.method ?? 'GET'} ${request.path}, so the answer is 404`,
       object: attached.ref,
       field: 'spec.rules',
@@ -137,9 +146,12 @@ function noRuleHop(
     field: firstRoute ? 'spec.parentRefs' : '',
     fix: 'attach a route to that listener, or use another scheme',
   }
-  if (context.hasAll('HTTPRoute')) return fails('route', problem)
+  if (context.inputHasAll('HTTPRoute')) return failingHop('route', problem)
   // The input may lack a catch-all route, such as a redirect to HTTPS, which is usually deployed with the Gateway.
-  return unknown('route', { ...problem, fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}` })
+  return unknownHop('route', {
+    ...problem,
+    fix: `${problem.fix}; or ${completenessAdvice(context.input, 'HTTPRoute')}`,
+  })
 }
 
 /**
@@ -148,45 +160,49 @@ function noRuleHop(
  */
 function accessCheckHops(
   context: ExplainContext,
-  { gateway, model }: ParentGateway,
+  { gateway, nginxModel }: ParentGateway,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
   declaredRule: RouteRule,
 ): readonly Hop[] | undefined {
   // For a controller other than ingress-ts, only ExternalAuth filters are evaluated. A denial by one of them is final.
   // Without a denial, the result is known only if the rule has no other filter that might deny the client.
-  if (model === undefined) {
-    const requirements = (declaredRule.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
+  if (nginxModel === undefined) {
+    const requirements = (declaredRule.filters ?? []).flatMap((filter) =>
+      externalAuthRequirements(filter, origin.object),
+    )
     const hops = authHops({ requirements }, request, () => origin)
     const hasOnlyAuthFilters = unevaluatedFilters(declaredRule).length === requirements.length
     const isDecided = hops.length > 0 || hasOnlyAuthFilters
     return request.credentials && isDecided ? hops : undefined
   }
-  const simulation = simulateController(...simulationOf(model, request), keyOf(gateway.object))
+  const simulation = simulateController(...prepareSimulation(nginxModel, request), keyOf(gateway.object))
   // There is one branch for each weighted backend of the rule.
   const paths = simulation.branches.map((branch) => {
-    const access = accessOf(model, request, branch, simulation.gateway)
+    const access = extractAccessControls(nginxModel, request, branch, simulation.gatewayTrace)
     // Warn if source ranges are configured, but nginx may see a node's address instead of the client's.
-    noteReplacedAddress(context, model, access, gateway.ref)
-    const hops = clientHops(access, branch.decision, request, () => origin)
+    addSnatWarning(context, nginxModel, access, gateway.ref)
+    const hops = accessControlHops(access, branch.decision, request, () => origin)
     // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
-  // `combineShares` picks the worst result among the backends, and marks a failure as partial if only some fail.
-  return request.credentials && paths.every((hops) => hops !== undefined) ? combineShares(paths, 'backends') : undefined
+  // `combineTrafficShares` picks the worst result among the backends, and marks a failure as partial if only some fail.
+  return request.credentials && paths.every((hops) => hops !== undefined)
+    ? combineTrafficShares(paths, 'backends')
+    : undefined
 }
 
 /**
  * Computes the URL of a RequestRedirect filter. If the filter sets neither scheme nor port, the request's port is kept.
  * Source: the field documentation of HTTPRequestRedirectFilter.
  */
-function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
+function buildRedirectUrl(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
   const { scheme = request.scheme, hostname = request.host } = redirect
   const defaultPort = scheme === 'https' ? 443 : 80
-  // `publicPort` is the port that the client used, if the controller's Service maps it to a different one.
-  const requestPort = request.publicPort ?? request.port
+  // `clientFacingPort` is the port that the client used, if the controller's Service maps it to a different one.
+  const requestPort = request.clientFacingPort ?? request.port
   const { port = redirect.scheme === undefined ? requestPort : defaultPort } = redirect
-  return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`
+  return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${applyPathModifier(rule, request, redirect.path)}`
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, gateway, route, to } from '../testing/objects.ts'
+import { app, gateway, route, routeRuleTo } from '../testing/objects.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }
@@ -10,13 +10,16 @@ const pairs = (text, type) => [...new URLSearchParams(text)].map(([name, value])
 /** A case in which the rule with this match competes with one for everything. */
 const against = ([match, asked, more, outcome]) => [
   `${JSON.stringify(match)} against ${asked} ${JSON.stringify(more)}`,
-  [route('x', [to('a'), to('b', match)])],
+  [route('x', [routeRuleTo('a'), routeRuleTo('b', match)])],
   { to: `http://shop.test${asked}`, ...more },
   outcome,
 ]
 
 describe.each(['other', 'kubewire'])('the rules of class %s', (gatewayClassName) => {
-  const routes = [route('all', [to('a', prefix('/api'))], { hostnames: ['*.test'] }), route('one', [to('b')])]
+  const routes = [
+    route('all', [routeRuleTo('a', prefix('/api'))], { hostnames: ['*.test'] }),
+    route('one', [routeRuleTo('b')]),
+  ]
 
   itAnswers([...apps, gateway('edge', { gatewayClassName })], question, [
     ...[
@@ -38,7 +41,7 @@ describe.each(['other', 'kubewire'])('the rules of class %s', (gatewayClassName)
     ['a wildcard gets the other hosts', routes, 'http://other.test/api', 'reaches a'],
     [
       'no rule matches',
-      [route('x', [to('a', prefix('/api'))])],
+      [route('x', [routeRuleTo('a', prefix('/api'))])],
       {},
       'fails at route: HTTPRoute x spec.rules',
       { says: /GET \/,/ },
@@ -77,7 +80,7 @@ describe('ingress-ts runs a regular expression', () => {
 })
 
 describe('a gRPC method of any service', () => {
-  const grpc = { ...route('x', [to('a'), to('b', { method: { method: 'Get' } })]), kind: 'GRPCRoute' }
+  const grpc = { ...route('x', [routeRuleTo('a'), routeRuleTo('b', { method: { method: 'Get' } })]), kind: 'GRPCRoute' }
   itAnswers([...apps, gateway('edge'), grpc], question, [
     ['matches', [], 'http://shop.test/shop.Cart/Get', 'reaches b'],
     ['matches no other', [], 'http://shop.test/shop.Cart/Put', 'reaches a'],

@@ -18,7 +18,7 @@ interface ChosenRule {
   readonly route: ResolvedRoute
   readonly rule: ResolvedRule
   /** True if the choice is uncertain, because it depends on a regular expression that was not evaluated. */
-  readonly isRegex: boolean
+  readonly isChoiceUncertain: boolean
 }
 
 /**
@@ -38,7 +38,7 @@ export function chooseRule(
   const simulated = trace?.rules[0]
   if (simulated === undefined) return undefined
   const route = routes.find(({ ref }) => printRef(ref) === printRef(simulated.route))
-  return route && { route, rule: simulated.rule, isRegex: trace?.isUncertain === true }
+  return route && { route, rule: simulated.rule, isChoiceUncertain: trace?.isUncertain === true }
 }
 
 function chooseBySpecification(routes: readonly ResolvedRoute[], request: WebRequest): ChosenRule | undefined {
@@ -46,7 +46,7 @@ function chooseBySpecification(routes: readonly ResolvedRoute[], request: WebReq
   for (const name of coveringHostnames(request.host)) {
     const routesOfHost = routes.filter(({ hostnames }) => hostnames.includes(name))
     const [best] = candidatesIn(routesOfHost, request).sort((a, b) => compareMatches(a.match, b.match))
-    if (best !== undefined) return { ...best, isRegex: hasRegex(best.match) }
+    if (best !== undefined) return { ...best, isChoiceUncertain: hasRegex(best.match) }
   }
   return undefined
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { explain } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, configMap, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
+import { app, configMap, gateway, ingress, object, policy, route, routeRuleTo, service } from '../testing/objects.ts'
 
 const apps = [...app('a'), ...app('b')]
 const question = { to: 'http://shop.test/', isComplete: true }
@@ -66,7 +66,7 @@ describe('another Ingress with the path', () => {
     ],
     [
       'and nor does another route',
-      [gateway('edge'), route('v', [to('a')]), route('w', [to('b')]), policy('p', 'b')],
+      [gateway('edge'), route('v', [routeRuleTo('a')]), route('w', [routeRuleTo('b')]), policy('p', 'b')],
       {},
       'unknown at ingress: NetworkPolicy p spec.ingress',
     ],

@@ -1,31 +1,37 @@
 // Routes a request to an Ingress whose controller is not simulated, using only what the Ingress specification
-// guarantees. Used by `explain` and `diff`. `rulesIn` lists an Ingress's paths, and its default backend with the
-// `pathType` `default`. `hostRank` is 0 for an exact host, higher for a weaker match, and undefined for none.
+// guarantees. Used by `explain` and `diff`. `listIngressPathRules` lists an Ingress's paths, and its default backend with the
+// `pathType` `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { isProtectionKey, vendorAnnotations } from '../input/vendor-objects.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import { isAccessControlKey, vendorAnnotations } from '../input/vendor-objects.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { andThen, type Hop, passes, unknown } from './hop.ts'
-import { hostRank, type IngressPathRule, noMatchingPathHop, rulesIn, toBackend } from './ingress-rules.ts'
+import { continueUnlessFailed, type Hop, passingHop, unknownHop } from './hop.ts'
+import {
+  type IngressPathRule,
+  listIngressPathRules,
+  noMatchingPathHop,
+  planIngressBackend,
+  rankHostMatch,
+} from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
  * Follows the request to the backend of the matching rule. The result is a list of hops, the steps that `explain`
- * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknown` hops.
+ * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknownHop` hops.
  *
  * @param closestIngress - the Ingress whose host matches the request best. It is reported if no path matches.
  */
-export function bySpecification(
+export function routeByIngressSpec(
   context: ExplainContext,
   ingresses: readonly Ingress[],
   closestIngress: Ingress,
-  from: Peer,
+  from: FlowEnd,
   request: WebRequest,
 ): RouteResult {
   const [path = '/'] = request.path.split('?')
-  const rules = rulesIn(ingresses).filter(({ host }) => hostRank(host, request.host) !== undefined)
+  const rules = listIngressPathRules(ingresses).filter(({ host }) => rankHostMatch(host, request.host) !== undefined)
   const [rule] = matchingRules(rules, request.host, path)
   const ingress = rule?.ingress ?? closestIngress
   const object = refOf(ingress)
@@ -39,19 +45,19 @@ export function bySpecification(
     const mayMatch =
       rules.some((one) => one.pathType !== 'Exact' && path.startsWith(one.path)) ||
       annotations.some((key) => /regex|matcher|app-root|redirect-|conditions/.test(key))
-    if (!mayMatch) return { hops: [hop] }
+    if (!mayMatch) return { plan: [hop] }
     const fix = 'the specification says 404, but this controller may differ; try the request'
-    return { hops: [{ ...hop, verdict: 'unknown', fix }] }
+    return { plan: [{ ...hop, verdict: 'unknown', fix }] }
   }
-  // An annotation may change the result if its name suggests access control (`isProtectionKey`), custom actions or
+  // An annotation may change the result if its name suggests access control (`isAccessControlKey`), custom actions or
   // conditions, or a configuration snippet.
   const decidingAnnotation = annotations.find(
-    (key) => isProtectionKey(key) || /actions\.|conditions\.|snippet/.test(key),
+    (key) => isAccessControlKey(key) || /actions\.|conditions\.|snippet/.test(key),
   )
   const unknownHops: Hop[] = []
   if (mayBePattern(rule, path))
     unknownHops.push(
-      unknown('route', {
+      unknownHop('route', {
         what: `the controller decides whether ${rule.path} matches ${path}`,
         object,
         field: `${rule.field}.pathType`,
@@ -60,19 +66,19 @@ export function bySpecification(
     )
   if (decidingAnnotation)
     unknownHops.push(
-      unknown('route', {
+      unknownHop('route', {
         what: `the annotation ${decidingAnnotation} is not evaluated`,
         object,
         field: `metadata.annotations["${decidingAnnotation}"]`,
         fix: "see the controller's documentation, or try the request",
       }),
     )
-  const matched = passes(
+  const matchedRuleHop = passingHop(
     'route',
     `${printRef(object)} path ${rule.path || '(default)'} leads to Service ${rule.backend?.service?.name ?? '(none)'}`,
     [object],
   )
-  return { hops: andThen([matched, ...unknownHops], () => toBackend(from, rule)) }
+  return { plan: continueUnlessFailed([matchedRuleHop, ...unknownHops], () => planIngressBackend(from, rule)) }
 }
 
 /**
@@ -94,11 +100,11 @@ export function matchingRules(
     return rule.pathType === 'Exact' ? rule.path === path : `${path}/`.startsWith(`${rule.path.replace(/\/$/, '')}/`)
   }
   return rules
-    .filter((rule) => hostRank(rule.host, host) !== undefined && matches(rule))
+    .filter((rule) => rankHostMatch(rule.host, host) !== undefined && matches(rule))
     .sort(
       (a, b) =>
         Number(a.pathType === 'default') - Number(b.pathType === 'default') ||
-        (hostRank(a.host, host) ?? 0) - (hostRank(b.host, host) ?? 0) ||
+        (rankHostMatch(a.host, host) ?? 0) - (rankHostMatch(b.host, host) ?? 0) ||
         literalPrefix(b).length - literalPrefix(a).length ||
         Number(b.pathType === 'Exact') - Number(a.pathType === 'Exact'),
     )

@@ -2,7 +2,7 @@ import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  controller,
+  controllerDeployment,
   deployment,
   ingress,
   ingressClass,
@@ -95,33 +95,53 @@ describe('the Pods of the controller', () => {
   const inner = [ingressClass('inner', 'k8s.io/inner'), site('inner')]
 
   itAnswers([...app('a'), muted, site('nginx')], question, [
-    ['are known by their name', [controller('ingress-ts')], {}, found],
+    ['are known by their name', [controllerDeployment('ingress-ts')], {}, found],
     ['by the label app', [labelled({ app: 'ingress-nginx' })], {}, found],
     ['by their program', [started('/nginx-ingress-controller')], {}, found],
     ['by their controller class', [...inner, started('--controller-class=k8s.io/inner')], {}, found],
-    ['by their Ingress class', [...inner, controller('ingress-nginx', { args: ['--ingress-class=inner'] })], {}, found],
-    ['by the default controller class', [ingressClass('inner'), site('inner'), controller('ingress-nginx')], {}, found],
+    [
+      'by their Ingress class',
+      [...inner, controllerDeployment('ingress-nginx', { args: ['--ingress-class=inner'] })],
+      {},
+      found,
+    ],
+    [
+      'by the default controller class',
+      [ingressClass('inner'), site('inner'), controllerDeployment('ingress-nginx')],
+      {},
+      found,
+    ],
     [
       'for an Ingress without a class',
-      [site(undefined, { 'ssl-redirect': 'false' }), controller('ingress-nginx')],
+      [site(undefined, { 'ssl-redirect': 'false' }), controllerDeployment('ingress-nginx')],
       {},
       found,
     ],
-    ['by the product that the class is named after', [site('traefik-public'), controller('traefik')], {}, found],
+    [
+      'by the product that the class is named after',
+      [site('traefik-public'), controllerDeployment('traefik')],
+      {},
+      found,
+    ],
     [
       'by the product of the IngressClass',
-      [ingressClass('public', 'haproxy.org/ingress'), site('public'), controller('haproxy-ingress')],
+      [ingressClass('public', 'haproxy.org/ingress'), site('public'), controllerDeployment('haproxy-ingress')],
       {},
       found,
     ],
-    ['are not those of another class', [...inner, controller('ingress-nginx')], {}, unseen],
-    ['nor those of another product', [site('kong'), controller('traefik'), controller('ingress-nginx')], {}, unseen],
-    ['nor any, for an unknown product', [site('other'), controller('traefik')], {}, unseen],
+    ['are not those of another class', [...inner, controllerDeployment('ingress-nginx')], {}, unseen],
+    [
+      'nor those of another product',
+      [site('kong'), controllerDeployment('traefik'), controllerDeployment('ingress-nginx')],
+      {},
+      unseen,
+    ],
+    ['nor any, for an unknown product', [site('other'), controllerDeployment('traefik')], {}, unseen],
     [
       'nor those with a similar name',
       [
-        controller('my-ingress-nginx'),
-        controller('ingress-nginx-errors'),
+        controllerDeployment('my-ingress-nginx'),
+        controllerDeployment('ingress-nginx-errors'),
         started('/bin/nginx-ingress-controller', '/nginx-ingress-controller-test'),
       ],
       {},
@@ -135,7 +155,7 @@ describe('the Pods of the controller', () => {
     ],
   ])
 
-  const job = { ...controller('traefik'), apiVersion: 'batch/v1', kind: 'Job' }
+  const job = { ...controllerDeployment('traefik'), apiVersion: 'batch/v1', kind: 'Job' }
   itAnswers([...app('a'), traefik, site('traefik')], { ...question, isCluster: true }, [
     ['nor a job', [job], {}, `unknown ${unserved}`],
   ])
@@ -168,7 +188,7 @@ describe('in files, an Ingress', () => {
 })
 
 describe('on a cluster, an Ingress with', () => {
-  const running = controller('ingress-nginx')
+  const running = controllerDeployment('ingress-nginx')
   itAnswers(app('a'), { ...question, isCluster: true }, [
     [
       'a misspelt class annotation',
@@ -178,14 +198,19 @@ describe('on a cluster, an Ingress with', () => {
       { says: /Ingress default\/x.*class ngnix/ },
     ],
     ['a class annotation without a controller', [annotated('traefik')], {}, `fails ${unserved}`],
-    ['that annotation, where RBAC hides Pods', [annotated('traefik')], { hidden: ['Pod'] }, `unknown ${unserved}`],
+    ['that annotation, where RBAC hides Pods', [annotated('traefik')], { hiddenKinds: ['Pod'] }, `unknown ${unserved}`],
     [
       'that annotation, where RBAC hides IngressClasses',
       [annotated('traefik')],
-      { hidden: ['IngressClass'] },
+      { hiddenKinds: ['IngressClass'] },
       `unknown ${unserved}`,
     ],
-    ['a class annotation with its controller', [annotated('traefik'), controller('traefik')], {}, 'reaches a'],
+    [
+      'a class annotation with its controller',
+      [annotated('traefik'), controllerDeployment('traefik')],
+      {},
+      'reaches a',
+    ],
     [
       'a class that some Pod is named after',
       [annotated('contour'), deployment('contour', { container: { args: ['serve'] } })],
@@ -228,7 +253,7 @@ describe('on a cluster, an Ingress with', () => {
       'no class, under an ingress-nginx that takes such Ingresses',
       [
         nginx,
-        controller('ingress-nginx', { args: ['/nginx-ingress-controller', '--watch-ingress-without-class'] }),
+        controllerDeployment('ingress-nginx', { args: ['/nginx-ingress-controller', '--watch-ingress-without-class'] }),
         site(),
       ],
       {},

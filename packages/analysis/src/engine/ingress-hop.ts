@@ -4,20 +4,20 @@
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
-import { ingressPrivacy } from '../input/access.ts'
-import { oncePer } from '../input/completeness.ts'
-import { findController, type InferredController, nginxClasses } from '../input/find-controller.ts'
+import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
+import { inferIngressScope } from '../input/access.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
+import { type InferredController, inferMainController, otherNginxClasses } from '../input/find-controller.ts'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
-import { controllerPods } from './controller-pods.ts'
+import { findControllerPods } from './controller-pods.ts'
 import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { fails, type Hop, unknown } from './hop.ts'
-import { throughNginx } from './ingress-by-nginx.ts'
-import { bySpecification } from './ingress-by-spec.ts'
-import { nginxPrefix } from './ingress-rules.ts'
-import { withVersionDefaults } from './older-nginx.ts'
+import { failingHop, type Hop, unknownHop } from './hop.ts'
+import { routeByNginx } from './ingress-by-nginx.ts'
+import { routeByIngressSpec } from './ingress-by-spec.ts'
+import { nginxAnnotationPrefix } from './ingress-rules.ts'
+import { withVersionSnippetDefaults } from './older-nginx.ts'
 import type { EntryPoint } from './plan.ts'
 
 /**
@@ -26,49 +26,49 @@ import type { EntryPoint } from './plan.ts'
  * @param main - The nginx controller that the options or the input describe. Other classes may have controllers of
  * their own.
  */
-export function ingressEntryPoints(
+export function buildIngressEntryPoints(
   context: ExplainContext,
-  main: InferredController,
+  mainController: InferredController,
   host: string,
 ): readonly EntryPoint[] {
   const matching = ingressesForHost(context, host)
   // Throughout this file, the class name `''` stands for Ingresses without a class.
   return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
-    const controller = nginxController(context, main, className, ingresses)
+    const controller = findNginxController(context, mainController, className, ingresses)
     const isNginx = controller !== undefined
-    const pods = controllerPods(context, className, isNginx)
+    const pods = findControllerPods(context, className, isNginx)
     // Every Ingress here matches the host, so each has a rank, and `closest` is not empty.
-    const rank = Math.min(...ingresses.flatMap((ingress) => rankOf(ingress, host) ?? []))
-    const closest = ingresses.filter((ingress) => rankOf(ingress, host) === rank)
+    const hostMatchRank = Math.min(...ingresses.flatMap((ingress) => rankIngressForHost(ingress, host) ?? []))
+    const closest = ingresses.filter((ingress) => rankIngressForHost(ingress, host) === hostMatchRank)
     const closestIngress = closest[0] ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
-    const mostPublic = closest.find((one) => !ingressPrivacy(one).isInternal) ?? closestIngress
+    const mostPublic = closest.find((one) => !inferIngressScope(one).isInternal) ?? closestIngress
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
-      hasOtherController: className !== '' && controller !== main,
+      hasOtherController: className !== '' && controller !== mainController,
       // The class is served on the main controller's own address.
-      sharesAddress: controller === main,
-      rank,
+      usesMainControllerAddress: controller === mainController,
+      hostMatchRank,
       pods,
-      privacy: { ...ingressPrivacy(mostPublic), object: refOf(mostPublic, 'Ingress') },
+      loadBalancerScope: { ...inferIngressScope(mostPublic), object: refOf(mostPublic, 'Ingress') },
       trafficKind: 'requests',
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
       route: (from, request) => {
-        const unserved = unservedHop(context, className, closestIngress, main, pods)
-        if (unserved[0]?.verdict === 'fails') return { hops: unserved }
+        const noControllerHops = checkIngressHasController(context, className, closestIngress, mainController, pods)
+        if (noControllerHops[0]?.verdict === 'fails') return { plan: noControllerHops }
         const result = controller
-          ? throughNginx(
+          ? routeByNginx(
               context,
-              withVersionDefaults(context, controller, pods),
+              withVersionSnippetDefaults(context, controller, pods),
               ingresses,
               closestIngress,
               from,
               request,
             )
-          : bySpecification(context, ingresses, closestIngress, from, request)
-        return { ...result, hops: [...unserved, ...result.hops] }
+          : routeByIngressSpec(context, ingresses, closestIngress, from, request)
+        return { ...result, plan: [...noControllerHops, ...result.plan] }
       },
     }
   })
@@ -79,16 +79,18 @@ function ingressesForHost({ snapshot }: ExplainContext, host: string): readonly 
   const index = ingressesByHost(snapshot.ingresses)
   const entries = [...(index.get(host) ?? []), ...(index.get(patternKey) ?? [])].sort((a, b) => a.order - b.order)
   const candidates = new Set(entries.map(({ ingress }) => ingress))
-  return [...candidates].filter((one) => rankOf(one, host) !== undefined)
+  return [...candidates].filter((one) => rankIngressForHost(one, host) !== undefined)
 }
 
 /** The key in `ingressesByHost` for wildcards, regular expressions and rules without a host. */
 const patternKey = Symbol('pattern')
 
-/** Indexes Ingresses by exact host name. `claimsOf` lists an Ingress's host names, each with how it is matched. */
-const ingressesByHost = oncePer((ingresses: ExplainContext['snapshot']['ingresses']) =>
+/** Indexes Ingresses by exact host name. `listHostClaims` lists an Ingress's host names, each with how it is matched. */
+const ingressesByHost = memoizeByIdentity((ingresses: ExplainContext['snapshot']['ingresses']) =>
   groupBy(
-    sortedObjects(ingresses).flatMap((ingress, order) => claimsOf(ingress).map((claim) => ({ ingress, order, claim }))),
+    sortedObjects(ingresses).flatMap((ingress, order) =>
+      listHostClaims(ingress).map((claim) => ({ ingress, order, claim })),
+    ),
     ({ claim }) => (claim.match === 'exact' ? claim.name : patternKey),
   ),
 )
@@ -97,8 +99,8 @@ const ingressesByHost = oncePer((ingresses: ExplainContext['snapshot']['ingresse
  * Ranks how closely an Ingress matches the host: 0 for an exact name, 1 for a wildcard or regex, 2 for a rule without a
  * host, and undefined for no match. Hosts that appear only under `spec.tls` do not count.
  */
-function rankOf(ingress: Ingress, host: string): number | undefined {
-  const ranks = claimsOf(ingress)
+function rankIngressForHost(ingress: Ingress, host: string): number | undefined {
+  const ranks = listHostClaims(ingress)
     .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
     .map(({ match }) => {
       if (match === 'exact') return 0
@@ -109,56 +111,62 @@ function rankOf(ingress: Ingress, host: string): number | undefined {
 }
 
 /** Returns the simulated controller for a class, or undefined if the class belongs to another product. */
-function nginxController(
+function findNginxController(
   context: ExplainContext,
-  main: InferredController,
+  mainController: InferredController,
   className: string,
   ingresses: readonly Ingress[],
 ): InferredController | undefined {
   // The main controller serves the class if it selects any of these Ingresses. Otherwise the class may belong to a
   // second ingress-nginx installation.
-  const ignored = new Set(main.ignoredIngresses.map((one) => printRef(refOf(one))))
-  if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return main
-  if (nginxClasses(main).includes(className))
-    return findController(context.input, { ...context.options.ingress, ingressClass: className })
+  const ignored = new Set(mainController.ignoredIngresses.map((one) => printRef(refOf(one))))
+  if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return mainController
+  if (otherNginxClasses(mainController).includes(className))
+    return inferMainController(context.input, { ...context.options.ingress, ingressClass: className })
   // An Ingress without a class but with ingress-nginx annotations is assumed to be served by ingress-nginx.
-  const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginxPrefix)))
+  const isAnnotated = ingresses.some((one) =>
+    vendorAnnotations(one).some((key) => key.startsWith(nginxAnnotationPrefix)),
+  )
   return className === '' && isAnnotated
-    ? findController(context.input, { ...context.options.ingress, watchWithoutClass: true })
+    ? inferMainController(context.input, { ...context.options.ingress, watchWithoutClass: true })
     : undefined
 }
 
 /** Returns at most one reason why no controller may serve the Ingress: its class, or else its status. */
-function unservedHop(
+function checkIngressHasController(
   context: ExplainContext,
   className: string,
   ingress: Ingress,
-  main: InferredController,
+  mainController: InferredController,
   pods: readonly KnownPod[],
 ): readonly Hop[] {
-  return [...classHop(context, className, ingress, main), ...statusHop(context, className, ingress, pods)].slice(0, 1)
+  return [
+    ...checkIngressClass(context, className, ingress, mainController),
+    ...checkIngressStatus(context, className, ingress, pods),
+  ].slice(0, 1)
 }
 
 /**
  * Returns a hop if the Ingress has no class or names a missing IngressClass, and nothing shows that a controller serves
  * it. If the input may lack IngressClasses, only adds a note.
  */
-function classHop(
+function checkIngressClass(
   context: ExplainContext,
   className: string,
   ingress: Ingress,
-  main: InferredController,
+  mainController: InferredController,
 ): readonly Hop[] {
   const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
   // The Ingress is served if its status has an address, or if the main controller selects it.
-  const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.ignoredIngresses.includes(ingress)
+  const hasController =
+    ingress.status?.loadBalancer?.ingress?.length || !mainController.ignoredIngresses.includes(ingress)
   // A class in the legacy annotation needs no IngressClass object.
   const hasLegacyClass = ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
   if (hasController || hasLegacyClass || classes.includes(className)) return []
   const filesHaveNoClass = classes.length === 0 && !context.input.isCluster
-  if (filesHaveNoClass || !context.hasAll('IngressClass')) {
+  if (filesHaveNoClass || !context.inputHasAll('IngressClass')) {
     context.notes.add(
       className === ''
         ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`
@@ -170,14 +178,14 @@ function classHop(
     object: refOf(ingress),
     field: 'spec.ingressClassName',
     fix: classes.length > 0 ? `use the class ${classes.join(' or ')}` : 'install an ingress controller',
-    edits: classes.map((one) => ({
-      text: `use the class ${one}`,
-      object: withField(ingress, 'spec.ingressClassName', one),
+    candidateFixes: classes.map((one) => ({
+      instruction: `use the class ${one}`,
+      changedObject: withField(ingress, 'spec.ingressClassName', one),
     })),
   }
   if (className !== '')
     return [
-      fails('route', {
+      failingHop('route', {
         ...problem,
         what: `IngressClass ${className} does not exist, so no controller serves the Ingress`,
       }),
@@ -189,9 +197,9 @@ function classHop(
   // The failure is certain if there is no IngressClass, or if all belong to ingress-nginx and its Pods are known.
   const isNginx = true
   const isIgnored =
-    hasNoOtherController && (classes.length === 0 || controllerPods(context, 'nginx', isNginx).length > 0)
+    hasNoOtherController && (classes.length === 0 || findControllerPods(context, 'nginx', isNginx).length > 0)
   return [
-    (isIgnored ? fails : unknown)('route', {
+    (isIgnored ? failingHop : unknownHop)('route', {
       ...problem,
       what: 'the Ingress has no class, and only some controllers serve such Ingresses',
     }),
@@ -199,7 +207,7 @@ function classHop(
 }
 
 /** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
-function statusHop(
+function checkIngressStatus(
   context: ExplainContext,
   className: string,
   ingress: Ingress,
@@ -209,7 +217,7 @@ function statusHop(
   if (hasController || !context.input.isCluster) return []
   const mentionsClass = (pod: KnownPod): boolean =>
     [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(className))
-  const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
+  const isInputComplete = context.inputHasAll('Pod') && context.inputHasAll('IngressClass')
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
   const mayHaveController = (): boolean =>
     context.snapshot.ingressClasses.get(className) !== undefined ||
@@ -218,7 +226,7 @@ function statusHop(
   const isCertain = isInputComplete && !mayHaveController()
   const object = refOf(ingress)
   return [
-    (isCertain ? fails : unknown)('route', {
+    (isCertain ? failingHop : unknownHop)('route', {
       what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
       object,
       field: 'status.loadBalancer',

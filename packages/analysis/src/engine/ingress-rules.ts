@@ -1,16 +1,16 @@
 // Helpers for matching requests against Ingress rules, for the commands `kubewire explain` and `kubewire diff`.
 //
 // `explain` follows a connection step by step, for example from the client to the ingress controller, to a Service and
-// to a Pod. A `Hop` is the reported result of one step. A `Plan` is a list of hops and of steps that are still to run.
+// to a Pod. A `Hop` is the reported result of one step. A `StepPlan` is a list of hops and of steps that are still to run.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
-import type { Peer } from '../policy/network-policy.ts'
-import { fails, type Hop, unknown } from './hop.ts'
-import { next, type Plan } from './plan.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { failingHop, type Hop, unknownHop } from './hop.ts'
+import { nextStep, type StepPlan } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** The prefix of ingress-nginx's annotations. */
-export const nginxPrefix = 'nginx.ingress.kubernetes.io/'
+export const nginxAnnotationPrefix = 'nginx.ingress.kubernetes.io/'
 
 /** One path or the default backend of an Ingress. A default backend has the `pathType` `default`. */
 export interface IngressPathRule {
@@ -27,14 +27,14 @@ export interface IngressPathRule {
  * Ranks how closely a rule's host matches: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and
  * undefined for no match.
  */
-export function hostRank(pattern: string, host: string): number | undefined {
+export function rankHostMatch(pattern: string, host: string): number | undefined {
   if (pattern === host) return 0
   if (pattern === host.replace(/^[^.]+/, '*')) return 1
   return pattern === '' ? 2 : undefined
 }
 
 /** Returns every path and default backend of the Ingresses. */
-export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
+export function listIngressPathRules(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
   return ingresses.flatMap((ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
 }
 
@@ -54,24 +54,24 @@ function defaultBackendRules(ingress: Ingress): readonly IngressPathRule[] {
 
 /**
  * Returns the next step of `explain`, from the controller to a rule's Service. For a backend that is not a Service,
- * returns a hop with the verdict `unknown` instead.
+ * returns a hop with the verdict `unknownHop` instead.
  *
  * @param from - the ingress controller, which opens the connection to the backend
  * @param servicePort - overrides the rule's port. ingress-nginx lets a rule's port match the Service's `targetPort`
  * too. In that case, pass the Service's `port` here.
  */
-export function toBackend(
-  from: Peer,
+export function planIngressBackend(
+  from: FlowEnd,
   { ingress, field, backend, pathType }: IngressPathRule,
   servicePort?: number,
-): Plan {
+): StepPlan {
   const owner = refOf(ingress, 'Ingress')
   const { name, port } = backend?.service ?? {}
   const backendField = pathType === 'default' ? field : `${field}.backend`
   // The AWS Load Balancer Controller uses the port name `use-annotation` for a backend that an annotation defines.
   if (name === undefined || port?.name === 'use-annotation')
     return [
-      unknown('route', {
+      unknownHop('route', {
         what: 'the backend is defined by the controller, not by a Service',
         object: owner,
         field: backendField,
@@ -86,7 +86,7 @@ export function toBackend(
     service,
     port: servicePort ?? (port?.name || port?.number),
   }
-  return [next('backend', { from, reference })]
+  return [nextStep('backend', { from, reference })]
 }
 
 /**
@@ -97,10 +97,10 @@ export function noMatchingPathHop(
   rules: readonly IngressPathRule[],
   { path, host }: WebRequest,
 ): Hop {
-  const hostRules = rules.filter((rule) => hostRank(rule.host, host) !== undefined)
+  const hostRules = rules.filter((rule) => rankHostMatch(rule.host, host) !== undefined)
   const paths = [...new Set(hostRules.map((rule) => `${rule.path} (${rule.pathType})`))]
   const what = `no path matches ${path}, so the answer is 404`
-  return fails('route', {
+  return failingHop('route', {
     what,
     object: refOf(ingress),
     field: 'spec.rules',

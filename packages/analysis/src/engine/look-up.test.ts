@@ -4,15 +4,15 @@ import { toInput } from '../input/to-input.ts'
 import { configMap, deployment, node, object, pod, service } from '../testing/objects.ts'
 import { runningCluster } from '../testing/outcome.ts'
 import { createExplainContext } from './explain-context.ts'
-import { lookUp } from './look-up.ts'
-import { readClients } from './read-question.ts'
+import { simulateDnsLookup } from './look-up.ts'
+import { resolveClients } from './read-question.ts'
 
 const base = [pod('shop/client', '10.1.0.2'), service('shop/web', { clusterIP: '10.96.0.5' })]
 const corefile = (text) => configMap('kube-system/coredns', { Corefile: text })
 const block = (...lines) => corefile(`. {\n  ${lines.join('\n  ')}\n}`)
 const ask = async (objects, name, { from = 'pod/client', options = {}, inputOf = toInput } = {}) => {
   const context = createExplainContext(inputOf([...base, ...objects]), options)
-  const lookup = await lookUp(context, readClients(context, { from })[0], name, 'fallback')
+  const lookup = await simulateDnsLookup(context, resolveClients(context, { from })[0], name, 'fallback')
   return { ...lookup, addresses: lookup.addresses.map(({ text }) => text), notes: [...context.notes] }
 }
 
@@ -49,7 +49,11 @@ it('leaves a public name to the upstream resolvers', async () => {
 
 it('stops at an alias of a public name', async () => {
   const alias = object('v1 Service', 'shop/db', { type: 'ExternalName', externalName: 'db.example.org' })
-  expect(await ask([alias], 'db')).toMatchObject({ openAlias: 'db.example.org.', addresses: [], steps: { length: 1 } })
+  expect(await ask([alias], 'db')).toMatchObject({
+    unresolvedCname: 'db.example.org.',
+    addresses: [],
+    steps: { length: 1 },
+  })
 })
 
 it.each([
@@ -57,8 +61,8 @@ it.each([
   ['kubernetes   corp.test.', 'corp.test.'],
   ['# kubernetes old.test\n  kubernetes corp.test', 'corp.test.'],
   ['kubernetes', 'cluster.local.'],
-])('with %j in the Corefile, the cluster domain is %s', async (line, zone) => {
-  expect(await ask([block(line)], 'web')).toMatchObject({ zone })
+])('with %j in the Corefile, the cluster domain is %s', async (line, clusterZone) => {
+  expect(await ask([block(line)], 'web')).toMatchObject({ clusterZone })
 })
 
 it('prefers cluster.local among several cluster domains', async () => {
@@ -100,7 +104,7 @@ it.each([
   const objects = [node('one', '10.0.0.1'), deployment('host', { pod: { dnsPolicy: 'Default' } })]
   expect(await ask(objects, 'web.shop.svc.cluster.local', { from })).toMatchObject({
     namespace,
-    names: [],
+    searchListNames: [],
     steps: [],
     addresses: [],
     isForwarded: false,

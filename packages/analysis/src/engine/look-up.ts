@@ -12,20 +12,20 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { InputError } from '../errors.ts'
-import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
-import { podResolver, usesClusterDns } from '../layers/pod-resolver.ts'
-import { searchNames } from '../layers/search-list.ts'
-import type { Peer } from '../policy/network-policy.ts'
-import { type ExplainContext, isExternalClient, isNode } from './explain-context.ts'
+import { corefileOf, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { buildPodResolverConfig, usesClusterDns } from '../layers/pod-resolver.ts'
+import { expandSearchList } from '../layers/search-list.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { type ExplainContext, isExternalClient, isNodePeer } from './explain-context.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
 export interface SimulatedLookup extends SearchResult {
   /** The cluster domain, with a trailing dot. */
-  readonly zone: string
+  readonly clusterZone: string
   /** The namespace in which unqualified names are resolved. */
   readonly namespace: string
   /** The names that the search list produces, in query order. */
-  readonly names: readonly string[]
+  readonly searchListNames: readonly string[]
 }
 
 /**
@@ -33,9 +33,9 @@ export interface SimulatedLookup extends SearchResult {
  *
  * @param defaultNamespace - The namespace to use if the client is not a Pod.
  */
-export async function lookUp(
+export async function simulateDnsLookup(
   context: ExplainContext,
-  from: Peer,
+  from: FlowEnd,
   name: string,
   defaultNamespace: string,
 ): Promise<SimulatedLookup> {
@@ -44,13 +44,26 @@ export async function lookUp(
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
     zone.replace(/\.?$/, '.'),
   )
-  const zone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
+  const clusterZone = domains.includes('cluster.local.') ? 'cluster.local.' : (domains[0] ?? 'cluster.local.')
   const { spec = {}, namespace = defaultNamespace } = from.kind === 'pod' ? from.pod : {}
-  const isOutsidePodNetwork = isNode(context, from) || isExternalClient(context, from)
+  const isOutsidePodNetwork = isNodePeer(context, from) || isExternalClient(context, from)
   if (isOutsidePodNetwork || !usesClusterDns(spec, context.snapshot))
-    return { zone, namespace, names: [], steps: [], addresses: [], resolvedName: '', isForwarded: false }
-  const names = searchNames(name, podResolver(spec, namespace, zone))
-  return { zone, namespace, names, ...(await querySearchList(context, names, corefile, from)) }
+    return {
+      clusterZone,
+      namespace,
+      searchListNames: [],
+      steps: [],
+      addresses: [],
+      resolvedName: '',
+      isForwarded: false,
+    }
+  const searchListNames = expandSearchList(name, buildPodResolverConfig(spec, namespace, clusterZone))
+  return {
+    clusterZone,
+    namespace,
+    searchListNames,
+    ...(await querySearchList(context, searchListNames, corefile, from)),
+  }
 }
 
 /** The result of querying the names of the search list in turn. */
@@ -60,7 +73,7 @@ interface SearchResult {
   /** The name from the search list that got an answer, or an empty string. */
   readonly resolvedName: string
   /** The target of a CNAME that the cluster DNS did not resolve to an address. */
-  readonly openAlias?: string | undefined
+  readonly unresolvedCname?: string | undefined
   /** True if any query would be forwarded to an upstream resolver. */
   readonly isForwarded: boolean
 }
@@ -70,32 +83,32 @@ async function querySearchList(
   context: ExplainContext,
   names: readonly string[],
   corefile: ReturnType<typeof corefileOf>,
-  from: Peer,
+  from: FlowEnd,
 ): Promise<SearchResult> {
   const snapshot = withNamespaces(context.snapshot)
-  let dns: ReturnType<typeof startClusterDns>
+  let dns: ReturnType<typeof createClusterDns>
   try {
-    dns = startClusterDns(snapshot, corefile)
+    dns = createClusterDns(snapshot, corefile)
   } catch (error) {
     // If the cluster's Corefile cannot be run, use the default one, which `corefileOf` returns for an empty cluster.
     // A Corefile that the user passed is never replaced.
     const isUserCorefile = context.options.corefile !== undefined
     if (isUserCorefile || !(error instanceof InputError)) throw error
     context.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
-    dns = startClusterDns(snapshot, corefileOf(emptySnapshot))
+    dns = createClusterDns(snapshot, corefileOf(emptySnapshot))
   }
   try {
     const steps: Explanation[] = []
     let isForwarded = false
     for (const name of names) {
       for (const type of ['A', 'AAAA'] as const) {
-        const { explanation, addresses } = await sendQuery(plainListener(dns.server), name, type, from)
+        const { explanation, addresses } = await sendQuery(plainDnsListener(dns.server), name, type, from)
         // `step` keeps the fields that are shown to the user. An AAAA query is shown only if it finds an address.
-        const { outcome, openAlias, zone: _, ...step } = explanation
+        const { outcome, openAlias: unresolvedCname, zone: _, ...step } = explanation
         if (type === 'A' || addresses.length > 0) steps.push(step)
         isForwarded ||= outcome === 'forwarded'
-        if (addresses.length > 0 || openAlias !== undefined)
-          return { steps, addresses, resolvedName: name, openAlias, isForwarded }
+        if (addresses.length > 0 || unresolvedCname !== undefined)
+          return { steps, addresses, resolvedName: name, unresolvedCname, isForwarded }
         // Try AAAA only if the name exists but has no A record.
         if (outcome !== 'no records') break
       }
@@ -110,7 +123,7 @@ async function sendQuery(
   listener: Listener,
   name: string,
   type: 'A' | 'AAAA',
-  { ip }: Peer,
+  { ip }: FlowEnd,
 ): Promise<{ readonly explanation: Awaited<ReturnType<typeof explainQuery>>; readonly addresses: readonly Ip[] }> {
   const query = queryOf(
     name,
@@ -131,9 +144,9 @@ async function sendQuery(
  * Service whose Namespace it does not know.
  */
 function withNamespaces(snapshot: ClusterSnapshot): ClusterSnapshot {
-  const used = [...snapshot.services].map((service) => ({
+  const serviceNamespaces = [...snapshot.services].map((service) => ({
     kind: 'Namespace',
     metadata: { name: refOf(service).namespace ?? '' },
   }))
-  return { ...snapshot, namespaces: snapshotOf([...used, ...snapshot.namespaces]).namespaces }
+  return { ...snapshot, namespaces: snapshotOf([...serviceNamespaces, ...snapshot.namespaces]).namespaces }
 }

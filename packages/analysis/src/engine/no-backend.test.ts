@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { lint } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
-import { deployment, pod, service, slice, withMetadata } from '../testing/objects.ts'
-import { stateOf } from './no-backend.ts'
+import { deployment, endpointSlice, pod, service, withMetadata } from '../testing/objects.ts'
+import { describeUnreadyPod } from './no-backend.ts'
 
 const base = [pod('client', '10.1.0.2'), service('web')]
 const question = { from: 'pod/client', to: 'svc/web:80' }
 const [fails, unknown] = ['fails at backend:', 'unknown at backend:']
-const unready = slice('web', [{ addresses: ['10.1.0.5'], conditions: { ready: false } }])
+const unready = endpointSlice('web', [{ addresses: ['10.1.0.5'], conditions: { ready: false } }])
 const selector = 'Service web spec.selector'
 
 describe('a Pod without labels', () => {
@@ -42,14 +42,14 @@ describe('a Service without a selector', () => {
     ['has no ready endpoint', [unready], {}, `${fails} ${selector}`],
     [
       'names its port otherwise than its EndpointSlice',
-      [named, slice('web', ['10.1.0.5'])],
+      [named, endpointSlice('web', ['10.1.0.5'])],
       {},
       `${fails} Service web spec.ports[1].name`,
       { says: /named "web"/ },
     ],
     [
       'does not name its port, unlike its EndpointSlice',
-      [slice('web', ['10.1.0.5'], { ports: [{ name: 'http', port: 80 }] })],
+      [endpointSlice('web', ['10.1.0.5'], { ports: [{ name: 'http', port: 80 }] })],
       {},
       `${fails} Service web spec.ports[0].name`,
       { says: /named ""/ },
@@ -86,7 +86,10 @@ describe('a named targetPort', () => {
     ],
     [
       'that the Pod has, but its EndpointSlice lacks',
-      [pod('web', '10.1.0.5', { container: { ports: [{ name: 'web', containerPort: 80 }] } }), slice('web', [])],
+      [
+        pod('web', '10.1.0.5', { container: { ports: [{ name: 'web', containerPort: 80 }] } }),
+        endpointSlice('web', []),
+      ],
       {},
       `${fails} Service web`,
     ],
@@ -95,7 +98,7 @@ describe('a named targetPort', () => {
 
 describe('on a cluster, a Service with', () => {
   const live = (spec) => withMetadata(deployment('web', { spec }), { uid: '1' })
-  const none = slice('web', [])
+  const none = endpointSlice('web', [])
   itAnswers(base, { ...question, isCluster: true }, [
     [
       'a Pod that is not ready',
@@ -140,31 +143,31 @@ describe('on a cluster, a Service with', () => {
     [
       'hidden EndpointSlices and a Pod that is not ready',
       [pod('web', '10.1.0.5', { isReady: false })],
-      { hidden: ['EndpointSlice'] },
+      { hiddenKinds: ['EndpointSlice'] },
       `${fails} Pod web status`,
     ],
     [
       'hidden EndpointSlices and a workload',
       [deployment('web')],
-      { hidden: ['EndpointSlice'] },
+      { hiddenKinds: ['EndpointSlice'] },
       `${unknown} Service web`,
       { fix: /list EndpointSlice/ },
     ],
     [
       'hidden Pods and EndpointSlices',
       [],
-      { hidden: ['EndpointSlice', 'Pod'], from: '10.0.0.9' },
+      { hiddenKinds: ['EndpointSlice', 'Pod'], from: '10.0.0.9' },
       `${unknown} Service web`,
       { fix: /list EndpointSlice objects in namespace default/ },
     ],
     [
       'hidden Pods and no ready endpoint',
       [unready],
-      { hidden: ['Pod'], from: '10.0.0.9' },
+      { hiddenKinds: ['Pod'], from: '10.0.0.9' },
       `${fails} ${selector}`,
       { fix: /list Pod objects/ },
     ],
-    ['hidden Pods and no EndpointSlice', [], { hidden: ['Pod'], from: '10.0.0.9' }, `${unknown} ${selector}`],
+    ['hidden Pods and no EndpointSlice', [], { hiddenKinds: ['Pod'], from: '10.0.0.9' }, `${unknown} ${selector}`],
   ])
 })
 
@@ -248,7 +251,7 @@ it.each([
   ],
   [{ status: { containerStatuses: [container('a', { running: {} })] } }, /readiness probe/],
 ])('the Pod %j is described as %s', (pod, wanted) => {
-  expect(stateOf(pod)).toMatch(wanted)
+  expect(describeUnreadyPod(pod)).toMatch(wanted)
 })
 
 describe('a selector on a role, in complete files', () => {

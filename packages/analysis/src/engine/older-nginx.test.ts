@@ -1,9 +1,12 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, configMap, controller, ingress } from '../testing/objects.ts'
+import { app, configMap, controllerDeployment, ingress } from '../testing/objects.ts'
 
 const release = (image, ...args) =>
-  controller('ingress-nginx', { image: `ingress-nginx/${image}`, args: ['/nginx-ingress-controller', ...args] })
+  controllerDeployment('ingress-nginx', {
+    image: `ingress-nginx/${image}`,
+    args: ['/nginx-ingress-controller', ...args],
+  })
 const configured = (tag, data) => [
   release(`controller:${tag}`, '--configmap=edge/settings'),
   configMap('edge/settings', data),

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { findController } from '../input/find-controller.ts'
+import { inferMainController } from '../input/find-controller.ts'
 import { toInput } from '../input/to-input.ts'
-import { app, gateway, ingress, route, streamRoute, to } from '../testing/objects.ts'
+import { app, gateway, ingress, route, routeRuleTo, streamRoute } from '../testing/objects.ts'
 import { explainOtherController } from './other-controller.ts'
 
 const site = (ingressClassName, host = 'shop.test') =>
   ingress(ingressClassName, ['/ Exact web'], {}, { ingressClassName, host })
 const routed = (gatewayClassName, name = 'edge') => [
   gateway(name, { gatewayClassName }),
-  route(name, [to('web')], { parentRefs: [{ name }] }),
+  route(name, [routeRuleTo('web')], { parentRefs: [{ name }] }),
 ]
 const passthrough = [
   gateway('edge', {
@@ -19,7 +19,7 @@ const passthrough = [
 ]
 const ask = (objects, request = {}, options = {}) => {
   const input = toInput([...app('web'), ...objects])
-  const model = findController(input, options).translation.value
+  const model = inferMainController(input, options).translation.value
   return explainOtherController(input, model, { host: 'Shop.test:80', ...request }, options)
 }
 
@@ -39,7 +39,7 @@ it.each([
   ['another class takes any host', [site('traefik', '')], {}],
   ['an Ingress of the model has the host', [site('traefik'), site('nginx')], {}],
   ['a Gateway of the model has the host', [...routed('other', 'far'), ...routed('kubewire')], {}],
-  ['the Gateway is not in the input', [route('x', [to('web')])], {}],
+  ['the Gateway is not in the input', [route('x', [routeRuleTo('web')])], {}],
   ['a class was asked for', [site('traefik')], { ingressClass: 'nginx' }],
 ])('leaves a request to the model if %s', (_, objects, options) => {
   expect(ask(objects, {}, options)).toBeUndefined()

@@ -6,12 +6,12 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { diagnosisOf } from './diagnosis.ts'
+import { buildDiagnosis } from './diagnosis.ts'
 import { createExplainContext } from './explain-context.ts'
 import { anyHostRank } from './gateway-hop.ts'
 import type { Diagnosis } from './hop.ts'
-import { follow } from './hops.ts'
-import { entryPointsFor, throughBest, toRoutes } from './web-hops.ts'
+import { runPlan } from './hops.ts'
+import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './web-hops.ts'
 
 /**
  * Explains a request whose host is served only by a class or Gateway outside `model`, or by a TLS, TCP or UDP route.
@@ -31,16 +31,16 @@ export function explainOtherController(
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
   // An entry point is an Ingress class or Gateway, and a lower rank is a closer match. Keep those that name the host
   // exactly or by a wildcard.
-  const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < anyHostRank)
+  const entryPoints = buildEntryPoints(context, webRequest).filter(({ hostMatchRank }) => hostMatchRank < anyHostRank)
   // The caller's own simulation covers HTTP at its controller, but not TLS, TCP or UDP routes (`streams`).
   const isInModel = entryPoints.some(
     ({ hasOtherController, trafficKind }) => !hasOtherController && trafficKind !== 'streams',
   )
   if (entryPoints.length === 0 || isInModel) return undefined
   // Trace the request from a controller Pod through the routes of each best-ranked entry point. A hop is one step.
-  const hops = follow(context, [
-    throughBest(entryPoints, (entryPoint) => toRoutes(entryPoint, entryPoint.pods[0], webRequest)),
+  const hops = runPlan(context, [
+    throughBestEntryPoints(entryPoints, (entryPoint) => nextRouteStep(entryPoint, entryPoint.pods[0], webRequest)),
   ])
   const { gateway, name } = entryPoints[0] ?? {}
-  return diagnosisOf(context, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
+  return buildDiagnosis(context, `through ${gateway ? printRef(gateway.ref) : name}`, hops)
 }

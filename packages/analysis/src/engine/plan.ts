@@ -1,13 +1,13 @@
 // `kubewire explain` follows a connection in steps, such as the DNS lookup, the Service and the NetworkPolicy check.
-// This file defines what the steps take and return. Steps never call each other. Each returns a `Plan`, which lists
+// This file defines what the steps take and return. Steps never call each other. Each returns a `StepPlan`, which lists
 // finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `follow` in hops.ts runs it.
-// A `Flow` is one connection, and a `Peer` is one of its ends.
+// A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
-import type { Privacy } from '../input/access.ts'
+import type { LoadBalancerScope } from '../input/access.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import type { Direction, Flow, Peer } from '../policy/network-policy.ts'
-import { combineAlternatives, combineShares, type Hop } from './hop.ts'
+import type { Direction, Flow, FlowEnd } from '../policy/network-policy.ts'
+import { combineAlternatives, combineTrafficShares, type Hop } from './hop.ts'
 import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
 import type { BackendReference, WebRequest } from './web-request.ts'
@@ -15,20 +15,20 @@ import type { BackendReference, WebRequest } from './web-request.ts'
 /** The input of each step, by step name. */
 export interface StepInputs {
   /** Chooses the address that the client would use for a destination given as `svc/NAMESPACE/NAME`. */
-  readonly namedService: { readonly from: Peer; readonly target: ConnectionTarget; readonly namespace: string }
+  readonly namedService: { readonly from: FlowEnd; readonly target: ConnectionTarget; readonly namespace: string }
   /** Evaluates the client's DNS lookup. */
-  readonly name: { readonly from: Peer; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
+  readonly name: { readonly from: FlowEnd; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
   /** Finds the Ingress class, Gateway or Service that publishes a name which the cluster DNS does not answer. */
-  readonly publicName: { readonly from: Peer; readonly target: ConnectionTarget; readonly name: string }
-  /** Finds what an IP address belongs to. `named` is the Service whose DNS name resolved to the address. */
+  readonly publicName: { readonly from: FlowEnd; readonly target: ConnectionTarget; readonly name: string }
+  /** Finds what an IP address belongs to. `resolvedServiceRef` is the Service whose DNS name resolved to the address. */
   readonly address: {
-    readonly from: Peer
+    readonly from: FlowEnd
     readonly target: ConnectionTarget
     readonly ip: Ip
-    readonly named?: ObjectRef | undefined
+    readonly resolvedServiceRef?: ObjectRef | undefined
   }
   /** The client connects to an ingress controller or Gateway. `entryPoint` is the Ingress class or Gateway. */
-  readonly entryPoint: { readonly from: Peer; readonly entryPoint: EntryPoint; readonly request: WebRequest }
+  readonly entryPoint: { readonly from: FlowEnd; readonly entryPoint: EntryPoint; readonly request: WebRequest }
   /** Applies kube-proxy's rules, and finds the endpoints. */
   readonly service: ServiceCall
   /** Applies NetworkPolicy. `call`, here and in `endpoint`, is the connection to the Service that led to the flow. */
@@ -39,20 +39,20 @@ export interface StepInputs {
   }
   /** Checks the Pod or address that receives the connection. */
   readonly endpoint: { readonly flow: Flow; readonly call?: ServiceCall | undefined }
-  /** Routes the request in the controller. `visited` lists the earlier requests of a redirect chain. */
+  /** Routes the request in the controller. `visitedRequestKeys` lists the earlier requests of a redirect chain. */
   readonly route: {
     readonly entryPoint: EntryPoint
-    readonly controller: Peer
+    readonly controller: FlowEnd
     readonly request: WebRequest
-    readonly visited?: readonly string[]
+    readonly visitedRequestKeys?: readonly string[]
   }
   /** Resolves the Service port that a rule refers to. */
-  readonly backend: { readonly from: Peer; readonly reference: BackendReference }
+  readonly backend: { readonly from: FlowEnd; readonly reference: BackendReference }
 }
 
 /** A connection to a Service. */
 export interface ServiceCall {
-  readonly from: Peer
+  readonly from: FlowEnd
   readonly service: Service
   /** The Service's `port`, even if the client connects to the node port. */
   readonly port: number
@@ -70,11 +70,11 @@ export interface ServiceCall {
    */
   readonly node?: string
   /** What the endpoint does with the connection. Absent if the path ends at the endpoint. */
-  readonly purpose?: Purpose
+  readonly endpointRole?: EndpointRole
 }
 
 /** The role of a Service's endpoints in a path: DNS server, known controller, or possible controller. */
-export type Purpose =
+export type EndpointRole =
   | { readonly kind: 'dns' }
   /** The endpoints are the controller of this Ingress class or Gateway. */
   | { readonly kind: 'entryPoint'; readonly entryPoint: EntryPoint; readonly request: WebRequest }
@@ -94,12 +94,12 @@ export interface EntryPoint {
   /** True for a class or Gateway that the main controller does not serve. */
   readonly hasOtherController: boolean
   /** True if the main controller serves this class or Gateway, and does so on the controller's own address. */
-  readonly sharesAddress: boolean
+  readonly usesMainControllerAddress: boolean
   /**
    * How closely it matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and higher for
    * weaker matches.
    */
-  readonly rank: number
+  readonly hostMatchRank: number
   /** The controller's Pods that are in the input. */
   readonly pods: readonly KnownPod[]
   /** Its IP addresses and host names, from `status` and `spec`. */
@@ -107,23 +107,23 @@ export interface EntryPoint {
   /** The Gateway, and the Services that its controller created for it. */
   readonly gateway?: { readonly ref: ObjectRef; readonly services: readonly Service[] }
   /** Whether its load balancer is internal, and the object that configures this. */
-  readonly privacy?: Privacy & { readonly object: ObjectRef }
+  readonly loadBalancerScope?: LoadBalancerScope & { readonly object: ObjectRef }
   /**
    * Whether the port serves HTTP requests or TLS, TCP or UDP streams. Undefined if there is no listener on the port.
    */
   readonly trafficKind: 'requests' | 'streams' | undefined
   /** Routes a request that has arrived at the controller. */
-  route(controller: Peer, request: WebRequest): RouteResult
+  route(controller: FlowEnd, request: WebRequest): RouteResult
 }
 
 /** What a controller does with a request. */
 export interface RouteResult {
-  readonly hops: Plan
+  readonly plan: StepPlan
   /** The target URL, if the response is a redirect. */
-  readonly location?: string | undefined
+  readonly redirectUrl?: string | undefined
   /** Returns the request that a backend Service receives. Absent if that is not known. */
-  sends?(service: Service): SentRequest
-  readonly limits?: ResponseLimits | undefined
+  backendRequestFor?(service: Service): BackendRequest
+  readonly responseLimits?: ResponseLimits | undefined
 }
 
 /** The limits on a backend's response. nginx answers 502 or 504 if one is exceeded. */
@@ -138,16 +138,16 @@ export interface ResponseLimits {
  * The request that a controller sends to a backend. `tcp` represents any protocol other than HTTP/1.1, such as gRPC or
  * FastCGI.
  */
-export interface SentRequest {
+export interface BackendRequest {
   readonly kind: 'http' | 'https' | 'tcp'
-  readonly host: string
+  readonly hostHeader: string
   readonly path: string
 }
 
 /** A step that is still to be run, with its input. */
 export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
   /** The name of the step, not a finished `Hop`. */
-  readonly hop: Name
+  readonly stepName: Name
   readonly stepInput: StepInputs[Name]
 }
 
@@ -155,36 +155,36 @@ export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
  * Branches that are each followed to their end. `join` then combines their hops into the plan that continues the path.
  */
 export interface Fork {
-  readonly branches: readonly Plan[]
-  join(paths: readonly (readonly Hop[])[]): Plan
+  readonly branches: readonly StepPlan[]
+  join(paths: readonly (readonly Hop[])[]): StepPlan
 }
 
 /** The items of a path, in order. After a failing hop, `follow` runs no further step or fork. */
-export type Plan = readonly (Hop | PendingStep | Fork)[]
+export type StepPlan = readonly (Hop | PendingStep | Fork)[]
 
-/** Creates the plan item that runs the step `hop` with the input `stepInput`. */
-export function next<Name extends keyof StepInputs>(hop: Name, stepInput: StepInputs[Name]): PendingStep {
-  return { hop, stepInput }
+/** Creates the plan item that runs the step `stepName` with the input `stepInput`. */
+export function nextStep<Name extends keyof StepInputs>(stepName: Name, stepInput: StepInputs[Name]): PendingStep {
+  return { stepName, stepInput }
 }
 
 /**
  * Creates a fork whose branches each get a share of the connections. `noun` names the branches in messages, such as
  * `endpoints`.
  */
-export function split(branches: readonly Plan[], noun: string): Fork {
-  return { branches, join: (paths) => combineShares(paths, noun) }
+export function splitTraffic(branches: readonly StepPlan[], noun: string): Fork {
+  return { branches, join: (paths) => combineTrafficShares(paths, noun) }
 }
 
 /**
  * Creates a fork for alternatives when the input does not show which one applies. If their verdicts differ, the result
  * is `unknown`, with `what` and `fix` as its explanation.
  */
-export function oneOf(branches: readonly Plan[], what: string, fix: string): Fork {
+export function forkAlternatives(branches: readonly StepPlan[], what: string, fix: string): Fork {
   return { branches, join: (paths) => combineAlternatives(paths, what, fix) }
 }
 
 /** Creates a fork that runs `plan`, and continues with the plan that `then` builds from its hops. */
-export function after(plan: Plan, then: (hops: readonly Hop[]) => Plan): Fork {
+export function continueAfter(plan: StepPlan, then: (hops: readonly Hop[]) => StepPlan): Fork {
   return { branches: [plan], join: ([hops = []]) => then(hops) }
 }
 
@@ -194,18 +194,18 @@ export function after(plan: Plan, then: (hops: readonly Hop[]) => Plan): Fork {
  *
  * @param seenAs - The source that the ingress policies see, if SNAT replaces the client's address.
  */
-export function toEndpoint(flow: Flow, call?: ServiceCall, seenAs?: Peer): Plan {
+export function planEndpointArrival(flow: Flow, call?: ServiceCall, snatSource?: FlowEnd): StepPlan {
   const { from, to } = flow
   // NetworkPolicy cannot block a Pod's connection to itself, whether direct or through a headless Service. Through a
   // cluster IP, that depends on the network plugin, so the policies are still checked.
   const isSelf = from.kind === 'pod' && to.kind === 'pod' && from.pod === to.pod
   const skipsPolicies = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
   const policies =
-    seenAs === undefined
-      ? [next('policy', { flow, call, directions: skipsPolicies ? [] : ['egress', 'ingress'] })]
+    snatSource === undefined
+      ? [nextStep('policy', { flow, call, directions: skipsPolicies ? [] : ['egress', 'ingress'] })]
       : [
-          next('policy', { flow, call, directions: ['egress'] }),
-          next('policy', { flow: { ...flow, from: seenAs }, call, directions: ['ingress'] }),
+          nextStep('policy', { flow, call, directions: ['egress'] }),
+          nextStep('policy', { flow: { ...flow, from: snatSource }, call, directions: ['ingress'] }),
         ]
-  return [...policies, next('endpoint', { flow, call })]
+  return [...policies, nextStep('endpoint', { flow, call })]
 }

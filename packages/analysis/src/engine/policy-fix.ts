@@ -2,9 +2,9 @@
 
 import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
-import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
-import { type Edit, printFlowYaml, withField } from './edit.ts'
-import { type ExplainContext, nameOf } from './explain-context.ts'
+import type { Direction, Flow, FlowEnd, NetworkPolicy, PolicyPeer } from '../policy/network-policy.ts'
+import { type CandidateFix, printFlowYaml, withField } from './edit.ts'
+import { type ExplainContext, printPeer } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
 
 /**
@@ -14,13 +14,13 @@ import type { HopProblem } from './hop.ts'
  *
  * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */
-export function allowOnly(
+export function buildAllowConnectionFix(
   context: ExplainContext,
   { from, to, port, protocol }: Flow,
   direction: Direction,
   policy: NetworkPolicy | undefined,
   serviceSelector: Labels = {},
-): Pick<HopProblem, 'fix' | 'edits'> {
+): Pick<HopProblem, 'fix' | 'candidateFixes'> {
   // The end that the policy selects, and the end that the new rule names as its peer.
   const [selectedEnd, peerEnd] = direction === 'egress' ? [from, to] : [to, from]
   // A Pod without stable labels cannot be selected on its own.
@@ -32,10 +32,10 @@ export function allowOnly(
       fix: `give ${unlabelled[0]?.namespace}/${unlabelled[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
     }
   // The labels by which the fix selects one end: the Service's selector for the destination, if there is one.
-  const labelsOf = (end: Peer, pod: KnownPod): Labels =>
+  const labelsOf = (end: FlowEnd, pod: KnownPod): Labels =>
     end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : distinguishingLabels(context, pod)
   const { namespace } = selectedEnd.pod
-  const peer = peerFor(peerEnd, namespace, (pod) => labelsOf(peerEnd, pod))
+  const peer = buildPolicyPeer(peerEnd, namespace, (pod) => labelsOf(peerEnd, pod))
   // DNS clients retry over TCP after a truncated response.
   const protocols = port === 53 && protocol === 'UDP' ? ['UDP', 'TCP'] : [protocol]
   const rule = {
@@ -49,12 +49,11 @@ export function allowOnly(
   // A selector without `matchLabels`, such as the `{}` of a default-deny policy, never counts as workload-specific.
   const selectsOnlyWorkload =
     Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => workloadPods.has(one))
-  // An edit has the advice as `text`, and the changed or added `object`, with which `explain` verifies the fix.
-  const edit =
+  const edit: CandidateFix =
     policy !== undefined && selectsOnlyWorkload
       ? {
-          text: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
-          object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
+          instruction: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
+          changedObject: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
         }
       : newPolicyEdit(namespace, {
           podSelector: { matchLabels },
@@ -63,19 +62,22 @@ export function allowOnly(
         })
   // A fix that contains a placeholder, such as ITS-NAMESPACE, cannot be simulated.
   const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
-  if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
-  return { fix: `not tried, since ${placeholder} of ${nameOf(peerEnd)} is not in the input: ${edit.text}` }
+  if (placeholder === undefined) return { fix: edit.instruction, candidateFixes: [edit] }
+  return { fix: `not tried, since ${placeholder} of ${printPeer(peerEnd)} is not in the input: ${edit.instruction}` }
 }
 
-function newPolicyEdit(namespace: string, spec: object): Edit {
+function newPolicyEdit(namespace: string, spec: object): CandidateFix {
   // `(new)` is not a valid object name, so it cannot collide with that of a real policy.
   const metadata = { namespace, name: '(new)' }
-  const object = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
-  return { text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`, object }
+  const changedObject = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
+  return {
+    instruction: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`,
+    changedObject,
+  }
 }
 
 /** Builds the rule's peer. Uses a placeholder such as `ITS-NAMESPACE` for a value that is not in the input. */
-function peerFor(peerEnd: Peer, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
+function buildPolicyPeer(peerEnd: FlowEnd, namespace: string, labelsOf: (pod: KnownPod) => Labels): PolicyPeer {
   const inNamespace = (name: string): PolicyPeer => ({
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
   })

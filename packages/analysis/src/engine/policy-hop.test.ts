@@ -67,7 +67,7 @@ describe('a connection is not decided', () => {
       'unknown at ingress: NetworkPolicy p',
       { fix: /that object/ },
     ],
-    ['by policies that RBAC hides', [], { hidden: ['NetworkPolicy'] }, 'unknown at egress', { fix: /permission/ }],
+    ['by policies that RBAC hides', [], { hiddenKinds: ['NetworkPolicy'] }, 'unknown at egress', { fix: /permission/ }],
     [
       'by policies that are not rendered',
       [],

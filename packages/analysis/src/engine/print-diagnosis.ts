@@ -4,7 +4,7 @@
 import { escapeLine, printExplanation, printRef } from '@kubewire/kube-model'
 import { type Cause, type Diagnosis, furtherFailures } from './hop.ts'
 
-const marks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
+const verdictMarks = { reaches: 'ok', fails: 'FAILS', partly: 'PARTLY', unknown: '?' } as const
 
 /**
  * Prints the result of `explain` as the command line does. `isVerbose` adds the details of each hop (step of the
@@ -15,7 +15,7 @@ export function printDiagnosis(
   options: { readonly isVerbose?: boolean } = {},
 ): string {
   const line = (text: string): string => `${escapeLine(text)}\n`
-  const subject = subjectOf(cause)
+  const subject = printCauseLocation(cause)
   // Omit the cause's message if the summary already ends with it, unless that would leave the `cause:` line empty.
   const repeatsSummary = summary.endsWith(`: ${cause?.message}`)
   const message = subject !== '' && repeatsSummary ? '' : cause?.message
@@ -25,11 +25,11 @@ export function printDiagnosis(
     fix === undefined ? '' : line(`${verdict === 'unknown' ? 'to decide it' : 'fix'}: ${fix}`),
     // The failures other than the main cause, such as a second NetworkPolicy that also denies the connection.
     ...furtherFailures(hops).flatMap((hop) => [
-      line(`also: ${[subjectOf(hop.cause), hop.cause?.message].filter(Boolean).join(': ')}`),
+      line(`also: ${[printCauseLocation(hop.cause), hop.cause?.message].filter(Boolean).join(': ')}`),
       line(`fix: ${hop.fix}`),
     ]),
     ...hops.flatMap((hop) => [
-      line(`  ${marks[hop.verdict].padEnd(7)}${hop.stage.padEnd(8)}${hop.what}`),
+      line(`  ${verdictMarks[hop.verdict].padEnd(7)}${hop.stage.padEnd(8)}${hop.what}`),
       // An indent of 5 levels, at two spaces each, aligns the details with the `stage` column.
       ...(options.isVerbose ? (hop.steps ?? []).map((step) => printExplanation(step, 5)) : []),
     ]),
@@ -41,7 +41,7 @@ export function printDiagnosis(
 }
 
 /** Formats where a cause lies: its object, field, file and line. Returns an empty string if it names no object. */
-function subjectOf({ object, field, position }: Partial<Cause> = {}): string {
+function printCauseLocation({ object, field, position }: Partial<Cause> = {}): string {
   const location = position === undefined ? '' : ` (${position.file}:${position.line})`
   return object === undefined ? '' : `${[printRef(object), field].join(' ').trim()}${location}`
 }

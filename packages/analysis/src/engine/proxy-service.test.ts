@@ -3,19 +3,19 @@ import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
   configMap,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   gateway,
   ingress,
   pod,
   route,
+  routeRuleTo,
   service,
   streamRoute,
-  to,
 } from '../testing/objects.ts'
-import { requestTo } from './proxy-service.ts'
-import { readTarget } from './read-question.ts'
+import { buildWebRequest } from './proxy-service.ts'
+import { parseConnectionTarget } from './read-question.ts'
 
 it.each([
   ['shop.test:443', [], { scheme: 'https', host: 'shop.test', path: '/', port: 443, lacksUrl: true }],
@@ -25,7 +25,7 @@ it.each([
   ['[2001:db8::1]:80', [], { host: '2001:db8::1' }],
   ['svc/edge:80', [], { protocol: 'TCP' }],
 ])('a controller takes %s with the headers %j for %j', (to, headers, wanted) => {
-  expect(requestTo({ kind: 'address' }, readTarget({ to, headers }))).toMatchObject(wanted)
+  expect(buildWebRequest({ kind: 'address' }, parseConnectionTarget({ to, headers }))).toMatchObject(wanted)
 })
 
 const base = [deployment('client'), ...app('web')]
@@ -43,7 +43,7 @@ describe('the Service of an ingress controller', () => {
   const proxy = 'svc/edge/proxy:80'
 
   itAnswers(
-    [...base, controller('traefik'), front('traefik', ports(80, 443, 9000))],
+    [...base, controllerDeployment('traefik'), controllerService('traefik', ports(80, 443, 9000))],
     { ...question, to: 'svc/edge/traefik:80' },
     [
       ['leads on by the Host header', [site('traefik')], {}, 'reaches web'],
@@ -58,7 +58,7 @@ describe('the Service of an ingress controller', () => {
       ['ends there on another port', [site('traefik')], 'svc/edge/traefik:9000', 'reaches traefik'],
       [
         'ends there over UDP',
-        [site('traefik'), front('traefik', { ports: [{ port: 443, protocol: 'UDP' }] })],
+        [site('traefik'), controllerService('traefik', { ports: [{ port: 443, protocol: 'UDP' }] })],
         'svc/edge/traefik:443',
         'reaches traefik',
       ],
@@ -103,8 +103,8 @@ describe("the controller sees a Pod's address", () => {
   const objects = [
     pod('near', '10.1.0.2'),
     pod('far', '10.2.0.2'),
-    controller('ingress-nginx'),
-    front('ingress-nginx', { externalIPs: ['203.0.113.1'] }),
+    controllerDeployment('ingress-nginx'),
+    controllerService('ingress-nginx', { externalIPs: ['203.0.113.1'] }),
     guarded,
   ]
 
@@ -124,7 +124,7 @@ describe('tcp-services and udp-services', () => {
   const named = service('web', { ports: [{ name: 'db', port: 5432, targetPort: 8080 }] })
 
   itAnswers(
-    [...base, controller('ingress-nginx', { args }), front('ingress-nginx', listening)],
+    [...base, controllerDeployment('ingress-nginx', { args }), controllerService('ingress-nginx', listening)],
     { ...question, headers: [], to: 'svc/edge/ingress-nginx:9001' },
     [
       [
@@ -176,7 +176,7 @@ describe('the Service of a Gateway', () => {
     gateway('edge', { listeners }),
     proxy,
     own(80, 5432, 15_021),
-    route('x', [to('web')]),
+    route('x', [routeRuleTo('web')]),
     streamRoute('TCPRoute', 'web'),
   ]
 
@@ -201,27 +201,27 @@ describe('the Service of a Gateway', () => {
   ])
 
   const shared = [
-    controller('ingress-nginx'),
-    front('ingress-nginx'),
+    controllerDeployment('ingress-nginx'),
+    controllerService('ingress-nginx'),
     gateway('edge', { gatewayClassName: 'kubewire' }),
   ]
   itAnswers([...base, ...shared, own(80)], { ...question, to: 'svc/edge/ingress-nginx:80' }, [
     [
       'is the only way to a Gateway of ingress-ts',
-      [route('x', [to('web')])],
+      [route('x', [routeRuleTo('web')])],
       {},
       'fails at route: Gateway edge status.addresses',
       { says: /shop\.test.*Gateway default\/edge/, fix: /Service default\/proxy/ },
     ],
     [
       'is not suggested for a route without a hostname',
-      [route('x', [to('web')], { hostnames: undefined })],
+      [route('x', [routeRuleTo('web')], { hostnames: undefined })],
       {},
       'fails at route',
     ],
     [
       'is not the only way to a Gateway of another controller',
-      [gateway('edge'), route('x', [to('web')])],
+      [gateway('edge'), route('x', [routeRuleTo('web')])],
       {},
       'reaches web',
     ],

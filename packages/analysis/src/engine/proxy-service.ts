@@ -1,28 +1,28 @@
 // `kubewire explain` follows a connection step by step. If a Service's endpoints are an ingress controller or a
 // Gateway, this file continues through its routing rules, instead of stopping at the controller's Pods.
 //
-// A `Plan` lists finished results (hops) and steps still to run. `next` creates a step, and `toRoutes` creates the step
+// A `StepPlan` lists finished results (hops) and steps still to run. `nextStep` creates a step, and `nextRouteStep` creates the step
 // that applies the routing rules.
 //
-// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
+// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `hostMatchRank` says how closely it matches
 // the host (0 is best). Its `trafficKind` says whether the port serves HTTP `requests` or TLS, TCP or UDP `streams`,
 // and is `undefined` if the port has no listener.
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
-import { type ExplainContext, peerOf, portOf } from './explain-context.ts'
+import { type ExplainContext, findPortByNumber, peerOf } from './explain-context.ts'
 import { anyHostRank, unmatchedRank } from './gateway-hop.ts'
-import { fails, type Hop, passes, verdictOf } from './hop.ts'
-import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
-import { after, next, type Plan } from './plan.ts'
+import { failingHop, type Hop, passingHop, verdictOf } from './hop.ts'
+import type { EndpointRole, EntryPoint, ServiceCall } from './plan.ts'
+import { continueAfter, nextStep, type StepPlan } from './plan.ts'
 import type { ConnectionTarget } from './read-question.ts'
-import { entryPointsFor, throughBest, toRoutes, unclaimedHost } from './web-hops.ts'
+import { buildEntryPoints, nextRouteStep, throughBestEntryPoints, unservedHostHop } from './web-hops.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
-export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
+export function buildWebRequest(from: FlowEnd, target: ConnectionTarget): WebRequest {
   const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
   // Removes a trailing dot and a port, unless the host is an IPv6 address: `example.org.:8080` gives `example.org`.
   const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
@@ -42,53 +42,60 @@ export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
 }
 
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
-export function toService(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): Plan {
+export function planServiceCall(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): StepPlan {
   const { from, service, port, protocol, via } = call
   // Through a cluster IP, the controller sees the Pod's own address. An address that was invented for a Pod whose
   // manifest has none is not used.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
-  const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
+  const request = { ...buildWebRequest(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   // A `svc/NAME` destination has no host name, unless a Host header gives one.
-  const hasHost = !target.isService || target.hostHeader !== undefined
+  const hasHost = !target.isServiceReference || target.hostHeader !== undefined
   // A Service that was created for a Gateway is known to lead there. For any other, only its endpoints can show whether
-  // they are a controller, so the request travels along as the call's `purpose` (see `beyondEndpoint`).
+  // they are a controller, so the request travels along as the call's `purpose` (see `planBeyondEndpoint`).
   const entryPoint =
     gatewayOfService(service) &&
-    entryPointsOf(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
-  if (entryPoint === undefined) return [next('service', { ...call, purpose: { kind: 'request', request, hasHost } })]
+    selectableEntryPoints(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
+  if (entryPoint === undefined)
+    return [nextStep('service', { ...call, endpointRole: { kind: 'request', request, hasHost } })]
   const plan = [
-    next('service', entryPoint.trafficKind ? { ...call, purpose: { kind: 'entryPoint', entryPoint, request } } : call),
+    nextStep(
+      'service',
+      entryPoint.trafficKind ? { ...call, endpointRole: { kind: 'entryPoint', entryPoint, request } } : call,
+    ),
   ]
-  if (portOf(service, port, protocol)) return plan
+  if (findPortByNumber(service, port, protocol)) return plan
   // The Gateway's Service lacks the port. That Service gets its ports from the Gateway's listeners, so if routing
-  // through the Gateway fails too, report that failure instead of the missing port. `after` runs the routing step, and
+  // through the Gateway fails too, report that failure instead of the missing port. `continueAfter` runs the routing step, and
   // then continues with the plan that its callback returns.
   return [
-    after([toRoutes(entryPoint, entryPoint.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan)),
+    continueAfter([nextRouteStep(entryPoint, entryPoint.pods[0], request)], (hops) =>
+      verdictOf(hops) === 'fails' ? hops : plan,
+    ),
   ]
 }
 
 /** Returns the plan that continues from an endpoint, or undefined if the endpoint is the final destination. */
-export function beyondEndpoint(
+export function planBeyondEndpoint(
   context: ExplainContext,
   pod: KnownPod | undefined,
-  purpose: Purpose | undefined,
-): Plan | undefined {
+  purpose: EndpointRole | undefined,
+): StepPlan | undefined {
   // For a DNS query, reaching the DNS Pod is enough, so the plan is empty.
   if (purpose?.kind === 'dns') return []
-  if (purpose?.kind === 'entryPoint') return [toRoutes(purpose.entryPoint, pod, purpose.request)]
+  if (purpose?.kind === 'entryPoint') return [nextRouteStep(purpose.entryPoint, pod, purpose.request)]
   const isAtController = pod !== undefined && isController(pod)
   if (purpose === undefined || !isAtController) return undefined
   return (
-    throughConfigMap(context, pod, purpose.request) ?? throughController(context, pod, purpose.request, purpose.hasHost)
+    throughStreamConfigMap(context, pod, purpose.request) ??
+    throughController(context, pod, purpose.request, purpose.hasHost)
   )
 }
 
 /**
  * Returns the entry points for a request. Without a host no HTTP rule can be chosen, so HTTP entry points are dropped.
  */
-function entryPointsOf(context: ExplainContext, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
-  return entryPointsFor(context, request).filter(({ trafficKind }) => hasHost || trafficKind !== 'requests')
+function selectableEntryPoints(context: ExplainContext, request: WebRequest, hasHost: boolean): readonly EntryPoint[] {
+  return buildEntryPoints(context, request).filter(({ trafficKind }) => hasHost || trafficKind !== 'requests')
 }
 
 /**
@@ -100,41 +107,41 @@ function throughController(
   pod: KnownPod,
   request: WebRequest,
   hasHost: boolean,
-): Plan | undefined {
-  const entryPoints = entryPointsOf(context, request, hasHost)
+): StepPlan | undefined {
+  const entryPoints = selectableEntryPoints(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
   // Keep the entry points that match the host. Unless this is a web request on port 80 or 443, they must also have a
   // listener on the port.
   const candidates = entryPoints.filter(
-    ({ rank, trafficKind }) => rank < unmatchedRank && (isWebPort || trafficKind !== undefined),
+    ({ hostMatchRank, trafficKind }) => hostMatchRank < unmatchedRank && (isWebPort || trafficKind !== undefined),
   )
   // A Gateway that has its own Service is reachable only through that Service, so it cannot take this request. This is
   // assumed only for the ingress controller that Kubewire simulates, not for other controllers.
-  const viaOwnService = candidates.filter(
+  const gatewaysWithOwnService = candidates.filter(
     ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
   )
-  const viaThisService = candidates.filter((one) => !viaOwnService.includes(one))
+  const viaThisService = candidates.filter((one) => !gatewaysWithOwnService.includes(one))
   // The entry points whose controller is known to be this Pod are preferred. Any of the others may be served by it too.
   const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
   if (ofThisPod.length === 0 && !isWebPort) return undefined
   if (viaThisService.length > 0)
     return [
-      throughBest(ofThisPod.length > 0 ? ofThisPod : viaThisService, (entryPoint) =>
-        toRoutes(entryPoint, pod, request),
+      throughBestEntryPoints(ofThisPod.length > 0 ? ofThisPod : viaThisService, (entryPoint) =>
+        nextRouteStep(entryPoint, pod, request),
       ),
     ]
-  return [notServedHereHop(context, request, viaOwnService)]
+  return [notServedHereHop(context, request, gatewaysWithOwnService)]
 }
 
 /** Reports a host that the controller does not serve at this address, though one of the `gateways` may at its own. */
 function notServedHereHop(context: ExplainContext, request: WebRequest, gateways: readonly EntryPoint[]): Hop {
   // A rank below `anyHostRank` means that the Gateway names the host, exactly or by a wildcard.
-  const gatewayForHost = gateways.find(({ rank }) => rank < anyHostRank)
+  const gatewayForHost = gateways.find(({ hostMatchRank }) => hostMatchRank < anyHostRank)
   const { ref, services: [service] = [] } = gatewayForHost?.gateway ?? {}
   // The request has reached a controller, so it is certainly meant for this cluster.
   const expectsClusterHost = true
-  if (ref === undefined) return unclaimedHost(context, request.host, expectsClusterHost)
-  return fails('route', {
+  if (ref === undefined) return unservedHostHop(context, request.host, expectsClusterHost)
+  return failingHop('route', {
     what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
     object: ref,
     field: 'status.addresses',
@@ -146,7 +153,7 @@ function notServedHereHop(context: ExplainContext, request: WebRequest, gateways
  * Follows a TCP or UDP port that ingress-nginx or ingress-ts forwards through its `tcp-services` or `udp-services`
  * ConfigMap. Entries have the form `PORT: NAMESPACE/SERVICE:PORT`.
  */
-function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRequest): Plan | undefined {
+function throughStreamConfigMap(context: ExplainContext, pod: KnownPod, request: WebRequest): StepPlan | undefined {
   const { port, protocol } = request
   const flag = `--${protocol.toLowerCase()}-services-configmap=`
   const argument = commandArgsOf(pod).find((arg) => arg.startsWith(flag)) ?? ''
@@ -161,8 +168,8 @@ function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRe
   if (namespace === undefined || isHttp({ ...request, lacksUrl: true })) return undefined
   const owner = { kind: 'ConfigMap', namespace: configMapNamespace, name }
   return [
-    passes('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),
-    next('backend', {
+    passingHop('route', `${printRef(owner)} leads port ${port} to Service ${namespace}/${backend}`, [owner]),
+    nextStep('backend', {
       from: peerOf(pod),
       reference: {
         owner,

@@ -1,26 +1,26 @@
 // Lists the Ingress and route rules that expose a Service, each with a sample request that probably matches the rule.
-// To learn whether it really reaches the Service, a caller can simulate that request with `followPublished`.
+// To learn whether it really reaches the Service, a caller can simulate that request with `followPublishedHost`.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 import {
-  routesOf,
+  backendRefsWithWeight,
+  gatewayRoutesOf,
+  routeManifest,
   type ServedRule,
   servedRules,
   servedStreams,
-  weighted,
-  writtenRoute,
 } from '../input/gateway-input.ts'
 import type { Input } from '../input/input.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import { regexExample } from '../layers/regex-example.ts'
-import type { Peer } from '../policy/network-policy.ts'
-import { forEachCreationOrder } from './creation-orders.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { followInEachCreationOrder } from './creation-orders.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { Arrival, Hop } from './hop.ts'
-import { follow } from './hops.ts'
-import { nginxPrefix, rulesIn } from './ingress-rules.ts'
-import { next } from './plan.ts'
-import { type Question, readTarget } from './read-question.ts'
+import { runPlan } from './hops.ts'
+import { listIngressPathRules, nginxAnnotationPrefix } from './ingress-rules.ts'
+import { nextStep } from './plan.ts'
+import { parseConnectionTarget, type Question } from './read-question.ts'
 
 /**
  * One way in which a Service is exposed: a backend of an Ingress or route rule, with a sample request (`question`) for
@@ -30,25 +30,25 @@ export interface Publication {
   readonly owner: ObjectRef
   readonly service: ObjectRef
   readonly port: string | number | undefined
-  readonly question: Question
+  readonly sampleRequest: Question
   /**
    * An Ingress is served over both HTTP and HTTPS. True for the secondary scheme: HTTP if the Ingress uses TLS or SSL
    * passthrough, and HTTPS otherwise.
    */
-  readonly isOtherScheme?: boolean
+  readonly isSecondaryScheme?: boolean
 }
 
-/** The steps of a connection, each with a verdict (`hops`), and the backends that may receive it (`arrivals`). */
+/** The steps of a connection, each with a verdict (`hops`), and the backends that may receive it (`reachedBackends`). */
 export interface FollowedPath {
   readonly hops: readonly Hop[]
-  readonly arrivals: readonly Arrival[]
+  readonly reachedBackends: readonly Arrival[]
 }
 
 /**
  * Returns the backends of Ingresses and of routes that are attached to a Gateway. It includes rules that the controller
  * rejects or that another rule shadows.
  */
-export const publicationsOf: (input: Input) => readonly Publication[] = oncePer((input: Input) => [
+export const listPublications: (input: Input) => readonly Publication[] = memoizeByIdentity((input: Input) => [
   ...[...input.snapshot.ingresses].flatMap(ingressPublications),
   ...routePublications(input),
 ])
@@ -56,15 +56,15 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 /**
  * Follows a connection to a host name that an Ingress, Gateway or Service publishes. It skips the client's DNS lookup.
  */
-export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
-  const target = readTarget(question)
-  const pathContext: ExplainContext = { ...context, arrivals: [] }
+export function followPublishedHost(context: ExplainContext, from: FlowEnd, question: Question): FollowedPath {
+  const target = parseConnectionTarget(question)
+  const pathContext: ExplainContext = { ...context, reachedBackends: [] }
   // The oldest of conflicting Ingresses wins. Manifests have no creation times, so several creation orders are
   // tried. `'verdict'` compares only whether the connection succeeds in each, not which backend it reaches.
-  const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (orderContext) =>
-    follow(orderContext, [next('publicName', { from, target, name: target.host })]),
+  const hops = followInEachCreationOrder(pathContext, target.host, 'verdict', (orderContext) =>
+    runPlan(orderContext, [nextStep('publicName', { from, target, name: target.host })]),
   )
-  return { hops, arrivals: pathContext.arrivals }
+  return { hops, reachedBackends: pathContext.reachedBackends }
 }
 
 /**
@@ -89,17 +89,17 @@ function sampleHost(host: string): string {
 
 function ingressPublications(ingress: Ingress): readonly Publication[] {
   const owner = refOf(ingress, 'Ingress')
-  const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginxPrefix + name]
+  const annotation = (name: string): string | undefined => ingress.metadata?.annotations?.[nginxAnnotationPrefix + name]
   // For a canary Ingress, send the header or cookie that selects it.
   const [header, cookie] = [annotation('canary-by-header'), annotation('canary-by-cookie')]
   const value = annotation('canary-by-header-value') ?? regexExample(annotation('canary-by-header-pattern') ?? 'always')
-  const headers = wellFormed([
+  const headers = dropMalformedHeaders([
     ...(header ? [`${header}: ${value}`] : []),
     ...(cookie ? [`cookie: ${cookie}=always`] : []),
   ])
   const { tls = [], rules = [] } = ingress.spec ?? {}
   const schemes = tls.length > 0 || annotation('ssl-passthrough') ? ['https', 'http'] : ['http', 'https']
-  return rulesIn([ingress]).flatMap(({ host, path, pathType, backend }) => {
+  return listIngressPathRules([ingress]).flatMap(({ host, path, pathType, backend }) => {
     const { name, port } = backend?.service ?? {}
     if (name === undefined) return []
     const isDefault = pathType === 'default'
@@ -110,29 +110,31 @@ function ingressPublications(ingress: Ingress): readonly Publication[] {
         owner,
         service: { ...owner, kind: 'Service', name },
         port: port?.name || port?.number,
-        isOtherScheme: scheme !== schemes[0],
-        question: { to: sampleUrl(scheme, hostname, isDefault ? '/any' : path), headers },
+        isSecondaryScheme: scheme !== schemes[0],
+        sampleRequest: { to: sampleUrl(scheme, hostname, isDefault ? '/any' : path), headers },
       })),
     )
   })
 }
 
 function routePublications({ snapshot }: Input): readonly Publication[] {
-  if (routesOf(snapshot).length === 0) return []
+  if (gatewayRoutesOf(snapshot).length === 0) return []
   // `undefined` excludes no Gateway, so all are resolved by the Gateway API specification, whatever their controller.
-  // `assumed` has the Gateways that routes refer to but that are not in the input.
-  const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
+  // `placeholderGatewayKeys` has the Gateways that routes refer to but that are not in the input.
+  const { resolution, placeholderGatewayKeys } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => [
     // Streams are the routes that forward whole connections, such as TCPRoute and UDPRoute.
     ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
       owner: route,
       service,
       port: servicePort,
-      question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
+      sampleRequest: {
+        to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}`,
+      },
     })),
     // HTTPRoutes and GRPCRoutes. `servedRules` reads only the listeners, but expects them nested in this way.
     ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) => {
-      const listener = assumed.has(keyOf(object)) ? assumedListener(rule.listener) : rule.listener.object
+      const listener = placeholderGatewayKeys.has(keyOf(object)) ? assumedListener(rule.listener) : rule.listener.object
       return rulePublications(snapshot, rule, listener)
     }),
   ])
@@ -150,11 +152,13 @@ function rulePublications(
   rule: ServedRule,
   listener: ListenerAddress,
 ): readonly Publication[] {
-  const { route, index } = rule
-  return weighted(writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(({ reference }) => {
-    const { kind = 'Service', namespace = route.namespace ?? '', name, port } = reference
-    return { owner: route, service: { kind, namespace, name }, port, question: sampleRequestFor(rule, listener) }
-  })
+  const { route, ruleIndex } = rule
+  return backendRefsWithWeight(routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs).map(
+    ({ reference }) => {
+      const { kind = 'Service', namespace = route.namespace ?? '', name, port } = reference
+      return { owner: route, service: { kind, namespace, name }, port, sampleRequest: sampleRequestFor(rule, listener) }
+    },
+  )
 }
 
 /**
@@ -171,23 +175,23 @@ function assumedListener({ object, routes }: ServedRule['listener']): ListenerAd
 }
 
 function sampleRequestFor({ hostname, match }: ServedRule, listener: ListenerAddress): Question {
-  const pairs = (matches: typeof match.headers, separator: string): readonly string[] =>
+  const printPairs = (matches: typeof match.headers, separator: string): readonly string[] =>
     matches.map(
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,
     )
-  const query = pairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
+  const query = printPairs(match.queryParams, '=').join('&').replaceAll(/\s/g, encodeURIComponent)
   // `pathSuffix` is `/Method` for a gRPC match on a method of any service.
   const path = match.pathSuffix ? `/any${match.pathSuffix}` : match.path
   const url = sampleUrl(listener.protocol === 'HTTPS' ? 'https' : 'http', hostname, path, listener.port)
   return {
     to: query ? `${url}?${query}` : url,
-    headers: wellFormed(pairs(match.headers, ': ')),
+    headers: dropMalformedHeaders(printPairs(match.headers, ': ')),
     ...(match.method && { method: match.method }),
   }
 }
 
 // Drops malformed headers, so that an invalid object cannot make the sample request invalid.
-const wellFormed = (headers: readonly string[]): readonly string[] =>
+const dropMalformedHeaders = (headers: readonly string[]): readonly string[] =>
   headers.filter((line) => /^[^:\s]+: .*$/.test(line))
 const validPort = (port = 0): number | undefined =>
   Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined

@@ -2,12 +2,12 @@
 // isolation checks. Each path is tested with a sample request (`question`), and counts as closed only if its failure
 // would apply to every request.
 import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
-import { controllersOf } from '../input/find-controller.ts'
-import { otherRoutes } from '../input/vendor-objects.ts'
+import { inferControllers } from '../input/find-controller.ts'
+import { vendorRoutesIn } from '../input/vendor-objects.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { decidingHop, unknown, verdictOf } from './hop.ts'
-import { nginxPrefix } from './ingress-rules.ts'
-import { type FollowedPath, type Publication, publicationsOf } from './publications.ts'
+import { decidingHop, unknownHop, verdictOf } from './hop.ts'
+import { nginxAnnotationPrefix } from './ingress-rules.ts'
+import { type FollowedPath, listPublications, type Publication } from './publications.ts'
 import type { Question } from './read-question.ts'
 
 /** One network path that a client could try, with its result. */
@@ -16,57 +16,64 @@ export interface NetworkPath extends FollowedPath {
   readonly name: string
 }
 
-/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
+/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknownHop`, `fails`. */
 export function bestByVerdict<T extends FollowedPath>(paths: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
     .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
 }
 
-/** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
+/** Creates a path with the verdict `unknownHop`, for a route that is not evaluated. */
 export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
   return {
     name: object ? printRef(object) : 'another way',
-    hops: [unknown('route', { what, object, fix: 'check it, or try the connection' })],
-    arrivals: [],
+    hops: [unknownHop('route', { what, object, fix: 'check it, or try the connection' })],
+    reachedBackends: [],
   }
 }
 
 /**
- * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknown` path for anything
+ * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknownHop` path for anything
  * else that may send traffic to the Service. Returns no paths if the Service has no such port.
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
- * @param send - Simulates a rule's sample request. Returns its hops (steps), and in `arrivals` the backends that may
+ * @param send - Simulates a rule's sample request. Returns its hops (steps), and in `reachedBackends` the backends that may
  * receive it.
  */
-export function publishedPaths(
+export function findPublishedPaths(
   context: ExplainContext,
   service: Service,
   port: string,
-  send: (question: Question) => FollowedPath,
+  simulateRequest: (question: Question) => FollowedPath,
 ): readonly NetworkPath[] {
   const name = printRef(refOf(service, 'Service'))
   const servicePort = service.spec?.ports?.find((one) => one.name === port || String(one.port) === port)
-  const rules = publicationsOf(context.input).filter((one) => printRef(one.service) === name)
+  const rules = listPublications(context.input).filter((one) => printRef(one.service) === name)
   const isAllPorts = port === ''
   if (!isAllPorts && servicePort === undefined) return []
   const paths = rules
     .filter((rule) => isAllPorts || [servicePort?.port, servicePort?.name, servicePort?.targetPort].includes(rule.port))
-    .map((rule) => conclusivePath(rule, send(rule.question)))
-  return [...paths, ...otherPaths(context, service, rules.length > 0)]
+    .map((rule) => conclusivePath(rule, simulateRequest(rule.sampleRequest)))
+  return [...paths, ...pathsOutsideRules(context, service, rules.length > 0)]
 }
 
 /**
- * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
+ * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknownHop` path, because another
  * request might reach the Service.
  */
-function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: FollowedPath): NetworkPath {
+function conclusivePath(
+  { owner, service, sampleRequest }: Publication,
+  { hops, reachedBackends }: FollowedPath,
+): NetworkPath {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
-  const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
+  const path = {
+    name: sampleRequest.to,
+    hops,
+    reachedBackends: reachedBackends.filter((one) => isService(one.service)),
+  }
   // The deciding hop is the step that determines the verdict. Its `cause` names the responsible object and field.
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
-  if (path.arrivals.length > 0 || verdict === 'unknown') return path
+  if (path.reachedBackends.length > 0 || verdict === 'unknown') return path
   // A failure before routing, or at the Service and its Pods, applies to every request.
   const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
   const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
@@ -80,25 +87,29 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   const failsForAll = failsBeforeRouting || failsAtService || failsByConfiguration
   if (verdict === 'fails' && failsForAll) return path
   return unknownPath(
-    `${printRef(owner)} names ${printRef(service)}; ${question.to} does not get there, but another request may`,
+    `${printRef(owner)} names ${printRef(service)}; ${sampleRequest.to} does not get there, but another request may`,
     owner,
   )
 }
 
-/** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
-function otherPaths({ input, options }: ExplainContext, service: Service, hasRules: boolean): readonly NetworkPath[] {
+/** Returns an `unknownHop` path for everything besides a rule that may send traffic to the Service. */
+function pathsOutsideRules(
+  { input, options }: ExplainContext,
+  service: Service,
+  hasRules: boolean,
+): readonly NetworkPath[] {
   const ref = refOf(service, 'Service')
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
   // The nginx configuration that each simulated ingress controller derives from the input.
-  const models = controllersOf(input, options.ingress).map(({ translation }) => translation.value)
-  const vendorRoutes = otherRoutes(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
-  const annotated = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
+  const models = inferControllers(input, options.ingress).map(({ translation }) => translation.value)
+  const vendorRoutes = vendorRoutesIn(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
+  const annotatedIngresses = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
   const isStream = models.some(({ stream }) => stream.some(isService))
   // A backend of the controller that no rule refers to must be used by one of its settings.
   const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
   return [
-    ...annotated.map((one) =>
+    ...annotatedIngresses.map((one) =>
       unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
     ),
     ...vendorRoutes.map((one) =>
@@ -126,8 +137,10 @@ function mentionsService(spec: unknown, { name, namespace }: ObjectRef): boolean
 /** Reports whether a snippet, `default-backend`, `mirror-target`, `auth-url` or the like refers to the Service. */
 function hasAnnotationFor({ metadata: { namespace, annotations = {} } = {} }: Ingress, service: ObjectRef): boolean {
   return Object.entries(annotations).some(([key, value]) => {
-    if (!key.startsWith(nginxPrefix)) return false
+    if (!key.startsWith(nginxAnnotationPrefix)) return false
     if (String(value).includes(`//${service.name}.${service.namespace}`)) return true
-    return key === `${nginxPrefix}default-backend` && value === service.name && namespace === service.namespace
+    return (
+      key === `${nginxAnnotationPrefix}default-backend` && value === service.name && namespace === service.namespace
+    )
   })
 }

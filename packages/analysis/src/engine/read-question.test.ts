@@ -3,8 +3,8 @@ import { ArgumentError } from '../errors.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import { app, deployment, node, object, pod, withMetadata } from '../testing/objects.ts'
-import { createExplainContext, nameOf } from './explain-context.ts'
-import { readClients, readTarget } from './read-question.ts'
+import { createExplainContext, printPeer } from './explain-context.ts'
+import { parseConnectionTarget, resolveClients } from './read-question.ts'
 
 const longest = `${'a'.repeat(63)}.`.repeat(3) + `${'a'.repeat(61)}.`
 
@@ -13,26 +13,26 @@ it.each([
     'HTTPS://Shop.test/a#bc',
     { host: 'shop.test', port: '443', protocol: 'TCP', request: { path: '/a', method: 'GET' } },
   ],
-  ['http://shop.test', { port: '80', isService: false, hostHeader: undefined }],
+  ['http://shop.test', { port: '80', isServiceReference: false, hostHeader: undefined }],
   ['http://shop.test:8080', { host: 'shop.test', port: '8080' }],
   ['http://[2001:db8::1]:81/', { host: '2001:db8::1', port: '81' }],
   ['[2001:db8::1]:53/udp', { host: '2001:db8::1', ip: { family: 6 }, port: '53', protocol: 'UDP' }],
-  ['db.:65535', { host: 'db.', ip: undefined, port: '65535', protocol: 'TCP', isService: false }],
+  ['db.:65535', { host: 'db.', ip: undefined, port: '65535', protocol: 'TCP', isServiceReference: false }],
   ['1db1:1/tcp', { host: '1db1', port: '1', protocol: 'TCP' }],
   [`${longest}:80`, { host: longest }],
-  ['svc/shop/api:http', { host: 'shop/api', port: 'http', protocol: undefined, isService: true }],
+  ['svc/shop/api:http', { host: 'shop/api', port: 'http', protocol: undefined, isServiceReference: true }],
   ['service/api:80', { host: 'api', port: '80' }],
-  ['services/api/sctp', { host: 'api', port: '', protocol: 'SCTP', isService: true }],
+  ['services/api/sctp', { host: 'api', port: '', protocol: 'SCTP', isServiceReference: true }],
 ])('the destination %s', (to, wanted) => {
-  expect(readTarget({ to })).toMatchObject(wanted)
+  expect(parseConnectionTarget({ to })).toMatchObject(wanted)
 })
 
 it.each([
   ...['db', 'db:0', 'db:65536', 'db:80x', '10.0.0:80', 'a..b:80', 'ftp://db:21', 'svc/a/b/c', 'my/svc/a'],
   ...['x[::1]:80', '[::1]x:80', `${'a'.repeat(64)}:80`, `${longest.slice(0, -1)}a.:80`, 'git+http://db', undefined],
 ])('rejects the destination %s', (to) => {
-  expect(() => readTarget({ to })).toThrow(ArgumentError)
-  expect(() => readTarget({ to })).toThrow(/HOST:PORT/)
+  expect(() => parseConnectionTarget({ to })).toThrow(ArgumentError)
+  expect(() => parseConnectionTarget({ to })).toThrow(/HOST:PORT/)
 })
 
 it.each([
@@ -40,12 +40,12 @@ it.each([
   [['Host:  shop.test '], 'shop.test'],
   [['X-Forwarded-Host: shop.test'], undefined],
 ])('the headers %j name the host %s', (headers, hostHeader) => {
-  expect(readTarget({ to: 'db:80', headers })).toMatchObject({ hostHeader })
+  expect(parseConnectionTarget({ to: 'db:80', headers })).toMatchObject({ hostHeader })
 })
 
 const clientsIn = (input, from, namespace) =>
-  readClients(createExplainContext(input, {}), { from, namespace }).map((peer) =>
-    peer.kind === 'pod' ? `${peer.pod.namespace}/${peer.pod.name}` : nameOf(peer),
+  resolveClients(createExplainContext(input, {}), { from, namespace }).map((peer) =>
+    peer.kind === 'pod' ? `${peer.pod.namespace}/${peer.pod.name}` : printPeer(peer),
   )
 
 describe('a client in files', () => {
@@ -131,7 +131,7 @@ describe('the clients of a Deployment on a cluster', () => {
     const members = Array.from({ length: 21 }, (_, at) => member(at + 1, on(`node-${at}`)))
     const notesFor = (pods) => {
       const context = createExplainContext(clusterInput([live(), ...pods]), {})
-      expect(readClients(context, { from: 'deploy/web' })).toHaveLength(20)
+      expect(resolveClients(context, { from: 'deploy/web' })).toHaveLength(20)
       return [...context.notes]
     }
     expect([notesFor(members), notesFor(members.slice(1))]).toEqual([[expect.stringMatching(/20 of 21/)], []])
@@ -153,7 +153,12 @@ describe('a client that the input lacks', () => {
       'unknown at client: Deployment wev',
       { says: /deploy\/default\/web/ },
     ],
-    ['may be hidden by RBAC', [], { hidden: ['Pod'], namespace: 'shop' }, 'unknown at client: Deployment shop/wev'],
+    [
+      'may be hidden by RBAC',
+      [],
+      { hiddenKinds: ['Pod'], namespace: 'shop' },
+      'unknown at client: Deployment shop/wev',
+    ],
   ])
 
   it.each([
@@ -161,6 +166,6 @@ describe('a client that the input lacks', () => {
     ['in complete files', { ...toInput([]), skipped: skipped('release') }, { isComplete: true }],
     ['in a namespace whose Pods were read', { ...clusterInput([]), partial: { Pod: ['default'] } }, {}],
   ])('is a mistake %s', (_, input, options) => {
-    expect(() => readClients(createExplainContext(input, options), { from: 'deploy/web' })).toThrow(ArgumentError)
+    expect(() => resolveClients(createExplainContext(input, options), { from: 'deploy/web' })).toThrow(ArgumentError)
   })
 })

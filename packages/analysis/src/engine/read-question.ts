@@ -2,12 +2,12 @@
 // client Pods or an address.
 
 import { type Ip, type LabelSelector, parseIp, quoteFound } from '@kubewire/kube-model'
-import { closestNamed, printObjectName } from '@kubewire/kube-model/internal'
+import { findObjectWithClosestName, printObjectName } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
-import { requestOf } from '../layers/http-request.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import { parseRequestArguments } from '../layers/http-request.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import { type Credential, parseCredentials } from './client.ts'
 import { type ExplainContext, missingObjectHop, peerAt, peerOf } from './explain-context.ts'
 import type { Hop } from './hop.ts'
@@ -45,7 +45,7 @@ export interface ConnectionTarget {
   /** A port number. For a `svc/…` destination it may also be a port name, or empty. */
   readonly port: string
   readonly protocol: string | undefined
-  readonly isService: boolean
+  readonly isServiceReference: boolean
   /** The Host header, if `headers` or `resolve` sets one. The simulation also uses it as the TLS server name. */
   readonly hostHeader: string | undefined
   /**
@@ -55,7 +55,7 @@ export interface ConnectionTarget {
   readonly serverName?: string
   readonly credentials?: readonly Credential[]
   /** The HTTP request, if the destination is a URL. */
-  readonly request?: ReturnType<typeof requestOf>
+  readonly request?: ReturnType<typeof parseRequestArguments>
 }
 
 /**
@@ -63,11 +63,11 @@ export interface ConnectionTarget {
  *
  * @throws ArgumentError if the destination is malformed
  */
-export function readTarget(question: Question): ConnectionTarget {
+export function parseConnectionTarget(question: Question): ConnectionTarget {
   const { to, headers = [], resolve = '', credentials } = question
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
   // A JavaScript caller may pass a `to` that is not a string.
-  if (typeof to === 'string' && /^https?:\/\//i.test(to)) return urlTarget(question, hostHeader)
+  if (typeof to === 'string' && /^https?:\/\//i.test(to)) return parseUrlTarget(question, hostHeader)
   if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
   // Split off `/udp` and the like, and then try `svc/[NAMESPACE/]NAME[:PORT]` and `HOST:PORT`.
@@ -80,27 +80,33 @@ export function readTarget(question: Question): ConnectionTarget {
       ip: undefined,
       port: servicePort,
       protocol: protocol?.toUpperCase(),
-      isService: true,
+      isServiceReference: true,
       hostHeader,
     }
   const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(destination) ?? []
-  if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
-  return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
+  if (Number(port) < 1 || Number(port) > 65_535) throw malformedTargetError(to)
+  return {
+    ...parseHost(host, to),
+    port,
+    protocol: protocol?.toUpperCase() ?? 'TCP',
+    isServiceReference: false,
+    hostHeader,
+  }
 }
 
-function urlTarget(
+function parseUrlTarget(
   { to, method = 'GET', headers = [], resolve = '', credentials }: Question,
   hostHeader: string | undefined,
 ): ConnectionTarget {
   const urlWithoutFragment = to.replace(/#.*/, '')
-  const request = requestOf([method, urlWithoutFragment], headers, '')
-  const urlHost = hostOf(request.host.replace(/:\d+$/, ''), to)
+  const request = parseRequestArguments([method, urlWithoutFragment], headers, '')
+  const urlHost = parseHost(request.host.replace(/:\d+$/, ''), to)
   const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
   return {
-    ...(resolve === '' ? urlHost : resolvedAddress(resolve, `${urlHost.host}:${port}:`)),
+    ...(resolve === '' ? urlHost : parseResolveEntry(resolve, `${urlHost.host}:${port}:`)),
     port,
     protocol: 'TCP',
-    isService: false,
+    isServiceReference: false,
     hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
     ...(request.scheme === 'https' && { serverName: urlHost.host.replace(/\.$/, '') }),
     request,
@@ -108,24 +114,24 @@ function urlTarget(
   }
 }
 
-/** Parses a host name or IP address. `whole` is the complete destination, for the error message. */
-function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'ip'> {
+/** Parses a host name or IP address. `destination` is the complete destination, for the error message. */
+function parseHost(text: string, destination: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
   // A DNS name has at most 253 characters plus a trailing dot. Digits and dots alone are a malformed IPv4 address.
   const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
-  if (ip === undefined && !isName) throw malformed(whole)
+  if (ip === undefined && !isName) throw malformedTargetError(destination)
   return { host: ip?.text ?? text.toLowerCase(), ip }
 }
 
 /** Returns the address of a `--resolve` entry, which must start with `prefix` (`HOST:PORT:`). */
-function resolvedAddress(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
+function parseResolveEntry(entry: string, prefix: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const address = entry.toLowerCase().startsWith(prefix) ? entry.slice(prefix.length) : ''
   const ip = parseIp(address.replace(/^\[(.*)\]$/, '$1'))
   if (ip === undefined) throw new ArgumentError(`expected --resolve ${prefix}ADDRESS, found ${quoteFound(entry)}`)
   return { host: ip.text, ip }
 }
 
-function malformed(to: string): ArgumentError {
+function malformedTargetError(to: string): ArgumentError {
   return new ArgumentError(`expected a URL, HOST:PORT or svc/NAMESPACE/NAME:PORT, found ${quoteFound(to)}`)
 }
 
@@ -147,11 +153,11 @@ const fullKinds = [...Object.values(kindsByShortName), 'Job', 'Rollout', 'Deploy
  *
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */
-export function readClients(
+export function resolveClients(
   context: ExplainContext,
   { from = '', namespace: defaultNamespace, credentials }: Question,
   maxClients = 20,
-): readonly Peer[] | Hop {
+): readonly FlowEnd[] | Hop {
   if (from === '') return [{ kind: 'address' }]
   // `KIND/[NAMESPACE/]NAME`, where the kind may be written as in kubectl.
   const [, prefix = '', explicitNamespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
@@ -163,13 +169,13 @@ export function readClients(
       )
     return [clientAt(context, from, credentials)]
   }
-  const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
-  const namespace = explicitNamespace ?? impliedNamespace(named, defaultNamespace || 'default', { prefix, name })
-  const inNamespace = named.filter((pod) => pod.namespace === namespace)
+  const podsWithName = context.pods.all.filter((pod) => isNamed(pod, kind, name))
+  const namespace = explicitNamespace ?? impliedNamespace(podsWithName, defaultNamespace || 'default', { prefix, name })
+  const inNamespace = podsWithName.filter((pod) => pod.namespace === namespace)
   const pods = bestClients([...inNamespace, ...livePodsOf(context, namespace, inNamespace)])
   if (pods.length > 0) return distinctClients(context, pods, maxClients)
   const writtenName = explicitNamespace === undefined ? name : `${namespace}/${name}`
-  return missingClient(context, { kind, namespace, name }, writtenName)
+  return missingClientHop(context, { kind, namespace, name }, writtenName)
 }
 
 /** Returns the kind of Pod or workload that a prefix such as `deploy`, `deployment` or `deployments` stands for. */
@@ -179,7 +185,7 @@ function podKindOf(prefix: string): string | undefined {
 }
 
 /** Resolves `node/NAME` or an IP address to a client. */
-function clientAt(context: ExplainContext, from: string, credentials: Question['credentials']): Peer {
+function clientAt(context: ExplainContext, from: string, credentials: Question['credentials']): FlowEnd {
   const { ip } = parseConnectionEnd(from, context.snapshot)
   const peer = peerAt(context, ip)
   // `unseen` means that a Pod outside the input might have this address. If credentials are given, treat it as an
@@ -188,17 +194,17 @@ function clientAt(context: ExplainContext, from: string, credentials: Question['
 }
 
 /**
- * Returns the namespace of a client that was written as `PREFIX/NAME`: the default one if it has a Pod of `named`, or
- * else the only one that has. If `named` is empty, returns the default one.
+ * Returns the namespace of a client that was written as `PREFIX/NAME`: the default one if it has a Pod of `podsWithName`, or
+ * else the only one that has. If `podsWithName` is empty, returns the default one.
  *
  * @throws ArgumentError if several other namespaces have such a Pod
  */
 function impliedNamespace(
-  named: readonly KnownPod[],
+  podsWithName: readonly KnownPod[],
   defaultNamespace: string,
   { prefix, name }: { readonly prefix: string; readonly name: string },
 ): string {
-  const namespaces = [...new Set(named.map((pod) => pod.namespace))]
+  const namespaces = [...new Set(podsWithName.map((pod) => pod.namespace))]
   if (namespaces.includes(defaultNamespace)) return defaultNamespace
   if (namespaces.length <= 1) return namespaces[0] ?? defaultNamespace
   throw new ArgumentError(
@@ -207,7 +213,7 @@ function impliedNamespace(
 }
 
 /** Returns one client for each combination of node and labels. Adds a note if there are more than `maxClients`. */
-function distinctClients(context: ExplainContext, pods: readonly KnownPod[], maxClients: number): readonly Peer[] {
+function distinctClients(context: ExplainContext, pods: readonly KnownPod[], maxClients: number): readonly FlowEnd[] {
   const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
   if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
   return [...distinct.values()].slice(0, maxClients).map(peerOf)
@@ -219,7 +225,7 @@ function distinctClients(context: ExplainContext, pods: readonly KnownPod[], max
  * @param writtenName - `[NAMESPACE/]NAME` as the user wrote it.
  * @throws ArgumentError if the client cannot exist outside the input
  */
-function missingClient(
+function missingClientHop(
   context: ExplainContext,
   client: { kind: string; namespace: string; name: string },
   writtenName: string,
@@ -227,16 +233,16 @@ function missingClient(
   const { kind, namespace, name } = client
   // The client may exist outside the input, because RBAC hides Pods or some files were not rendered.
   const mayExistOutsideInput = context.input.isCluster
-    ? !context.hasAll('Pod', namespace)
-    : !context.hasAll('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
+    ? !context.inputHasAll('Pod', namespace)
+    : !context.inputHasAll('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
   const all = [...new Set(context.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
-  const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
+  const closest = findObjectWithClosestName(ofKind, name, namespace) ?? findObjectWithClosestName(all, name, namespace)
   const hint = closest && `; did you mean ${printObjectName(closest)}?`
   if (mayExistOutsideInput)
-    // `hasAll` reports whether the input has every object of a kind. Forcing it to false makes `missingObjectHop`
+    // `inputHasAll` reports whether the input has every object of a kind. Forcing it to false makes `missingObjectHop`
     // return the verdict `unknown` with its own suggested fix, so the empty `fix` is not used.
-    return missingObjectHop({ ...context, hasAll: () => false }, 'client', client, { fix: '' }, hint)
+    return missingObjectHop({ ...context, inputHasAll: () => false }, 'client', client, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(`${kind} ${writtenName} is not in the input${hint ?? `; there is ${existing}`}`)
 }

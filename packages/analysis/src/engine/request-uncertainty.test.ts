@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { object } from '../testing/objects.ts'
-import { requestUncertainty } from './request-uncertainty.ts'
+import { findRequestUncertainty } from './request-uncertainty.ts'
 
 const traefik = object('traefik.io/v1alpha1 IngressRoute', 'r', { routes: [{ match: 'Host(`shop.test`)' }] })
 const skipping = (reason, digest) => ({ objects: [], skipped: [{ name: 'the chart', reason, digest }] })
@@ -9,7 +9,7 @@ it.each([
   ['a route of another API names the host', { objects: [traefik] }, true, /IngressRoute default\/r .*shop\.test/],
   ['nothing serves the host, and a chart is not rendered', skipping('chart', 'abc'), false, /the chart .*shop\.test/],
 ])('a request is in doubt if %s', (_, input, isServed, doubt) => {
-  expect(requestUncertainty(input, { host: 'Shop.test:8080' }, isServed)).toMatch(doubt)
+  expect(findRequestUncertainty(input, { host: 'Shop.test:8080' }, isServed)).toMatch(doubt)
 })
 
 it.each([
@@ -19,5 +19,5 @@ it.each([
   ['what was skipped is encrypted', skipping('encrypted', 'abc'), false],
   ['what was skipped is no manifest', skipping('not-manifest', 'abc'), false],
 ])('a request is not in doubt if %s', (_, input, isServed) => {
-  expect(requestUncertainty(input, { host: 'shop.test' }, isServed)).toBeUndefined()
+  expect(findRequestUncertainty(input, { host: 'shop.test' }, isServed)).toBeUndefined()
 })

@@ -1,10 +1,10 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, gateway, gatewayClass, object, route, service, to } from '../testing/objects.ts'
+import { app, gateway, gatewayClass, object, route, routeRuleTo, service } from '../testing/objects.ts'
 
 const apps = [...app('a'), ...app('b'), ...app('c')]
 const question = { to: 'http://shop.test/', isComplete: true }
-const other = to('a', { path: { type: 'Exact', value: '/other' } })
+const other = routeRuleTo('a', { path: { type: 'Exact', value: '/other' } })
 const site = (...backendRefs) => route('x', [other, { backendRefs: backendRefs.map((one) => ({ port: 80, ...one })) }])
 const backendRef = (at) => `HTTPRoute x spec.rules[1].backendRefs[${at}]`
 const bucket = site({ group: 'x.test', kind: 'Bucket', name: 'a' })
@@ -61,7 +61,7 @@ describe('a backend in another namespace', () => {
       `unknown ${cause}`,
     ],
     ['needs one on a cluster', [], { isCluster: true }, `fails ${cause}`],
-    ['may have one that RBAC hides', [], { hidden: ['ReferenceGrant'] }, `unknown ${cause}`],
+    ['may have one that RBAC hides', [], { hiddenKinds: ['ReferenceGrant'] }, `unknown ${cause}`],
   ])
 })
 

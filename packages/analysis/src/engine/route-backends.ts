@@ -1,21 +1,21 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 //
-// A `Hop` is one reported result, built by `fails` or `unknown`. A `Plan` lists hops and the steps still to run. In a
-// plan, `next` names a step, `split` divides the connections among branches, and `after` runs a plan and passes its
+// A `Hop` is one reported result, built by `failingHop` or `unknownHop`. A `StepPlan` lists hops and the steps still to run. In a
+// plan, `nextStep` names a step, `splitTraffic` divides the connections among branches, and `continueAfter` runs a plan and passes its
 // hops to a callback.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
-import { weighted } from '../input/gateway-input.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import { backendRefsWithWeight } from '../input/gateway-input.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { ParentGateway } from './gateway-checks.ts'
-import { fails, type Hop, unknown } from './hop.ts'
-import { after, next, type Plan, split } from './plan.ts'
+import { failingHop, type Hop, unknownHop } from './hop.ts'
+import { continueAfter, nextStep, type StepPlan, splitTraffic } from './plan.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
 export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string {
-  const references = weighted(backendRefs).map(({ reference }) => reference)
+  const references = backendRefsWithWeight(backendRefs).map(({ reference }) => reference)
   const total = references.reduce((sum, { weight = 1 }) => sum + weight, 0)
   const share = (weight: number): string =>
     references.length === 1 ? '' : ` (${Number(((100 * weight) / total).toPrecision(3))}%)`
@@ -28,26 +28,26 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
 /**
  * Returns a plan that follows every backend of these rules that has a positive weight, and combines the results.
  */
-export function toRouteBackends(
+export function planRouteBackends(
   context: ExplainContext,
   parent: ParentGateway,
-  from: Peer,
+  from: FlowEnd,
   { ref, object }: ResolvedRoute,
   rules: readonly ResolvedRule[],
-): Plan {
+): StepPlan {
   const branches = rules.flatMap(({ index, targets }) =>
-    // `weighted` keeps the backendRefs with a positive weight. `targets` has their resolved forms, in the same order.
-    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
-      toBackendRef(context, parent, from, {
+    // `backendRefsWithWeight` keeps the backendRefs with a positive weight. `targets` has their resolved forms, in the same order.
+    backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
+      planBackendRef(context, parent, from, {
         origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
         reference,
         target: targets[targetIndex] ?? targets[0],
       }),
     ),
   )
-  if (branches.length > 0) return [split(branches, 'backends')]
+  if (branches.length > 0) return [splitTraffic(branches, 'backends')]
   return [
-    fails('route', {
+    failingHop('route', {
       what: 'the rule has no backend with a weight above 0',
       object: ref,
       field: `spec.rules[${rules[0]?.index ?? 0}].backendRefs`,
@@ -66,30 +66,32 @@ interface RouteBackend {
   readonly target: ResolvedRule['targets'][number] | undefined
 }
 
-function toBackendRef(
+function planBackendRef(
   context: ExplainContext,
-  { model }: ParentGateway,
-  from: Peer,
+  { nginxModel }: ParentGateway,
+  from: FlowEnd,
   { origin, reference, target }: RouteBackend,
-): Plan {
+): StepPlan {
   const route = origin.object
   const { kind = 'Service', name, namespace = route.namespace ?? '', port } = reference
-  // `model` is set only if Kubewire's own controller serves the Gateway. Another controller may support further kinds.
-  if (kind !== 'Service' && model === undefined)
+  // `nginxModel` is set only if Kubewire's own controller serves the Gateway. Another controller may support further kinds.
+  if (kind !== 'Service' && nginxModel === undefined)
     return [
-      unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
+      unknownHop('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
     ]
   const service = { kind: 'Service', namespace, name }
   const protocol = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
-  const plan = [next('backend', { from, reference: { owner: route, field: origin.field, service, port, protocol } })]
+  const plan = [
+    nextStep('backend', { from, reference: { owner: route, field: origin.field, service, port, protocol } }),
+  ]
   if (target?.failure === undefined) return plan
   const problem = { ...origin, what: target.failure }
   if (target.lacksGrant) return [missingGrantHop(context, problem, service)]
   // The target is known to fail, but the `backend` step gives a more precise cause for a missing Service or port. So
   // run it first, and report the known failure only if its first hop succeeds.
   return [
-    after(plan, (hops) =>
-      hops[0]?.verdict === 'reaches' ? [fails('route', { ...problem, fix: 'correct the rule' })] : hops,
+    continueAfter(plan, (hops) =>
+      hops[0]?.verdict === 'reaches' ? [failingHop('route', { ...problem, fix: 'correct the rule' })] : hops,
     ),
   ]
 }
@@ -104,7 +106,7 @@ function missingGrantHop(
   // The grant counts as missing if the input has all ReferenceGrants of the namespace. It also does if manifest files
   // define the Service, because they would probably define its grant too.
   const isServiceInFiles = !context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined
-  const isCertain = context.hasAll('ReferenceGrant', namespace) || isServiceInFiles
+  const isCertain = context.inputHasAll('ReferenceGrant', namespace) || isServiceInFiles
   const fix = `add a ReferenceGrant in namespace ${namespace} from ${route.kind}s of namespace ${route.namespace} to Service ${name}`
   const grant = {
     apiVersion: `${gatewayGroup}/v1beta1`,
@@ -115,6 +117,10 @@ function missingGrantHop(
       to: [{ group: '', kind: 'Service', name }],
     },
   }
-  // `explain` applies each of `edits` in memory, to verify the fix before it suggests it.
-  return (isCertain ? fails : unknown)('route', { ...problem, fix, edits: [{ text: fix, object: grant }] })
+  // `explain` applies each of `candidateFixes` in memory, to verify the fix before it suggests it.
+  return (isCertain ? failingHop : unknownHop)('route', {
+    ...problem,
+    fix,
+    candidateFixes: [{ instruction: fix, changedObject: grant }],
+  })
 }

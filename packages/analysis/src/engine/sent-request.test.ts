@@ -2,18 +2,20 @@ import { describe, expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import { app, gateway, ingress, object, route, service } from '../testing/objects.ts'
 import { createExplainContext } from './explain-context.ts'
-import { requestTo } from './proxy-service.ts'
-import { readTarget } from './read-question.ts'
-import { entryPointsFor } from './web-hops.ts'
+import { buildWebRequest } from './proxy-service.ts'
+import { parseConnectionTarget } from './read-question.ts'
+import { buildEntryPoints } from './web-hops.ts'
 
 /** What Service `web` gets, as a URL. */
 function sent(objects, to) {
   const context = createExplainContext(toInput([...app('other'), ...app('web'), ...objects]), {})
   const client = { kind: 'address' }
-  const request = requestTo(client, readTarget({ to }))
-  const [entryPoint] = entryPointsFor(context, request)
-  const { kind, host, path } = entryPoint.route(client, request).sends(context.snapshot.services.get('web', 'default'))
-  return `${kind}://${host}${path}`
+  const request = buildWebRequest(client, parseConnectionTarget({ to }))
+  const [entryPoint] = buildEntryPoints(context, request)
+  const { kind, hostHeader, path } = entryPoint
+    .route(client, request)
+    .backendRequestFor(context.snapshot.services.get('web', 'default'))
+  return `${kind}://${hostHeader}${path}`
 }
 
 it.each([

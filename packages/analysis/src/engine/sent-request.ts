@@ -7,20 +7,24 @@ import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
 import type { Model, RequestOutcome, Trace } from '@kubewire/nginx-gen'
 import { bytesOf, effectiveArgument } from '@kubewire/nginx-gen/internal'
-import { nginxPrefix } from './ingress-rules.ts'
-import type { ResponseLimits, SentRequest } from './plan.ts'
+import { nginxAnnotationPrefix } from './ingress-rules.ts'
+import type { BackendRequest, ResponseLimits } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the request that nginx sends to an Ingress backend, according to the simulation. */
-export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: WebRequest): SentRequest {
-  const { host, path, scheme } = request
+export function buildIngressBackendRequest(
+  ingress: Ingress,
+  outcome: RequestOutcome,
+  request: WebRequest,
+): BackendRequest {
+  const { host: hostHeader, path, scheme } = request
   const annotations = ingress.metadata?.annotations ?? {}
-  if (scheme === 'https' && annotations[`${nginxPrefix}ssl-passthrough`] === 'true')
-    return { kind: 'https', host, path }
-  if (outcome.kind !== 'proxy' || outcome.by !== 'proxy_pass') return { kind: 'tcp', host, path }
+  if (scheme === 'https' && annotations[`${nginxAnnotationPrefix}ssl-passthrough`] === 'true')
+    return { kind: 'https', hostHeader, path }
+  if (outcome.kind !== 'proxy' || outcome.by !== 'proxy_pass') return { kind: 'tcp', hostHeader, path }
   return {
     kind: outcome.target.startsWith('https:') ? 'https' : 'http',
-    host: annotations[`${nginxPrefix}upstream-vhost`] ?? host,
+    hostHeader: annotations[`${nginxAnnotationPrefix}upstream-vhost`] ?? hostHeader,
     path: outcome.path,
   }
 }
@@ -30,7 +34,7 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
  * They reflect both the annotations and the ConfigMap. Returns `undefined` if either limit is not set, or if the
  * timeout is not a number of seconds.
  */
-export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
+export function readResponseLimits(model: Model, trace: Trace): ResponseLimits | undefined {
   const setting = (name: string): string => effectiveArgument(model, trace, name) ?? ''
   const [size, timeout] = [setting('proxy_buffer_size'), setting('proxy_read_timeout')]
   if (size === '' || !/^\d+s?$/.test(timeout)) return undefined
@@ -42,12 +46,12 @@ export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined
  * Services, and `declaredRule` is the same rule as written in the route. Filters are read from `declaredRule`, because
  * `rule` lacks them for controllers other than Kubewire's own (ingress-ts).
  */
-export function sentByRule(
+export function buildRouteBackendRequest(
   rule: ResolvedRule,
   declaredRule: RouteRule,
   service: Service,
   request: WebRequest,
-): SentRequest {
+): BackendRequest {
   const { backend } = rule.targets.find((one) => one.backend && keyOf(one.backend.service) === keyOf(service)) ?? {}
   const backendRef = declaredRule.backendRefs?.find(({ name }) => name === service.metadata?.name)
   const { urlRewrite } =
@@ -55,8 +59,8 @@ export function sentByRule(
   const scheme = backend?.tls ? 'https' : 'http'
   return {
     kind: backend?.isHttp2 ? 'tcp' : scheme,
-    host: urlRewrite?.hostname ?? request.host,
-    path: modifiedPath(rule, request, urlRewrite?.path),
+    hostHeader: urlRewrite?.hostname ?? request.host,
+    path: applyPathModifier(rule, request, urlRewrite?.path),
   }
 }
 
@@ -64,7 +68,7 @@ export function sentByRule(
  * Applies the `path` modifier of a URLRewrite or RequestRedirect filter, and returns the new path with the original
  * query.
  */
-export function modifiedPath(
+export function applyPathModifier(
   { matches }: ResolvedRule,
   request: WebRequest,
   { replaceFullPath, replacePrefixMatch }: Partial<NonNullable<RequestRedirect['path']>> = {},

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
-import { ingress, textOf } from '../testing/objects.ts'
-import { servedPaths } from './served-paths.ts'
+import { ingress, manifestText } from '../testing/objects.ts'
+import { createServedPathLister } from './served-paths.ts'
 
 const tea = ['/tea Prefix tea']
 const fallback = { defaultBackend: { service: { name: 'tea', port: { number: 80 } } } }
@@ -11,9 +11,9 @@ const older = {
 }
 const pathsOf = (one) => {
   const input = toInput(
-    textOf([older, { ...one, metadata: { ...one.metadata, creationTimestamp: '2001-01-01T00:00:00Z' } }]),
+    manifestText([older, { ...one, metadata: { ...one.metadata, creationTimestamp: '2001-01-01T00:00:00Z' } }]),
   )
-  const paths = servedPaths(input)(input.snapshot.ingresses.get('front', 'default'))
+  const paths = createServedPathLister(input)(input.snapshot.ingresses.get('front', 'default'))
   return [...new Set(paths.map(({ host, path }) => host + path))].sort()
 }
 
@@ -56,7 +56,7 @@ it('a path keeps its own rule when another namespace owns the host of an earlier
   const rules = ['shop.test', 'own.test'].flatMap((host) => ingress('x', tea, {}, { host }).spec.rules)
   const late = ingress('late/front', [], {}, { rules })
   const input = toInput([older, { ...late, metadata: { ...late.metadata, creationTimestamp: '2001-01-01T00:00:00Z' } }])
-  expect(servedPaths(input, { hostOwnership: true })(input.snapshot.ingresses.get('front', 'late'))).toMatchObject([
-    { host: 'own.test', field: 'spec.rules[1].http.paths[0]', service: 'tea' },
-  ])
+  expect(
+    createServedPathLister(input, { hostOwnership: true })(input.snapshot.ingresses.get('front', 'late')),
+  ).toMatchObject([{ host: 'own.test', field: 'spec.rules[1].http.paths[0]', service: 'tea' }])
 })

@@ -4,11 +4,11 @@
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
-import { controllersOf, type InferredController } from '../input/find-controller.ts'
+import { type InferredController, inferControllers } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { upstreamOf } from './ingress-by-nginx.ts'
-import { type IngressPathRule, nginxPrefix, rulesIn } from './ingress-rules.ts'
+import { upstreamNameOf } from './ingress-by-nginx.ts'
+import { type IngressPathRule, listIngressPathRules, nginxAnnotationPrefix } from './ingress-rules.ts'
 
 /** A host and path whose requests go to an Ingress. */
 export interface ServedPath {
@@ -24,7 +24,7 @@ export interface ServedPath {
   readonly isCanary: boolean
 }
 
-type PathsOf = (ingress: Ingress) => readonly ServedPath[]
+type ServedPathLister = (ingress: Ingress) => readonly ServedPath[]
 
 /**
  * Returns a function that lists the paths of an Ingress. For ingress-nginx and ingress-ts, the list includes server
@@ -32,10 +32,10 @@ type PathsOf = (ingress: Ingress) => readonly ServedPath[]
  * attached to. A rejected Ingress keeps its declared paths, because the input may lack the settings under which it is
  * accepted.
  */
-export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf {
-  const listerByIngress = new Map<string, PathsOf>()
-  for (const controller of controllersOf(input, options)) {
-    const listPaths = pathsInModel(controller)
+export function createServedPathLister(input: Input, options: IngressOptions = {}): ServedPathLister {
+  const listerByIngress = new Map<string, ServedPathLister>()
+  for (const controller of inferControllers(input, options)) {
+    const listPaths = createModelPathLister(controller)
     for (const ref of controller.translation.accepted) listerByIngress.set(printRef(ref), listPaths)
   }
   return (ingress) => {
@@ -45,8 +45,8 @@ export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf
 }
 
 function declaredPaths(ingress: Ingress): readonly ServedPath[] {
-  const isCanary = ingress.metadata?.annotations?.[`${nginxPrefix}canary`] === 'true'
-  return rulesIn([ingress]).map(({ host, path, field, backend }) => ({
+  const isCanary = ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] === 'true'
+  return listIngressPathRules([ingress]).map(({ host, path, field, backend }) => ({
     ingress,
     host,
     path: path || '/',
@@ -57,7 +57,7 @@ function declaredPaths(ingress: Ingress): readonly ServedPath[] {
 }
 
 /** Indexes the nginx locations of one controller, and returns a function that lists an Ingress's paths from them. */
-function pathsInModel({ snapshot, translation: { value: model } }: InferredController): PathsOf {
+function createModelPathLister({ snapshot, translation: { value: model } }: InferredController): ServedPathLister {
   const backends = backendsByName(model)
   const pathLocations = model.servers.flatMap(({ host, aliases, locations }) =>
     locations
@@ -74,12 +74,12 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
     backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
   )
   return (ingress) => {
-    const rules = rulesIn([ingress])
+    const rules = listIngressPathRules([ingress])
     const ownLocations = byIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? []
     const isCanary = ownLocations.length === 0 && ingressFeatures(ingress, snapshot, model)['canary'] !== undefined
     const locationsWithRule = isCanary
       ? rules.flatMap((rule) =>
-          (byCanary.get(upstreamOf(rule)) ?? []).map((pathLocation) => ({ ...pathLocation, rule })),
+          (byCanary.get(upstreamNameOf(rule)) ?? []).map((pathLocation) => ({ ...pathLocation, rule })),
         )
       : ownLocations.map((pathLocation) => ({
           ...pathLocation,

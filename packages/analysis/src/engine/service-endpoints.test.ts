@@ -1,7 +1,7 @@
 import { itAnswers } from '../testing/it-answers.ts'
-import { deployment, node, pod, policy, service, slice } from '../testing/objects.ts'
+import { deployment, endpointSlice, node, pod, policy, service } from '../testing/objects.ts'
 
-const ready = (...addresses) => slice('web', addresses)
+const ready = (...addresses) => endpointSlice('web', addresses)
 const ofPod = (name, namespace) => ({ addresses: ['192.0.2.5'], targetRef: { kind: 'Pod', name, namespace } })
 const ending = { addresses: ['192.0.2.6'], conditions: { ready: false, serving: true, terminating: true } }
 const deny = policy('deny', '')
@@ -54,14 +54,18 @@ itAnswers([deployment('client'), service('web')], { from: 'deploy/client', to: '
   ['an endpoint without an address does not count', [ready({}, '192.0.2.5')], {}, 'reaches web', { shows: /1 ready/ }],
   [
     'a port is matched by name and protocol',
-    [slice('web', ['192.0.2.5'], { ports: [{ name: 'a', port: 1 }, { port: 2, protocol: 'UDP' }, { port: 3 }] })],
+    [
+      endpointSlice('web', ['192.0.2.5'], {
+        ports: [{ name: 'a', port: 1 }, { port: 2, protocol: 'UDP' }, { port: 3 }],
+      }),
+    ],
     {},
     'reaches web',
     { backends: [':3'] },
   ],
   [
     'a slice without ports serves none',
-    [slice('web', ['192.0.2.5'], { ports: undefined }), service('web', { selector: undefined })],
+    [endpointSlice('web', ['192.0.2.5'], { ports: undefined }), service('web', { selector: undefined })],
     {},
     'fails at backend: Service web spec.ports[0].name',
   ],
@@ -109,7 +113,7 @@ itAnswers([deployment('client'), service('web')], { from: 'deploy/client', to: '
   [
     'hidden EndpointSlices follow from the Pods of the namespace',
     [pod('web-1', '10.1.0.5'), pod('far/web-1', '10.1.0.6')],
-    { hidden: ['EndpointSlice'] },
+    { hiddenKinds: ['EndpointSlice'] },
     'reaches web',
     { backends: ['Pod web-1:8080'] },
   ],

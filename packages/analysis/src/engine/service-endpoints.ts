@@ -10,13 +10,13 @@ import {
   type ServicePort,
 } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { slicesOf, usableEndpoints } from '../input/slices-of.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import { endpointSlicesOf, usableEndpoints } from '../input/slices-of.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import { type ExplainContext, peerAt } from './explain-context.ts'
 
 /** An endpoint that receives connections to a Service port. */
 export interface ServiceEndpoint {
-  readonly peer: Peer
+  readonly peer: FlowEnd
   readonly ip: Ip
   readonly port: number
   readonly nodeName: string | undefined
@@ -26,9 +26,10 @@ export interface ServiceEndpoint {
  * Returns a Service's EndpointSlices. If RBAC did not allow listing them in a live cluster, they are derived from the
  * Pods.
  */
-export function slicesFor(context: ExplainContext, service: Service): readonly EndpointSlice[] {
+export function knownOrInferredSlices(context: ExplainContext, service: Service): readonly EndpointSlice[] {
   const { namespace } = service.metadata ?? {}
-  if (!context.input.isCluster || context.hasAll('EndpointSlice', namespace)) return slicesOf(context.snapshot, service)
+  if (!context.input.isCluster || context.inputHasAll('EndpointSlice', namespace))
+    return endpointSlicesOf(context.snapshot, service)
   const pods = [...context.snapshot.pods].filter(({ metadata }) => metadata?.namespace === namespace)
   return [...manifestSnapshot([service, ...pods]).snapshot.endpointSlices]
 }
@@ -38,7 +39,7 @@ export function slicesFor(context: ExplainContext, service: Service): readonly E
  * are terminating but still serving. Each has a `peer`, the owner of its address: a known Pod, a plain address, or
  * `unseen` if it may be a Pod that is not in the input (the manifests or cluster being analysed).
  */
-export function endpointsOf(
+export function findServiceEndpoints(
   context: ExplainContext,
   slices: readonly EndpointSlice[],
   { name = '', protocol = 'TCP' }: ServicePort,
@@ -51,7 +52,7 @@ export function endpointsOf(
       .flatMap(({ addresses = [], targetRef, nodeName }) => {
         const ip = parseIp(addresses[0] ?? '')
         if (ip === undefined || port === undefined) return []
-        return [{ peer: ownerOf(context, ip, targetRef, metadata?.namespace), ip, port, nodeName }]
+        return [{ peer: findEndpointPeer(context, ip, targetRef, metadata?.namespace), ip, port, nodeName }]
       })
   })
 }
@@ -59,10 +60,15 @@ export function endpointsOf(
 type TargetRef = NonNullable<EndpointSlice['endpoints']>[number]['targetRef']
 
 /** Identifies the owner of an endpoint by its `targetRef`, or else by its address. */
-function ownerOf(context: ExplainContext, ip: Ip, targetRef: TargetRef, sliceNamespace: string | undefined): Peer {
+function findEndpointPeer(
+  context: ExplainContext,
+  ip: Ip,
+  targetRef: TargetRef,
+  sliceNamespace: string | undefined,
+): FlowEnd {
   const refersToPod = targetRef?.kind === 'Pod'
   if (refersToPod) {
-    const pod = context.pods.named(targetRef.namespace ?? sliceNamespace ?? '', targetRef.name ?? '')
+    const pod = context.pods.findByName(targetRef.namespace ?? sliceNamespace ?? '', targetRef.name ?? '')
     if (pod !== undefined) return { kind: 'pod', pod, ip }
   }
   const addressOwner = peerAt(context, ip)
@@ -77,15 +83,15 @@ function ownerOf(context: ExplainContext, ip: Ip, targetRef: TargetRef, sliceNam
  * Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. A Pod
  * for which the input gives no address is shown by name. If that applies to all, `assumed` replaces `ready`.
  */
-export function printServiceEndpoints(backends: readonly ServiceEndpoint[]): string {
+export function printServiceEndpoints(endpoints: readonly ServiceEndpoint[]): string {
   const isAssumed = ({ peer }: ServiceEndpoint): boolean => peer.kind === 'pod' && peer.pod.isAddressAssumed
-  const examples = backends
+  const examples = endpoints
     .slice(0, 3)
     .map(({ peer, ip, port }) =>
       peer.kind === 'pod' && peer.pod.isAddressAssumed ? `${peer.pod.name}:${port}` : joinHostPort(ip.text, port),
     )
-  if (backends.length > examples.length) examples.push('…')
-  const state = backends.every(isAssumed) ? 'assumed' : 'ready'
-  const noun = backends.length === 1 ? 'endpoint' : 'endpoints'
-  return `${backends.length} ${state} ${noun} (${examples.join(', ')})`
+  if (endpoints.length > examples.length) examples.push('…')
+  const state = endpoints.every(isAssumed) ? 'assumed' : 'ready'
+  const noun = endpoints.length === 1 ? 'endpoint' : 'endpoints'
+  return `${endpoints.length} ${state} ${noun} (${examples.join(', ')})`
 }

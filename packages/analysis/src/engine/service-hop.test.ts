@@ -2,9 +2,9 @@ import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   ingress,
   ingressClass,
   node,
@@ -114,7 +114,7 @@ describe('a load balancer', () => {
   )
   const pending = 'fails at service: Service web status.loadBalancer'
   const site = [
-    controller('traefik'),
+    controllerDeployment('traefik'),
     ingressClass('traefik', 'traefik.io/x'),
     ingress('x', ['/ Prefix web'], {}, { ingressClassName: 'traefik' }),
   ]
@@ -137,14 +137,14 @@ describe('a load balancer', () => {
     ['is internal, for a client that has its address', [internal], '10.0.0.1:80', 'reaches web'],
     [
       "that is pending leaves a controller's other ways open",
-      [...site, front('traefik')],
+      [...site, controllerService('traefik')],
       'http://shop.test',
       'unknown at service: Service edge/traefik status.loadBalancer',
       { backends: ['Deployment web:8080'] },
     ],
     [
       'hides no denial behind the controller',
-      [...site, front('traefik'), policy('deny', '')],
+      [...site, controllerService('traefik'), policy('deny', '')],
       'http://shop.test',
       'fails at ingress: NetworkPolicy deny spec.ingress',
     ],

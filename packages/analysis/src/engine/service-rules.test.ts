@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { deployment, node, pod, policy, service, slice, withLoadBalancerStatus } from '../testing/objects.ts'
+import { deployment, endpointSlice, node, pod, policy, service, withLoadBalancerStatus } from '../testing/objects.ts'
 
 const nodes = [node('one', '192.168.0.1'), node('two', '192.168.0.2')]
 const on = (nodeName, name, address) => pod(name, address, { spec: { nodeName } })
@@ -45,7 +45,7 @@ describe('internalTrafficPolicy', () => {
     ['nor if only some have one', [first, pod('web-3', '10.1.3.5')], {}, `unknown ${cause}`],
     ['nor for a client without one', [first, deployment('job')], { from: 'deploy/job' }, `unknown ${cause}`],
     ['nor for a client that is no Pod', [first], { from: '10.0.0.9' }, `unknown ${cause}`],
-    ['nor for an endpoint that is no Pod', [slice('web', ['192.0.2.5'])], {}, `unknown ${cause}`],
+    ['nor for an endpoint that is no Pod', [endpointSlice('web', ['192.0.2.5'])], {}, `unknown ${cause}`],
     ['Local works with a DaemonSet', [daemons, pod('web-3', '10.1.3.5')], {}, 'reaches web'],
     [
       'Local does not restrict a load balancer',
@@ -170,7 +170,7 @@ describe('loadBalancerSourceRanges', () => {
 describe('the address family', () => {
   const dual = service('web', { clusterIPs: ['10.96.0.5', 'fd00::5'] })
   const noFamily = 'fails at service: Service web spec.ipFamilies'
-  const six = slice('web', ['fd01::5'], { addressType: 'IPv6' })
+  const six = endpointSlice('web', ['fd01::5'], { addressType: 'IPv6' })
 
   itAnswers([deployment('job'), client], { from: 'deploy/job' }, [
     ['IPv6 has endpoints', [deployment('web'), service('web', { clusterIP: 'fd00::5' })], 'svc/web', 'reaches web'],

@@ -18,10 +18,10 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { localAddresses, proxyOptionsOf } from '../input/proxy-input.ts'
-import { hostPrefix } from '../layers/packet-on-node.ts'
+import { parseNodeAddress } from '../layers/packet-on-node.ts'
 import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { fails, type Hop, passes, unknown } from './hop.ts'
+import { failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
 import { printServiceEndpoints, type ServiceEndpoint } from './service-endpoints.ts'
 
@@ -30,47 +30,49 @@ const maxNodes = 20
 
 /**
  * Simulates the packet on the node where it enters or, if a load balancer may choose among several, on up to `maxNodes`
- * of them. `hop` is the step that `explain` reports. `reached` lists the endpoints that get the packet. If there are
- * none, `hop` says why, and `reached` falls back to all `backends`.
+ * of them. `hop` is the step that `explain` reports. `reachedEndpoints` lists the endpoints that get the packet. If there are
+ * none, `hop` says why, and `reachedEndpoints` falls back to all `endpoints`.
  */
 export function simulateServiceRules(
   context: ExplainContext,
   call: ServiceCall,
   port: ServicePort,
   slices: readonly EndpointSlice[],
-  backends: readonly ServiceEndpoint[],
-): { readonly hop: Hop; readonly reached: readonly ServiceEndpoint[]; readonly isSnat: boolean } {
+  endpoints: readonly ServiceEndpoint[],
+): { readonly hop: Hop; readonly reachedEndpoints: readonly ServiceEndpoint[]; readonly isSnat: boolean } {
   const { service, from, via } = call
   const { spec = {} } = service
   const policyField = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
   const entryNode = entryNodeOf(context, call)
   // An external load balancer chooses the node, so assume one that has an endpoint.
   const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
-  const node = isNodeChosenByBalancer ? backends[0]?.nodeName : entryNode
+  const node = isNodeChosenByBalancer ? endpoints[0]?.nodeName : entryNode
   // A Local traffic policy is simulated if the caller names the node, or if both the packet's node and the nodes of all
   // endpoints are known.
   const isNodeKnown =
-    call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
+    call.node !== undefined || (node !== undefined && endpoints.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
   const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && spec[policyField] === 'Local'
-  const endpointNodes = [...new Set(backends.map(({ nodeName }) => nodeName))]
+  const endpointNodes = [...new Set(endpoints.map(({ nodeName }) => nodeName))]
   const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
   const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, slices, name))]
   const steps = explainPacket(trace).steps ?? []
-  const accepted = traces
+  const dnatPackets = traces
     .flatMap(({ outcomes }) => outcomes)
     .filter(({ verdict, packet }) => verdict === 'accept' && packet.isDnat)
     .map(({ packet }) => packet)
-  const reached = backends.filter(({ ip }) => accepted.some(({ destination }) => destination.text === ip.text))
+  const reachedEndpoints = endpoints.filter(({ ip }) =>
+    dnatPackets.some(({ destination }) => destination.text === ip.text),
+  )
   const keepsClientIp = via === 'clusterIP' || (spec.externalTrafficPolicy === 'Local' && from.kind !== 'pod')
-  const isSnat = !keepsClientIp && accepted.some((packet) => packet.isSnat)
-  const simulation = { call, backends, reached, steps }
+  const isSnat = !keepsClientIp && dnatPackets.some((packet) => packet.isSnat)
+  const simulation = { call, endpoints, reachedEndpoints, steps }
   const hop =
     sourceRangeHop(simulation) ??
     (spec[policyField] === 'Local' ? localPolicyHop(simulation, policyField, { node, isNodeKnown }) : undefined) ??
     forwardingHop(simulation, port, trace)
-  return { hop, reached: reached.length > 0 ? reached : backends, isSnat }
+  return { hop, reachedEndpoints: reachedEndpoints.length > 0 ? reachedEndpoints : endpoints, isSnat }
 }
 
 /** Returns the name of the node that the packet reaches first, if it is known. */
@@ -86,8 +88,8 @@ function entryNodeOf({ snapshot }: ExplainContext, { node, via, ip, from }: Serv
 /** A simulated connection: the Service's endpoints, those that the packet reached, and the rules that it passed. */
 interface Simulation {
   readonly call: ServiceCall
-  readonly backends: readonly ServiceEndpoint[]
-  readonly reached: readonly ServiceEndpoint[]
+  readonly endpoints: readonly ServiceEndpoint[]
+  readonly reachedEndpoints: readonly ServiceEndpoint[]
   readonly steps: readonly Explanation[]
 }
 
@@ -95,16 +97,16 @@ interface Simulation {
  * Reports the endpoints that the packet reaches. Source ranges and Local policies have been ruled out, so a packet that
  * reaches none is taken to have the wrong address family.
  */
-function forwardingHop({ call, reached, steps }: Simulation, { port }: ServicePort, trace: Trace): Hop {
+function forwardingHop({ call, reachedEndpoints, steps }: Simulation, { port }: ServicePort, trace: Trace): Hop {
   const object = refOf(call.service, 'Service')
-  if (reached.length > 0)
-    return passes(
+  if (reachedEndpoints.length > 0)
+    return passingHop(
       'service',
-      `${printRef(object)} port ${port} forwards to ${printServiceEndpoints(reached)}`,
+      `${printRef(object)} port ${port} forwards to ${printServiceEndpoints(reachedEndpoints)}`,
       [object],
       steps,
     )
-  return fails('service', {
+  return failingHop('service', {
     what: `the packet ${explainPacket(trace).what}`,
     message: 'no endpoint has the address family of the connection',
     object,
@@ -115,7 +117,7 @@ function forwardingHop({ call, reached, steps }: Simulation, { port }: ServicePo
 }
 
 /** Returns a hop if `loadBalancerSourceRanges` drops the packet or might. */
-function sourceRangeHop({ call, reached, steps }: Simulation): Hop | undefined {
+function sourceRangeHop({ call, reachedEndpoints, steps }: Simulation): Hop | undefined {
   const { service, from, via } = call
   const { spec = {} } = service
   // The ranges do not apply to external IPs.
@@ -125,14 +127,14 @@ function sourceRangeHop({ call, reached, steps }: Simulation): Hop | undefined {
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
   const problem = { object: refOf(service, 'Service'), field: 'spec.loadBalancerSourceRanges', ranges, steps }
   if (source === undefined)
-    return unknown('service', {
+    return unknownHop('service', {
       ...problem,
       what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
       fix: 'pass it with --from ADDRESS',
     })
   const isInRanges = ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
-  if (reached.length > 0 || isInRanges) return undefined
-  return fails('service', {
+  if (reachedEndpoints.length > 0 || isInRanges) return undefined
+  return failingHop('service', {
     ...problem,
     what: `${source.text} is in none of the source ranges ${ranges.join(', ')}`,
     fix: "add the client's range",
@@ -141,22 +143,22 @@ function sourceRangeHop({ call, reached, steps }: Simulation): Hop | undefined {
 
 /** For a traffic policy that is Local, returns a hop if the packet's node has no endpoint or may have none. */
 function localPolicyHop(
-  { call: { service, via }, backends, reached, steps }: Simulation,
+  { call: { service, via }, endpoints, reachedEndpoints, steps }: Simulation,
   policyField: string,
   { node, isNodeKnown }: { readonly node: string | undefined; readonly isNodeKnown: boolean },
 ): Hop | undefined {
   const fix = 'set it to Cluster, or run a Pod on every node'
-  const edits = [{ text: fix, object: withField(service, `spec.${policyField}`, 'Cluster') }]
-  const problem = { object: refOf(service, 'Service'), field: `spec.${policyField}`, steps, fix, edits }
-  if (reached.length === 0 && isNodeKnown)
-    return fails('service', {
+  const candidateFixes = [{ instruction: fix, changedObject: withField(service, `spec.${policyField}`, 'Cluster') }]
+  const problem = { object: refOf(service, 'Service'), field: `spec.${policyField}`, steps, fix, candidateFixes }
+  if (reachedEndpoints.length === 0 && isNodeKnown)
+    return failingHop('service', {
       ...problem,
       what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
     })
   // A DaemonSet is assumed to have an endpoint on every node, and a load balancer chooses a node that has one.
-  const isDaemonSet = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
+  const isDaemonSet = endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
   if (isNodeKnown || isDaemonSet || via === 'loadBalancer') return undefined
-  return unknown('service', {
+  return unknownHop('service', {
     ...problem,
     what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
   })
@@ -166,14 +168,14 @@ function localPolicyHop(
  * Returns a node address to use as the source after SNAT: the node port's address, or else preferably a node other than
  * the endpoint's. If the input has no InternalIP for that node, 10.0.0.1 is a placeholder.
  */
-export function nodeIpOf(
+export function pickSnatNodeIp(
   { snapshot }: ExplainContext,
   { via, ip }: ServiceCall,
-  reached: readonly ServiceEndpoint[],
+  reachedEndpoints: readonly ServiceEndpoint[],
 ): Ip | undefined {
   if (via === 'nodePort' && ip !== undefined) return ip
   const nodes = [...snapshot.nodes]
-  const node = nodes.find((one) => keyOf(one) !== reached[0]?.nodeName) ?? nodes[0]
+  const node = nodes.find((one) => keyOf(one) !== reachedEndpoints[0]?.nodeName) ?? nodes[0]
   return parseIp(node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '10.0.0.1')
 }
 
@@ -219,6 +221,6 @@ function traceService(
     destinationPort: isNodePort ? (port.nodePort ?? 0) : port.port,
   } as const
   return simulatePacket(buildRuleset(serviceSnapshot, options).ruleset, packet, {
-    localAddresses: [...localAddresses(undefined), ...(isNodePort ? [hostPrefix(destination.text)] : [])],
+    localAddresses: [...localAddresses(undefined), ...(isNodePort ? [parseNodeAddress(destination.text)] : [])],
   })
 }

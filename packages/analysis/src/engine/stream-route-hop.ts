@@ -1,24 +1,24 @@
 // Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`. Called from
-// gateway-hop.ts. The result is a `Plan`: hops (the reported steps, built by `passes`, `fails` or `unknown`) and the
-// steps still to run. `andThen` continues unless a hop has failed, and `oneOf` follows alternatives.
+// gateway-hop.ts. The result is a `StepPlan`: hops (the reported steps, built by `passingHop`, `failingHop` or `unknownHop`) and the
+// steps still to run. `continueUnlessFailed` continues unless a hop has failed, and `forkAlternatives` follows alternatives.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { completenessAdvice } from '../input/completeness.ts'
-import { writtenRoute } from '../input/gateway-input.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import { routeManifest } from '../input/gateway-input.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import {
-  listenerHops,
-  noListener,
-  notAttached,
+  checkListener,
+  checkRouteAttachment,
+  checkRouteStatus,
+  checkVendorPolicies,
+  noListenerHop,
   type ParentGateway,
-  routeStatusHops,
-  vendorPolicies,
 } from './gateway-checks.ts'
-import { andThen, fails, type Hop, passes, unknown } from './hop.ts'
-import { oneOf, type Plan } from './plan.ts'
-import { printBackendRefs, toRouteBackends } from './route-backends.ts'
+import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
+import { forkAlternatives, type StepPlan } from './plan.ts'
+import { planRouteBackends, printBackendRefs } from './route-backends.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
@@ -29,14 +29,14 @@ export function throughStreamRoutes(
   context: ExplainContext,
   parent: ParentGateway,
   listener: ResolvedListener | undefined,
-  from: Peer,
+  from: FlowEnd,
   request: WebRequest,
-): Plan {
+): StepPlan {
   const object = parent.gateway.ref
   const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
   // `lacksUrl` means that the user gave `HOST:PORT` or a Service, not a URL. An http URL cannot use a TLS listener.
-  if (isTls && !request.lacksUrl && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
+  if (isTls && !request.lacksUrl && request.scheme === 'http') return [noListenerHop(context, parent, request, 'HTTP')]
   const routeHostnames = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
   // A connection to an IP address does not show which TLS server name the client sends. The route is then unknown,
   // unless one matches and no route is limited to particular hostnames.
@@ -44,24 +44,24 @@ export function throughStreamRoutes(
   const dependsOnServerName = isTls && (routes.length === 0 || routeHostnames.length > 0)
   if (isServerNameUnknown && dependsOnServerName)
     return [
-      unknown('route', {
+      unknownHop('route', {
         what: `${printRef(object)} chooses the route by the TLS server name, which is not known`,
         object,
         field: 'spec.listeners',
         fix: `pass it with -H 'Host: ${routeHostnames[0] ?? 'NAME'}'`,
       }),
     ]
-  if (listener === undefined) return [noListener(context, parent, request, 'TLS')]
-  return andThen(listenerHops(context, parent, listener), (): Plan => {
+  if (listener === undefined) return [noListenerHop(context, parent, request, 'TLS')]
+  return continueUnlessFailed(checkListener(context, parent, listener), (): StepPlan => {
     const [oldest] = routes
-    if (oldest === undefined) return [noRoute(context, parent, listener, request)]
+    if (oldest === undefined) return [noRouteHop(context, parent, listener, request)]
     // The oldest route wins. If a route has no `creationTimestamp`, as in manifest files, the order is unknown and
     // every candidate is followed.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
     const routeNames = routes.map(({ ref }) => printRef(ref)).join(' and ')
     if (routes.length > 1) context.notes.add(`${routeNames} claim the same connections; the oldest gets them`)
     return [
-      oneOf(
+      forkAlternatives(
         (isOrdered ? [oldest] : routes).map((route) => throughRoute(context, parent, listener, from, route)),
         `it is not known which of ${routeNames} is the oldest`,
         'remove one of the routes, or ask a cluster',
@@ -85,28 +85,30 @@ function throughRoute(
   context: ExplainContext,
   parent: ParentGateway,
   listener: ResolvedListener,
-  from: Peer,
+  from: FlowEnd,
   route: ResolvedRoute,
-): Plan {
+): StepPlan {
   const object = parent.gateway.ref
   const backends = printBackendRefs(route.object.spec?.rules?.flatMap(({ backendRefs = [] }) => backendRefs))
-  // `isAssumed` means that the Gateway is not in the input, so its real listeners are not known.
-  const parentName = parent.isAssumed ? printRef(object) : `listener ${listener.object.name} of ${printRef(object)}`
-  return andThen(
+  // `isMissingFromInput` means that the Gateway is not in the input, so its real listeners are not known.
+  const parentName = parent.isMissingFromInput
+    ? printRef(object)
+    : `listener ${listener.object.name} of ${printRef(object)}`
+  return continueUnlessFailed(
     [
-      passes('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
-      ...routeStatusHops(writtenRoute(context.snapshot, route.ref), object),
-      ...vendorPolicies(context, [route.ref, object]),
+      passingHop('route', `${printRef(route.ref)} on ${parentName} leads to ${backends}`, [object, route.ref]),
+      ...checkRouteStatus(routeManifest(context.snapshot, route.ref), object),
+      ...checkVendorPolicies(context, [route.ref, object]),
     ],
-    () => toRouteBackends(context, parent, from, route, route.rules),
+    () => planRouteBackends(context, parent, from, route, route.rules),
   )
 }
 
 /**
  * Explains why the listener has no route for the connection. If a route was meant for it but did not attach, reports
- * that route. Otherwise the result is a failure only if the input has all routes of the kind (`hasAll`).
+ * that route. Otherwise the result is a failure only if the input has all routes of the kind (`inputHasAll`).
  */
-function noRoute(
+function noRouteHop(
   context: ExplainContext,
   parent: ParentGateway,
   { object: listener }: ResolvedListener,
@@ -116,16 +118,16 @@ function noRoute(
   const kind = `${listener.protocol}Route`
   // A route was probably meant for this listener if its hostnames cover the host, and one of its parentRefs either
   // names the listener (by section name or port), or names no existing listener while the route is of the right kind.
-  const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean => {
+  const isMeantForListener = ({ ref, hostnames, object: route }: ResolvedRoute): boolean => {
     const refersToListener = (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
-      const named = listeners.find((one) => one.object.name === sectionName || one.object.port === port)
-      return named === undefined ? ref.kind === kind : named.object.name === listener.name
+      const namedListener = listeners.find((one) => one.object.name === sectionName || one.object.port === port)
+      return namedListener === undefined ? ref.kind === kind : namedListener.object.name === listener.name
     })
     return refersToListener && hostnames.some((name) => coveringHostnames(host).includes(name))
   }
   const unattached = parent.routes
-    .filter(isMeant)
-    .map((route) => notAttached(context, parent, route))
+    .filter(isMeantForListener)
+    .map((route) => checkRouteAttachment(context, parent, route))
     .find(Boolean)
   if (unattached !== undefined) return unattached
   const problem = {
@@ -134,7 +136,7 @@ function noRoute(
     field: 'spec.listeners',
     fix: `attach a ${kind} to that listener`,
   }
-  return context.hasAll(kind)
-    ? fails('route', problem)
-    : unknown('route', { ...problem, fix: completenessAdvice(context.input, kind) })
+  return context.inputHasAll(kind)
+    ? failingHop('route', problem)
+    : unknownHop('route', { ...problem, fix: completenessAdvice(context.input, kind) })
 }

@@ -3,9 +3,9 @@ import { explain } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   gateway,
   ingress,
   ingressClass,
@@ -13,8 +13,8 @@ import {
   pod,
   policy,
   route,
+  routeRuleTo,
   service,
-  to,
 } from '../testing/objects.ts'
 import { runningCluster } from '../testing/outcome.ts'
 
@@ -29,7 +29,7 @@ describe('of two controllers that claim a host', () => {
     ['both may get it, and agree', [site('a'), site('b')], {}, 'reaches web'],
     [
       'both may get it, and differ',
-      [site('a', 'gone'), gateway('edge'), route('x', [to('web')])],
+      [site('a', 'gone'), gateway('edge'), route('x', [routeRuleTo('web')])],
       {},
       'unknown at service: Ingress a spec.rules[0].http.paths[0].backend.service',
       { says: /class a and .*Gateway default\/edge/, fix: /Host/ },
@@ -40,13 +40,17 @@ describe('of two controllers that claim a host', () => {
 describe('on the address of ingress-ts', () => {
   const objects = [
     ...app('old'),
-    controller('ingress-nginx'),
-    front('ingress-nginx', { externalIPs: ['203.0.113.1'] }),
+    controllerDeployment('ingress-nginx'),
+    controllerService('ingress-nginx', { externalIPs: ['203.0.113.1'] }),
     gateway('edge', { gatewayClassName: 'kubewire' }),
   ]
-  const both = (host, hostnames) => [site('nginx', 'old', host), route('x', [to('web')], { hostnames })]
+  const both = (host, hostnames) => [site('nginx', 'old', host), route('x', [routeRuleTo('web')], { hostnames })]
   const byAddress = { to: 'http://203.0.113.1/', headers: ['Host: shop.test'] }
-  const foreign = [gateway('far'), route('y', [to('client')], { parentRefs: [{ name: 'far' }] }), service('client')]
+  const foreign = [
+    gateway('far'),
+    route('y', [routeRuleTo('client')], { parentRefs: [{ name: 'far' }] }),
+    service('client'),
+  ]
 
   itAnswers([...base, ...objects], question, [
     ['a wildcard Ingress keeps its hosts from a route', both('*.test', ['shop.test']), {}, 'reaches old'],
@@ -91,25 +95,25 @@ describe('the way to a controller', () => {
   itAnswers([...base, site('traefik')], question, [
     [
       'leads through its load balancer and its policies',
-      [controller('traefik'), front('traefik'), isolated],
+      [controllerDeployment('traefik'), controllerService('traefik'), isolated],
       {},
       'fails at ingress: NetworkPolicy edge/deny spec.ingress',
     ],
     [
       'meets the source ranges of that load balancer',
-      [controller('traefik'), front('traefik', { loadBalancerSourceRanges: ['192.0.2.0/24'] })],
+      [controllerDeployment('traefik'), controllerService('traefik', { loadBalancerSourceRanges: ['192.0.2.0/24'] })],
       {},
       'unknown at service: Service edge/traefik spec.loadBalancerSourceRanges',
     ],
     [
       'does not use a Service of another type',
-      [controller('traefik'), front('traefik', { type: 'ClusterIP' }), isolated],
+      [controllerDeployment('traefik'), controllerService('traefik', { type: 'ClusterIP' }), isolated],
       {},
       'reaches web',
     ],
     [
       'ends if it has no Pod',
-      [controller('traefik', {}, { replicas: 0 }), front('traefik', { type: 'ClusterIP' })],
+      [controllerDeployment('traefik', {}, { replicas: 0 }), controllerService('traefik', { type: 'ClusterIP' })],
       {},
       'fails at backend: Deployment edge/traefik spec.replicas',
     ],
@@ -130,13 +134,13 @@ describe('the way to a controller', () => {
     ],
     [
       'is open to a Pod that may call both the internet and the cluster',
-      [controller('traefik'), out(internet, inside)],
+      [controllerDeployment('traefik'), out(internet, inside)],
       { from },
       'reaches web',
     ],
     [
       'is not known for one that may call only the internet',
-      [controller('traefik'), out(internet)],
+      [controllerDeployment('traefik'), out(internet)],
       { from },
       'unknown at egress: NetworkPolicy out spec.egress[1].to',
       { says: /^it is not known.*Deployment edge\/traefik/ },
@@ -156,7 +160,12 @@ describe('the way to a controller', () => {
     service(name, { type: 'LoadBalancer', selector: labels, ports, ...spec }, { labels })
   const ranges = { loadBalancerSourceRanges: ['192.0.2.0/24'] }
   itAnswers(
-    [...base, gateway('edge'), route('x', [to('web')]), deployment('proxy', { labels, container: { ports: [] } })],
+    [
+      ...base,
+      gateway('edge'),
+      route('x', [routeRuleTo('web')]),
+      deployment('proxy', { labels, container: { ports: [] } }),
+    ],
     question,
     [
       [
@@ -187,7 +196,8 @@ describe('a redirect', () => {
       },
     ],
   })
-  const chain = (length) => route('x', [...Array.from({ length }, (_, at) => moved(`/${at}`, `/${at + 1}`)), to('web')])
+  const chain = (length) =>
+    route('x', [...Array.from({ length }, (_, at) => moved(`/${at}`, `/${at + 1}`)), routeRuleTo('web')])
   const tls = { certificateRefs: [{ name: 'tls' }] }
   const listeners = [
     [80, 'HTTP'],
@@ -208,25 +218,25 @@ describe('a redirect', () => {
     ],
     [
       'to another scheme is followed',
-      [on(80, [moved('/0', '/0', { scheme: 'https' })]), on(443, [to('web', exact('/0'))])],
+      [on(80, [moved('/0', '/0', { scheme: 'https' })]), on(443, [routeRuleTo('web', exact('/0'))])],
       {},
       'reaches web',
     ],
     [
       'back to HTTP is followed',
-      [on(443, [moved('/0', '/0', { scheme: 'http' })]), on(80, [to('web')])],
+      [on(443, [moved('/0', '/0', { scheme: 'http' })]), on(80, [routeRuleTo('web')])],
       'https://shop.test/0',
       'reaches web',
     ],
     [
       'to another port is followed',
-      [on(80, [moved('/0', '/0', { port: 8080 })]), on(8080, [to('web')])],
+      [on(80, [moved('/0', '/0', { port: 8080 })]), on(8080, [routeRuleTo('web')])],
       {},
       'reaches web',
     ],
     [
       'is followed as a request, also for a client that names only a port',
-      [on(80, [moved('/', '/', { port: 443 })]), on(443, [to('web')])],
+      [on(80, [moved('/', '/', { port: 443 })]), on(443, [routeRuleTo('web')])],
       'shop.test:80',
       'fails at route: Gateway edge spec.listeners',
     ],
@@ -264,7 +274,7 @@ describe('a host that no Ingress or route serves', () => {
   itAnswers(base, question, [
     ['fails', [bare, site('other', 'web', 'other.test')], {}, fails, { says: /serves shop\.test$/ }],
     ['may be served by other files', [], { isComplete: false }, unknown, { fix: /define the Ingress/ }],
-    ['may be served by an Ingress that RBAC hides', [], { hidden: ['Ingress'] }, unknown],
+    ['may be served by an Ingress that RBAC hides', [], { hiddenKinds: ['Ingress'] }, unknown],
     [
       'is close to that of an Ingress',
       [site('other', 'web', 'shap.test')],
@@ -274,13 +284,13 @@ describe('a host that no Ingress or route serves', () => {
     ],
     [
       'is close to that of a route',
-      [gateway('edge'), route('x', [to('web')], { hostnames: ['shap.test'] })],
+      [gateway('edge'), route('x', [routeRuleTo('web')], { hostnames: ['shap.test'] })],
       {},
       `${fails}: HTTPRoute x spec.hostnames`,
     ],
     [
       'is named by a route without a Gateway',
-      [route('x', [to('web')], { parentRefs: [] })],
+      [route('x', [routeRuleTo('web')], { parentRefs: [] })],
       {},
       `${fails}: HTTPRoute x spec.parentRefs`,
     ],

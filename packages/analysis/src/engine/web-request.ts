@@ -5,8 +5,8 @@ import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Credential } from './client.ts'
-import { servicesOf } from './controller-pods.ts'
-import { type ExplainContext, portOf } from './explain-context.ts'
+import { findControllerServices } from './controller-pods.ts'
+import { type ExplainContext, findPortByNumber } from './explain-context.ts'
 
 /** A connection, with the HTTP request that it carries or may carry. `host` does not include a port. */
 export interface WebRequest extends SimulatedRequest {
@@ -22,7 +22,7 @@ export interface WebRequest extends SimulatedRequest {
   readonly serverName?: string | undefined
   readonly port: number
   /** The port that the client connects to, if the controller's Service maps it to a different `port`. */
-  readonly publicPort?: number
+  readonly clientFacingPort?: number
   readonly path: string
   /** The client address that the controller sees, or undefined if it is not known. */
   readonly clientIp: Ip | undefined
@@ -63,12 +63,12 @@ export interface BackendReference {
 /**
  * Returns a Service that selects the controller's `pods` and exposes `port`, preferring one of type LoadBalancer.
  */
-export function frontService(
+export function findFrontingService(
   context: ExplainContext,
   pods: readonly KnownPod[],
   port: number,
   protocol = 'TCP',
 ): Service | undefined {
-  const selecting = servicesOf(context, pods).filter((service) => portOf(service, port, protocol))
+  const selecting = findControllerServices(context, pods).filter((service) => findPortByNumber(service, port, protocol))
   return selecting.find(({ spec }) => spec?.type === 'LoadBalancer') ?? selecting[0]
 }

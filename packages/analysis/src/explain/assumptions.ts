@@ -4,9 +4,9 @@
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
-import { type Question, readClients, readTarget } from '../engine/read-question.ts'
+import { parseConnectionTarget, type Question, resolveClients } from '../engine/read-question.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { shellArg } from '../report/escape.ts'
+import { quoteShellArg } from '../report/escape.ts'
 
 /**
  * Returns the assumptions, led by the one most likely to be false: that the backend's process listens. In reports
@@ -16,24 +16,24 @@ import { shellArg } from '../report/escape.ts'
  * connection, and `backends` the Pods or workloads that may receive it. Only the first client and backend are used in
  * the commands.
  */
-export function assumptionsOf(
+export function listAssumptions(
   context: ExplainContext,
   question: Question,
   { hops, backends = [] }: Diagnosis,
 ): readonly Assumption[] {
-  // `request` is set if the destination is a URL, and `isService` if it is `svc/NAME`.
-  const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
-  const clients = readClients(context, question)
-  // If `readClients` cannot find the client's Pods, it returns an error report, recognized by its `stage` property.
+  // `request` is set if the destination is a URL, and `isServiceReference` if it is `svc/NAME`.
+  const { request, host, ip, port, isServiceReference, protocol = 'TCP' } = parseConnectionTarget(question)
+  const clients = resolveClients(context, question)
+  // If `resolveClients` cannot find the client's Pods, it returns an error report, recognized by its `stage` property.
   const client = 'stage' in clients ? undefined : clients[0]
   const commandOnClient = (...args: readonly string[]): string =>
-    client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
+    client?.kind === 'pod' ? printKubectlExec(client.pod.ref, ...args) : printShellCommand(...args)
   const { workload, port: podPort } = backends[0] ?? {}
   // The stage `route` is the step at which an ingress controller or Gateway routes the request.
   const goesThroughController = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
   const resolve = question.resolve ? ['--resolve', question.resolve] : []
-  const connect = request
+  const connectCommand = request
     ? ['curl', '-sv', '-o', '/dev/null', ...headers, ...resolve, question.to]
     : ['nc', protocol === 'UDP' ? '-vzu' : '-vz', host, port]
   const isTls = request?.scheme === 'https'
@@ -41,7 +41,7 @@ export function assumptionsOf(
   if (workload)
     assumptions.push({
       what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
-      check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
+      check: printKubectlExec(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
     })
   const ready = readinessAssumption(context, clients, backends[0])
   if (ready) assumptions.push(ready)
@@ -51,15 +51,18 @@ export function assumptionsOf(
     const certificate = isTls ? ', and the client accepts the certificate' : ''
     assumptions.push({
       what: `it answers ${request.path ?? '/'} ${backendProtocol}${certificate}`,
-      check: commandOnClient(...connect),
+      check: commandOnClient(...connectCommand),
     })
   }
   // `svc/NAME` is not a host name, so the commands below could not use it.
-  if (isService) return assumptions
+  if (isServiceReference) return assumptions
   if (goesThroughController && ip === undefined)
     assumptions.push({ what: `${host} resolves to the controller`, check: commandOnClient('nslookup', host) })
   if (!request)
-    assumptions.push({ what: 'no firewall or network fault drops the packets', check: commandOnClient(...connect) })
+    assumptions.push({
+      what: 'no firewall or network fault drops the packets',
+      check: commandOnClient(...connectCommand),
+    })
   return assumptions
 }
 
@@ -72,7 +75,7 @@ export function assumptionsOf(
  */
 function readinessAssumption(
   { input, snapshot, pods }: ExplainContext,
-  clients: ReturnType<typeof readClients>,
+  clients: ReturnType<typeof resolveClients>,
   { service: ref, workload }: Partial<Arrival> = {},
 ): Assumption | undefined {
   const service = ref && snapshot.services.get(ref.name, ref.namespace)
@@ -81,11 +84,11 @@ function readinessAssumption(
   const isBackend = (pod: KnownPod): boolean => printRef(pod.ref) === printRef(workload)
   const containers = pods.select(workload.namespace, {}).find(isBackend)?.spec.containers ?? []
   if (!containers.some((container) => 'readinessProbe' in container)) return undefined
-  const isPeer = !('stage' in clients) && clients.some((one) => one.kind === 'pod' && isBackend(one.pod))
+  const isClientABackendPod = !('stage' in clients) && clients.some((one) => one.kind === 'pod' && isBackend(one.pod))
   const peerWarning = '; if its Pods must find each other first, the Service needs publishNotReadyAddresses: true'
   return {
-    what: `${printRef(workload)} passes its readiness probe${isPeer ? peerWarning : ''}`,
-    check: command(
+    what: `${printRef(workload)} passes its readiness probe${isClientABackendPod ? peerWarning : ''}`,
+    check: printShellCommand(
       'kubectl',
       'get',
       '-n',
@@ -95,10 +98,10 @@ function readinessAssumption(
   }
 }
 
-function inPod({ kind, namespace = 'default', name }: ObjectRef, ...args: readonly string[]): string {
-  return command('kubectl', 'exec', '-n', namespace, `${kind.toLowerCase()}/${name}`, '--', ...args)
+function printKubectlExec({ kind, namespace = 'default', name }: ObjectRef, ...args: readonly string[]): string {
+  return printShellCommand('kubectl', 'exec', '-n', namespace, `${kind.toLowerCase()}/${name}`, '--', ...args)
 }
 
-function command(...args: readonly string[]): string {
-  return args.map(shellArg).join(' ')
+function printShellCommand(...args: readonly string[]): string {
+  return args.map(quoteShellArg).join(' ')
 }

@@ -3,23 +3,23 @@
 // The command line uses them to write a repository's first tests.
 //
 // `explain` simulates one request and returns a `Diagnosis`: a verdict, and the steps of the connection (`hops`). A hop
-// that filters by client address lists its source `ranges`. A client is `admitted` if its request is routed to a
+// that filters by client address lists its source `ranges`. A client is `admittedClient` if its request is routed to a
 // Service.
 
 import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
-import { outsideAddress, privateAddresses } from '../engine/client.ts'
+import { boundaryAddresses, sampleAddressesForCidrs, uniqueByJsonKey } from '../diff/samples/clients.ts'
+import { sampleInternetAddress, samplePrivateAddresses } from '../engine/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
-import { publicationsOf } from '../engine/publications.ts'
-import { type Question, readTarget } from '../engine/read-question.ts'
+import { listPublications } from '../engine/publications.ts'
+import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
 
 /** The assertions for a scenario file, and the URLs that they do not cover. */
-export interface CurrentRules {
+export interface CurrentAssertions {
   /** Each asserts that a request from one client reaches a backend, or fails. */
   readonly connections: object[]
   /** Each asserts that a request needs authentication. */
@@ -28,7 +28,7 @@ export interface CurrentRules {
    * One message for each URL that reaches no backend, or whose need for authentication could not be determined. URLs
    * with a `requireLogin` assertion are not listed.
    */
-  readonly gaps: string[]
+  readonly uncoveredUrlNotes: string[]
 }
 
 /** The result of one request from one client. */
@@ -50,14 +50,14 @@ type RangeLists = readonly (readonly string[])[]
 const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict === 'fails'
 
 /** Evaluates every published URL, and returns assertions that are true for this input. */
-export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
-  const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
+export async function generateCurrentAssertions(input: Input, options: ExplainOptions): Promise<CurrentAssertions> {
+  const assertions: CurrentAssertions = { connections: [], requireLogin: [], uncoveredUrlNotes: [] }
   // A publication is an Ingress or route rule (of `owner`) with a sample request for it (`question`). An Ingress rule
-  // is listed for both HTTP and HTTPS. `isOtherScheme` marks the second entry, which is skipped.
-  const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
+  // is listed for both HTTP and HTTPS. `isSecondaryScheme` marks the second entry, which is skipped.
+  const publications = listPublications(input).filter(({ isSecondaryScheme }) => !isSecondaryScheme)
   const boundaryTestedKeys = new Set<string>()
-  for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
-    const { request } = readTarget(question)
+  for (const { sampleRequest, owner } of uniqueByJsonKey(publications, (one) => one.sampleRequest)) {
+    const { request } = parseConnectionTarget(sampleRequest)
     // A destination that is not a URL has no HTTP request.
     if (request === undefined) continue
     const explainFrom: ExplainFrom = (clients, credentials = 'all') =>
@@ -65,26 +65,30 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         clients.map(async (from) => ({
           from,
           credentials,
-          diagnosis: await explainVerdict(input, { ...question, from, credentials: [credentials] }, options),
+          diagnosis: await explainVerdict(input, { ...sampleRequest, from, credentials: [credentials] }, options),
         })),
       )
-    const { answers, rangeLists } = await answersByClient(explainFrom)
-    const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
-    const expectations = clientExpectations(answers, admitted)
+    const { clientResults, rangeLists } = await explainFromSampleClients(explainFrom)
+    const admittedClient = clientResults.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
+    const expectations = clientExpectations(clientResults, admittedClient)
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
     // first of these URLs.
     const key = JSON.stringify([printRef(owner), rangeLists])
-    if (admitted && !boundaryTestedKeys.has(key)) {
+    if (admittedClient && !boundaryTestedKeys.has(key)) {
       boundaryTestedKeys.add(key)
-      expectations.push(...(await answersAtBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
+      expectations.push(...(await explainAtRangeBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
     }
     for (const { from, credentials, expect } of expectations)
-      rules.connections.push({ ...requestFields(question, request, from), credentials: [credentials], expect })
-    const auth = checkAuthentication(input, options, question, answers, admitted)
-    if (auth?.kind === 'required') rules.requireLogin.push(requestFields(question, request, auth.from))
-    else if (auth?.kind === 'gap') rules.gaps.push(auth.summary)
+      assertions.connections.push({
+        ...requestFields(sampleRequest, request, from),
+        credentials: [credentials],
+        expect,
+      })
+    const auth = checkAuthentication(input, options, sampleRequest, clientResults, admittedClient)
+    if (auth?.kind === 'required') assertions.requireLogin.push(requestFields(sampleRequest, request, auth.from))
+    else if (auth?.kind === 'gap') assertions.uncoveredUrlNotes.push(auth.summary)
   }
-  return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
+  return { ...assertions, connections: [...uniqueByJsonKey(assertions.connections, (one) => one)] }
 }
 
 /** Returns the fields with which an assertion of the scenario file describes a request from one client. */
@@ -98,23 +102,25 @@ function requestFields({ to, method, headers = [] }: Question, request: Simulate
 }
 
 /**
- * Returns a client that needs authentication for the URL, preferably the `admitted` one, which gets past the source
+ * Returns a client that needs authentication for the URL, preferably the `admittedClient` one, which gets past the source
  * ranges. Failing that, returns a gap if no client is admitted or the need for authentication is unknown.
  */
 function checkAuthentication(
   input: Input,
   options: ExplainOptions,
   question: Question,
-  answers: readonly ClientResult[],
-  admitted: ClientResult | undefined,
+  clientResults: readonly ClientResult[],
+  admittedClient: ClientResult | undefined,
 ): { kind: 'required'; from: string } | { kind: 'gap'; summary: string } | undefined {
-  const clients = admitted ? [admitted, ...answers] : answers
+  const clients = admittedClient ? [admittedClient, ...clientResults] : clientResults
   const results = clients.map(({ from }) => ({ from, ...explainAuth(input, { ...question, from }, options) }))
-  const required = results.find(({ login }) => login === 'required')
+  const required = results.find(({ authentication }) => authentication === 'required')
   if (required) return { kind: 'required', from: required.from }
   const [first] = results
   if (first === undefined) return undefined
-  return !admitted || first.login === 'unknown' ? { kind: 'gap', summary: first.diagnosis.summary } : undefined
+  return !admittedClient || first.authentication === 'unknown'
+    ? { kind: 'gap', summary: first.diagnosis.summary }
+    : undefined
 }
 
 /** A client's result, and what the scenario file asserts about it. */
@@ -122,48 +128,58 @@ interface Expectation extends ClientResult {
   readonly expect: { readonly backend: string } | { readonly verdict: 'fails' }
 }
 
-/** Expects the backends that the `admitted` client reaches, and a failure for the clients that are denied. */
-function clientExpectations(answers: readonly ClientResult[], admitted: ClientResult | undefined): Expectation[] {
-  const successes = admitted
-    ? [...new Set(routedServices(admitted.diagnosis))].map((backend) => ({ ...admitted, expect: { backend } }))
+/** Expects the backends that the `admittedClient` client reaches, and a failure for the clients that are denied. */
+function clientExpectations(
+  clientResults: readonly ClientResult[],
+  admittedClient: ClientResult | undefined,
+): Expectation[] {
+  const successes = admittedClient
+    ? [...new Set(routedServices(admittedClient.diagnosis))].map((backend) => ({
+        ...admittedClient,
+        expect: { backend },
+      }))
     : []
   // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
   // be broken.
-  const denied = answers.filter(
-    (answer) => isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges),
+  const denied = clientResults.filter(
+    (clientResult) => isDenied(clientResult) && (admittedClient || decidingHop(clientResult.diagnosis.hops)?.ranges),
   )
   return [...successes, ...denied.map(expectFailure)]
 }
 
 /** Expects a failure or the first backend. Expects nothing if the client is not denied and reaches no backend. */
-function boundaryExpectation(answer: ClientResult): readonly Expectation[] {
-  if (isDenied(answer)) return [expectFailure(answer)]
-  const [backend] = routedServices(answer.diagnosis)
-  return backend === undefined ? [] : [{ ...answer, expect: { backend } }]
+function boundaryExpectation(clientResult: ClientResult): readonly Expectation[] {
+  if (isDenied(clientResult)) return [expectFailure(clientResult)]
+  const [backend] = routedServices(clientResult.diagnosis)
+  return backend === undefined ? [] : [{ ...clientResult, expect: { backend } }]
 }
 
-const expectFailure = (answer: ClientResult): Expectation => ({ ...answer, expect: { verdict: 'fails' } })
+const expectFailure = (clientResult: ClientResult): Expectation => ({ ...clientResult, expect: { verdict: 'fails' } })
 
 /**
  * Chooses the clients for a URL, and returns their results. It starts with an external client, and adds private
  * addresses if that client fails. If these requests meet source ranges, it returns results for other clients instead:
- * sample addresses inside and outside the ranges (`addressesAround`).
+ * sample addresses inside and outside the ranges (`sampleAddressesForCidrs`).
  */
-async function answersByClient(
+async function explainFromSampleClients(
   explainFrom: ExplainFrom,
-): Promise<{ readonly answers: readonly ClientResult[]; readonly rangeLists: RangeLists }> {
+): Promise<{ readonly clientResults: readonly ClientResult[]; readonly rangeLists: RangeLists }> {
   // The client `''` is an unspecified one outside the cluster.
   const outside = await explainFrom([''])
-  const first =
-    outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside
-  const rangeLists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
-  if (rangeLists.length === 0) return { answers: first, rangeLists }
+  const initialResults =
+    outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(samplePrivateAddresses))] : outside
+  const rangeLists = initialResults.flatMap(({ diagnosis }) =>
+    diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])),
+  )
+  if (rangeLists.length === 0) return { clientResults: initialResults, rangeLists }
   // If a request from the internet never reaches the routing stage, the load balancer is taken to be internal. Then
   // only a private address can show that a source range denies a client.
-  const [fromInternet] = await explainFrom([outsideAddress])
+  const [fromInternet] = await explainFrom([sampleInternetAddress])
   const isInternal = fromInternet?.diagnosis.hops.every(({ stage }) => stage !== 'route')
   return {
-    answers: await explainFrom(addressesAround(isInternal ? [...rangeLists, privateAddresses] : rangeLists)),
+    clientResults: await explainFrom(
+      sampleAddressesForCidrs(isInternal ? [...rangeLists, samplePrivateAddresses] : rangeLists),
+    ),
     rangeLists,
   }
 }
@@ -172,8 +188,11 @@ async function answersByClient(
  * Explains the request from the addresses at the edges of the source ranges. With nginx's `satisfy any`, credentials
  * admit every address, so if none is denied the requests are repeated without credentials.
  */
-async function answersAtBoundaries(explainFrom: ExplainFrom, rangeLists: RangeLists): Promise<readonly ClientResult[]> {
+async function explainAtRangeBoundaries(
+  explainFrom: ExplainFrom,
+  rangeLists: RangeLists,
+): Promise<readonly ClientResult[]> {
   const addresses = boundaryAddresses(rangeLists.flat())
-  const answers = await explainFrom(addresses)
-  return answers.some(isDenied) ? answers : explainFrom(addresses, 'none')
+  const clientResults = await explainFrom(addresses)
+  return clientResults.some(isDenied) ? clientResults : explainFrom(addresses, 'none')
 }

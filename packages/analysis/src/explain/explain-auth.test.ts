@@ -1,6 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { controllerSettings, secret } from '../testing/changes.ts'
-import { app, configMap, controller, front, gateway, ingress, route, to } from '../testing/objects.ts'
+import {
+  app,
+  configMap,
+  controllerDeployment,
+  controllerService,
+  gateway,
+  ingress,
+  route,
+  routeRuleTo,
+} from '../testing/objects.ts'
 import { explain } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
 
@@ -9,7 +18,10 @@ const site = (annotations, more) => [ingress('x', ['/ Prefix web'], annotations,
 const routed = (data) => [
   gateway('edge', { gatewayClassName: 'kubewire' }),
   route('x', [
-    { ...to('web'), filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }] },
+    {
+      ...routeRuleTo('web'),
+      filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }],
+    },
   ]),
   configMap('own', data),
 ]
@@ -17,7 +29,7 @@ const sso = { 'auth-url': 'http://sso.test/' }
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const office = { 'allowlist-source-range': '10.0.0.0/8' }
 const either = { ...sso, ...office, satisfy: 'any' }
-const loginOf = (objects, from = '') => explainAuth([...app('web'), ...objects], { to: url, from }).login
+const loginOf = (objects, from = '') => explainAuth([...app('web'), ...objects], { to: url, from }).authentication
 const ask = (objects, question) => explain([...app('web'), ...objects], { to: url, ...question })
 
 describe.each([
@@ -55,7 +67,7 @@ describe.each([
     ['Cluster', true],
     ['Local', false],
   ])('the traffic policy %s changes no verdict', async (externalTrafficPolicy, hasNote) => {
-    const edge = [controller('ingress-nginx'), front('ingress-nginx', { externalTrafficPolicy })]
+    const edge = [controllerDeployment('ingress-nginx'), controllerService('ingress-nginx', { externalTrafficPolicy })]
     const { verdict, notes } = await ask([...guarded(office), ...edge], { from: '10.0.0.1', credentials: ['none'] })
     expect([verdict, notes.join().includes('externalTrafficPolicy')]).toEqual(['reaches', hasNote])
   })
@@ -68,7 +80,7 @@ const filtered = (gatewayClassName) => [
   gateway('edge', { gatewayClassName }),
   route('x', [
     {
-      ...to('web'),
+      ...routeRuleTo('web'),
       filters: [
         { type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', http: {}, backendRef: { name: 'web', port: 80 } } },
       ],

@@ -2,20 +2,20 @@
 // hops: the steps of the connection, each with a `stage` and a `verdict`. The stage `route` is the ingress controller.
 
 import { printRef } from '@kubewire/kube-model'
-import { forEachCreationOrder } from '../engine/creation-orders.ts'
-import { accountForUnreadInput, diagnosisOf } from '../engine/diagnosis.ts'
+import { followInEachCreationOrder } from '../engine/creation-orders.ts'
+import { accountForUnreadInput, buildDiagnosis } from '../engine/diagnosis.ts'
 import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
-import { type Diagnosis, type Hop, unknown, verdictOf } from '../engine/hop.ts'
-import { follow } from '../engine/hops.ts'
-import { next, split } from '../engine/plan.ts'
-import { type Question, readClients, readTarget } from '../engine/read-question.ts'
+import { type Diagnosis, type Hop, unknownHop, verdictOf } from '../engine/hop.ts'
+import { runPlan } from '../engine/hops.ts'
+import { nextStep, splitTraffic } from '../engine/plan.ts'
+import { parseConnectionTarget, type Question, resolveClients } from '../engine/read-question.ts'
 import { ArgumentError } from '../errors.ts'
-import { repeatedNames } from '../input/environments.ts'
+import { duplicateObjectRefs } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 
 /** Whether authentication is required, and the diagnosis of the request without credentials. */
-export interface AuthAnswer {
-  readonly login: 'required' | 'absent' | 'unknown'
+export interface AuthCheckResult {
+  readonly authentication: 'required' | 'absent' | 'unknown'
   readonly diagnosis: Diagnosis
 }
 
@@ -24,38 +24,38 @@ export interface AuthAnswer {
  *
  * @throws ArgumentError when the request is malformed, or its client is not in the input
  */
-export function explainAuth(source: Source, request: Question, options: ExplainOptions = {}): AuthAnswer {
+export function explainAuth(source: Source, request: Question, options: ExplainOptions = {}): AuthCheckResult {
   const question = { ...request, credentials: ['none'] }
-  const target = readTarget(question)
+  const target = parseConnectionTarget(question)
   const context = createExplainContext(toInput(source), options, question)
-  const clients = readClients(context, question)
-  // If `readClients` cannot find the client's Pods, it returns a `Hop` that says why. Only a `Hop` has a `stage`.
+  const clients = resolveClients(context, question)
+  // If `resolveClients` cannot find the client's Pods, it returns a `Hop` that says why. Only a `Hop` has a `stage`.
   if ('stage' in clients) throw new ArgumentError(clients.what)
   // The plan lists the steps to follow: each client starts by resolving the host name.
   const plan = [
-    split(
-      clients.map((from) => [next('publicName', { from, target, name: target.host })]),
+    splitTraffic(
+      clients.map((from) => [nextStep('publicName', { from, target, name: target.host })]),
       'client Pods',
     ),
   ]
-  // The result becomes `unknown` if it depends on input that could not be read, or on the creation order of competing
+  // The result becomes `unknownHop` if it depends on input that could not be read, or on the creation order of competing
   // objects that have no creation timestamp.
   const path = accountForUnreadInput(
     context.input,
-    forEachCreationOrder(context, target.host, 'verdict', (orderContext) => follow(orderContext, plan)),
+    followInEachCreationOrder(context, target.host, 'verdict', (orderContext) => runPlan(orderContext, plan)),
   )
-  // The result is also `unknown` if the files define a routing object on the path more than once, for example for
+  // The result is also `unknownHop` if the files define a routing object on the path more than once, for example for
   // staging and for production, because the definitions may differ in their authentication.
   const multiplyDefined = path
     .filter(({ stage }) => stage === 'route')
     .flatMap(({ objects }) => objects.map(printRef))
-    .find((name) => repeatedNames(context.input).has(name))
+    .find((name) => duplicateObjectRefs(context.input).has(name))
   const hops = multiplyDefined
-    ? [unknown('route', { what: `${multiplyDefined} has several definitions`, fix: 'name one environment' })]
+    ? [unknownHop('route', { what: `${multiplyDefined} has several definitions`, fix: 'name one environment' })]
     : path
   return {
-    login: authOf(hops),
-    diagnosis: diagnosisOf(context, `${request.from || 'a client outside'} → ${request.to}`, hops),
+    authentication: inferAuthRequirement(hops),
+    diagnosis: buildDiagnosis(context, `${request.from || 'a client outside'} → ${request.to}`, hops),
   }
 }
 
@@ -64,11 +64,11 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
  * that the request succeeds: it may still fail for another reason, at the controller or behind it. Uncertain hops
  * behind the controller are ignored.
  */
-function authOf(hops: readonly Hop[]): AuthAnswer['login'] {
+function inferAuthRequirement(hops: readonly Hop[]): AuthCheckResult['authentication'] {
   const atController = hops.filter(({ stage }) => stage === 'route')
   if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'
   if (verdictOf(hops) === 'reaches') return 'absent'
-  // An `unknown` verdict that is due only to source ranges does not affect whether authentication is required.
+  // An `unknownHop` verdict that is due only to source ranges does not affect whether authentication is required.
   const isDecided = ({ verdict, ranges, needsLogin }: Hop): boolean =>
     verdict !== 'unknown' || (ranges !== undefined && !needsLogin)
   return atController.length > 0 && atController.every(isDecided) ? 'absent' : 'unknown'

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { explain, printDiagnosis, readManifests } from '../index.ts'
-import { app, deployment, ingress, policy, textOf } from '../testing/objects.ts'
+import { app, deployment, ingress, manifestText, policy } from '../testing/objects.ts'
 import { outcomeOf } from '../testing/outcome.ts'
 
 const file = (name, objects, more = {}) => ({
   name: `${name}/all.yaml`,
-  text: textOf(objects),
+  text: manifestText(objects),
   isDiscovered: true,
   ...more,
 })
@@ -52,7 +52,7 @@ it.each([
   [{ reason: 'release', policiesIn: '*' }, [], 'unknown'],
   [{ reason: 'release', policiesIn: 'shop' }, [], 'reaches'],
 ])('with %j skipped and %j, a connection is %s', async (skipped, more, verdict) => {
-  const input = { ...readManifests(textOf([...site('www.test'), ...more])), skipped: [{ name: 'x', ...skipped }] }
+  const input = { ...readManifests(manifestText([...site('www.test'), ...more])), skipped: [{ name: 'x', ...skipped }] }
   expect(await explain(input, { to: 'http://web', from: 'deploy/client' })).toMatchObject({ verdict })
 })
 

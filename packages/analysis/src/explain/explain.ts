@@ -4,17 +4,22 @@
 // adds fixes, lint notes and assumptions.
 
 import { type KubeObject, printRef } from '@kubewire/kube-model'
-import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
+import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import { combineAlternatives, type Diagnosis, type Hop } from '../engine/hop.ts'
-import { type Question, readTarget } from '../engine/read-question.ts'
+import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { ArgumentError } from '../errors.ts'
-import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
+import {
+  buildEnvironmentInput,
+  directoriesDefining,
+  duplicateObjectRefs,
+  printObjectRef,
+} from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { assumptionsOf } from './assumptions.ts'
-import { lintNotes } from './lint-notes.ts'
-import { withTriedFixes } from './try-fixes.ts'
+import { listAssumptions } from './assumptions.ts'
+import { collectLintNotes } from './lint-notes.ts'
+import { withVerifiedFixes } from './try-fixes.ts'
 
 /**
  * Determines whether a client reaches a URL or port and, if not, which object to fix. It simulates the DNS search list
@@ -27,11 +32,11 @@ import { withTriedFixes } from './try-fixes.ts'
  */
 export async function explain(source: Source, question: Question, options: ExplainOptions = {}): Promise<Diagnosis> {
   const { context, decidingContext, hops } = await followInEachEnvironment(source, question, options)
-  const hopsWithFixes = await withTriedFixes(decidingContext, question, hops)
-  for (const note of lintNotes(decidingContext, hops)) context.notes.add(note)
-  const diagnosis = conclude(context, question, hopsWithFixes)
+  const hopsWithFixes = await withVerifiedFixes(decidingContext, question, hops)
+  for (const note of collectLintNotes(decidingContext, hops)) context.notes.add(note)
+  const diagnosis = finishDiagnosis(context, question, hopsWithFixes)
   if (diagnosis.verdict !== 'reaches') return diagnosis
-  return { ...diagnosis, assumptions: assumptionsOf(decidingContext, question, diagnosis) }
+  return { ...diagnosis, assumptions: listAssumptions(decidingContext, question, diagnosis) }
 }
 
 /**
@@ -43,12 +48,12 @@ export async function explainVerdict(
   options: ExplainOptions = {},
 ): Promise<Diagnosis> {
   const { context, hops } = await followInEachEnvironment(source, question, options)
-  return conclude(context, question, hops)
+  return finishDiagnosis(context, question, hops)
 }
 
 /** Builds the diagnosis. The verdict becomes `unknown` if input that could not be read might change it. */
-function conclude(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
-  return diagnosisOf(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.input, hops))
+function finishDiagnosis(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
+  return buildDiagnosis(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.input, hops))
 }
 
 /**
@@ -65,40 +70,44 @@ async function followInEachEnvironment(
   readonly decidingContext: ExplainContext
   readonly hops: readonly Hop[]
 }> {
-  const { host, hostHeader } = readTarget(question)
+  const { host, hostHeader } = parseConnectionTarget(question)
   const context = createExplainContext(toInput(source), options, question)
   // The first pass over the whole input shows which objects are on the path.
-  const firstHops = await followQuestion(context, question)
-  const followed: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
-  for (const input of environmentsOf(context, firstHops, hostHeader ?? host)) {
+  const firstHops = await followConnection(context, question)
+  const environmentRuns: { readonly context: ExplainContext; readonly hops: readonly Hop[] }[] = []
+  for (const input of splitIntoEnvironments(context, firstHops, hostHeader ?? host)) {
     const environmentContext = {
       ...createExplainContext(input, options, question),
-      // These are shared, so that the notes of all environments end up in one diagnosis. `unobserved` has the notes
+      // These are shared, so that the notes of all environments end up in one diagnosis. `unverifiedNotes` has the notes
       // about assumptions that `--probe` can check.
       notes: context.notes,
-      unobserved: context.unobserved,
+      unverifiedNotes: context.unverifiedNotes,
     }
     try {
-      followed.push({ context: environmentContext, hops: await followQuestion(environmentContext, question) })
+      environmentRuns.push({ context: environmentContext, hops: await followConnection(environmentContext, question) })
     } catch (error) {
       // Skips an environment that does not contain the client.
       if (!(error instanceof ArgumentError)) throw error
     }
   }
-  if (followed.length > 1)
-    context.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
+  if (environmentRuns.length > 1)
+    context.notes.add(`${environmentRuns.length} directories define these objects; each was followed on its own`)
   // If no environment was followed separately, the first pass is the result.
-  if (followed.length === 0) followed.push({ context, hops: firstHops })
+  if (environmentRuns.length === 0) environmentRuns.push({ context, hops: firstHops })
   const hops = combineAlternatives(
-    followed.map((one) => one.hops),
+    environmentRuns.map((one) => one.hops),
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
   // If the environments agree, `combineAlternatives` returns the same array that one of them produced, so `===` finds
   // that environment. Otherwise the combined hops belong to none, and have no fix to verify.
-  const decidingContext = followed.find((one) => one.hops === hops)?.context ?? context
-  // `arrivals` lists the backends that the connection reached.
-  return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, decidingContext, hops }
+  const decidingContext = environmentRuns.find((one) => one.hops === hops)?.context ?? context
+  // `reachedBackends` lists the backends that the connection reached.
+  return {
+    context: { ...context, reachedBackends: environmentRuns.flatMap((one) => one.context.reachedBackends) },
+    decidingContext,
+    hops,
+  }
 }
 
 const maxEnvironments = 20
@@ -107,14 +116,14 @@ const maxEnvironments = 20
  * Returns the inputs of up to `maxEnvironments` environments if several directories define an object on the path or for
  * the host. Otherwise returns an empty list.
  */
-function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], host: string): readonly Input[] {
-  const repeated = repeatedNames(input)
+function splitIntoEnvironments({ input, notes }: ExplainContext, hops: readonly Hop[], host: string): readonly Input[] {
+  const repeated = duplicateObjectRefs(input)
   if (repeated.size === 0) return []
   const namesHost = (object: KubeObject): boolean =>
     /^Ingress$|Route$/.test(object.kind ?? '') && JSON.stringify(object).includes(`"${host}"`)
   const names = [
     ...hops.flatMap(({ objects }) => objects.map(printRef)),
-    ...input.objects.filter(namesHost).map(nameOfObject),
+    ...input.objects.filter(namesHost).map(printObjectRef),
   ]
   const relevantRepeatedNames = new Set(names.filter((name) => repeated.has(name)))
   if (relevantRepeatedNames.size === 0) return []
@@ -122,17 +131,20 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
     `defined more than once: ${[...relevantRepeatedNames].join(', ')}; within one directory, the last definition is used`,
   )
   // Each directory is an `Input` of its own, with only the objects that it defines.
-  const definingDirectories = directoriesWith(input, relevantRepeatedNames)
+  const definingDirectories = directoriesDefining(input, relevantRepeatedNames)
   if (definingDirectories.length < 2) return []
   // Prefers the directories whose Ingresses or routes name the host. If there are none, takes all, but only one for
   // each target cluster.
   const onePerCluster = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
-  const serving = definingDirectories.filter(({ objects }) => objects.some(namesHost))
-  const chosen = (serving.length > 0 ? serving : onePerCluster).slice(0, maxEnvironments)
+  const directoriesWithHost = definingDirectories.filter(({ objects }) => objects.some(namesHost))
+  const chosen = (directoriesWithHost.length > 0 ? directoriesWithHost : onePerCluster).slice(0, maxEnvironments)
   notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
   // Each environment omits the other directories that define the same objects. It keeps unrelated directories, because
   // an Ingress, for example, may be in a directory of its own.
-  const conflicting = (one: Input): readonly Input[] =>
-    directoriesWith(input, new Set(one.objects.map(nameOfObject).filter((name) => relevantRepeatedNames.has(name))))
-  return chosen.map((one) => environmentOf(input, one, conflicting(one)))
+  const conflictingDirectories = (one: Input): readonly Input[] =>
+    directoriesDefining(
+      input,
+      new Set(one.objects.map(printObjectRef).filter((name) => relevantRepeatedNames.has(name))),
+    )
+  return chosen.map((one) => buildEnvironmentInput(input, one, conflictingDirectories(one)))
 }

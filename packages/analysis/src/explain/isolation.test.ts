@@ -2,18 +2,18 @@ import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
 import {
   app,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   gateway,
   ingress,
   object,
   peer,
   policy,
   route,
+  routeRuleTo,
   service,
   streamRoute,
-  to,
 } from '../testing/objects.ts'
 import { explain } from './explain.ts'
 import { explainAnyPath } from './isolation.ts'
@@ -26,7 +26,10 @@ const office = { 'allowlist-source-range': '198.51.100.0/24' }
 const balancer = (spec) =>
   service('db', { type: 'LoadBalancer', loadBalancerSourceRanges: ['198.51.100.0/24'], ...spec })
 const fromEdge = admits({ from: [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'edge' } } }] })
-const edge = [controller('ingress-nginx'), front('ingress-nginx', { loadBalancerSourceRanges: ['198.51.100.0/24'] })]
+const edge = [
+  controllerDeployment('ingress-nginx'),
+  controllerService('ingress-nginx', { loadBalancerSourceRanges: ['198.51.100.0/24'] }),
+]
 
 it.each([
   ['a cluster IP', '', [], 'fails'],
@@ -42,7 +45,7 @@ it.each([
   [
     'a route with a header',
     '',
-    [gateway('edge'), route('r', [to('db', { method: 'PUT', headers: [{ name: 'a', value: 'b' }] })])],
+    [gateway('edge'), route('r', [routeRuleTo('db', { method: 'PUT', headers: [{ name: 'a', value: 'b' }] })])],
     'reaches',
   ],
   [
@@ -123,7 +126,7 @@ it.each([
 
 it.each([
   ['an Ingress', [site()], 'svc/db:80', 'reaches'],
-  ['a route', [gateway('edge'), route('r', [to('db')])], 'svc/db:80', 'reaches'],
+  ['a route', [gateway('edge'), route('r', [routeRuleTo('db')])], 'svc/db:80', 'reaches'],
   ['an Ingress for another port', [site()], 'svc/db:81', 'fails'],
   ['nothing', [], 'svc/db:80', 'fails'],
 ])('one connection from outside to a Service that %s publishes', async (_, objects, name, verdict) => {

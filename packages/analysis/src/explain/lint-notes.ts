@@ -6,7 +6,7 @@ import type { Hop } from '../engine/hop.ts'
 import { lint } from '../lint/lint.ts'
 
 /** The lint rules that give correct results with only the Ingresses on the connection's path. */
-const pathRules = [
+const lintRulesForPath = [
   'annotation-unknown',
   'annotation-refused',
   'https-port-as-http',
@@ -19,7 +19,10 @@ const pathRules = [
 ]
 
 /** Returns one note for each unsuppressed finding about an object in `hops`. */
-export function lintNotes({ input, snapshot, options }: ExplainContext, hops: readonly Hop[]): readonly string[] {
+export function collectLintNotes(
+  { input, snapshot, options }: ExplainContext,
+  hops: readonly Hop[],
+): readonly string[] {
   const names = new Set(hops.flatMap(({ objects }) => objects.map(printRef)))
   const objectsOnPath = [...snapshot.ingresses, ...snapshot.services].filter((object) =>
     names.has(printRef(refOf(object))),
@@ -31,7 +34,7 @@ export function lintNotes({ input, snapshot, options }: ExplainContext, hops: re
   // Without an Ingress on the path, only the rule that also checks Services is run.
   const { findings } = lint(
     { ...whole, snapshot: { ...snapshot, ingresses, services } },
-    { only: ingresses.size > 0 ? pathRules : ['source-ranges-one-family'], ingress: options.ingress ?? {} },
+    { only: ingresses.size > 0 ? lintRulesForPath : ['source-ranges-one-family'], ingress: options.ingress ?? {} },
   )
   return findings
     .filter(({ object, suppression }) => names.has(printRef(object)) && suppression === undefined)

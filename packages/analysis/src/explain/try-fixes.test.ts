@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { explain, readManifests } from '../index.ts'
-import { app, deployment, gateway, ingress, peer, policy, route, service, textOf } from '../testing/objects.ts'
+import { app, deployment, gateway, ingress, manifestText, peer, policy, route, service } from '../testing/objects.ts'
 import { runningCluster } from '../testing/outcome.ts'
 
 const client = deployment('client')
@@ -140,7 +140,7 @@ it.each([
   ]
   const { fix } = await explain(objects, { from, to })
   const added = `---\n{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: fix}, spec: ${fix.split('with the spec ')[1]}}`
-  const input = readManifests(textOf(objects) + added)
+  const input = readManifests(manifestText(objects) + added)
   expect(input.problems.filter(({ severity }) => severity === 'error')).toEqual([])
   expect(await explain(input, { from, to })).toMatchObject({
     verdict: fix.startsWith('not tried') ? 'unknown' : 'reaches',

@@ -4,38 +4,38 @@
 
 import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { lostEndpoints } from '../diff/access/broken-connections.ts'
-import { serviceEntries, workloadEntries } from '../diff/access/connections.ts'
-import { inSection } from '../diff/access/entry.ts'
+import { lostEndpointEntries } from '../diff/access/broken-connections.ts'
+import { servicePolicyEntries, workloadPolicyEntries } from '../diff/access/connections.ts'
+import { changesInSection } from '../diff/access/entry.ts'
 import type { EffectChange } from '../diff/report/effect.ts'
-import { followQuestion } from '../engine/diagnosis.ts'
-import type { Edit } from '../engine/edit.ts'
+import { followConnection } from '../engine/diagnosis.ts'
+import type { CandidateFix } from '../engine/edit.ts'
 import { createExplainContext, type ExplainContext } from '../engine/explain-context.ts'
-import type { Hop, UntriedHop } from '../engine/hop.ts'
+import type { Hop, HopWithCandidateFixes } from '../engine/hop.ts'
 import type { Question } from '../engine/read-question.ts'
-import { nameOfObject } from '../input/environments.ts'
+import { printObjectRef } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 
 /**
- * Sets the `fix` of each hop (one step of the connection) to the first of its candidate `edits` that passes
+ * Sets the `fix` of each hop (one step of the connection) to the first of its candidate `candidateFixes` that passes
  * verification. If none does, uses the first candidate, prefixed with the reason why it failed.
  */
-export async function withTriedFixes(
+export async function withVerifiedFixes(
   context: ExplainContext,
   question: Question,
-  hops: readonly UntriedHop[],
+  hops: readonly HopWithCandidateFixes[],
 ): Promise<readonly Hop[]> {
   const tried: Hop[] = []
   for (const hop of hops) {
     let fix: string | undefined
-    for (const edit of hop.edits ?? []) {
-      const objection = await objectionTo(edit, context, question, hop)
+    for (const edit of hop.candidateFixes ?? []) {
+      const objection = await findObjectionToFix(edit, context, question, hop)
       if (objection === undefined) {
-        fix = edit.text
+        fix = edit.instruction
         break
       }
-      fix ??= `${objection}: ${edit.text}`
+      fix ??= `${objection}: ${edit.instruction}`
     }
     tried.push(fix === undefined ? hop : { ...hop, fix })
   }
@@ -43,23 +43,28 @@ export async function withTriedFixes(
 }
 
 /** Applies an edit in memory. Returns why it is harmful or insufficient, or `undefined` if it works. */
-async function objectionTo(
-  edit: Edit,
+async function findObjectionToFix(
+  edit: CandidateFix,
   { input, options }: ExplainContext,
   question: Question,
   hop: Hop,
 ): Promise<string | undefined> {
-  const changed = inputWithObject(input, edit.object)
+  const changedInput = inputWithObject(input, edit.changedObject)
   // Find the Service ports that the edit leaves without endpoints, and the changes in what NetworkPolicies allow.
-  const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
+  const entries = [
+    ...lostEndpointEntries([input, changedInput]),
+    ...servicePolicyEntries([input, changedInput]).entries,
+  ]
   // A `doubtful` connection may be cut, but the input does not show whether it is.
-  const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]
-  const lostIsolation = workloadEntries([input, changed]).flatMap((one) => (one.isIsolationLost ? one.change : []))
+  const [cut, doubtful] = [changesInSection(entries, 'cut'), changesInSection(entries, 'doubtful')]
+  const lostIsolation = workloadPolicyEntries([input, changedInput]).flatMap((one) =>
+    one.isIsolationLost ? one.change : [],
+  )
   if (cut.length > 0) return `this would cut ${printExamples(cut)}`
   if (doubtful.length > 0) return `this may cut ${printExamples(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${printExamples(lostIsolation)}`
   // Trace the connection again, with the edit applied.
-  const hops = await followQuestion(createExplainContext(changed, options, question), question)
+  const hops = await followConnection(createExplainContext(changedInput, options, question), question)
   // Only this hop's stage, such as DNS or the Service, is checked. A failure at a later stage is a separate problem,
   // which appears once this one is fixed.
   const remainingFailure = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
@@ -84,7 +89,7 @@ function inputWithObject(input: Input, object: KubeObject): Input {
   const isOwnSlice = ({ kind, metadata }: KubeObject): boolean =>
     kind === 'EndpointSlice' && metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === name
   const isStale = (other: KubeObject): boolean =>
-    nameOfObject(other) === nameOfObject(object) || (hasSelector && isOwnSlice(other))
+    printObjectRef(other) === printObjectRef(object) || (hasSelector && isOwnSlice(other))
   const objects = [...input.objects.filter((one) => !isStale(one)), object]
   // `input.snapshot` indexes the objects by kind. NetworkPolicies are read from `objects`, so they need no new index.
   if (object.kind === 'NetworkPolicy') return { ...input, objects }

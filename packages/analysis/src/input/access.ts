@@ -23,54 +23,56 @@ function hasInternalAnnotation(annotations: { readonly [key: string]: string } =
 }
 
 /** Reports whether a Service's class or annotations put its load balancer on a private network. */
-export function isInternalBalancer({ metadata, spec }: Service): boolean {
+export function hasInternalLoadBalancer({ metadata, spec }: Service): boolean {
   return isInternalName(spec?.loadBalancerClass) || hasInternalAnnotation(metadata?.annotations)
 }
 
 /** Whether a load balancer is on a private network. */
-export interface Privacy {
+export interface LoadBalancerScope {
   readonly isInternal: boolean
   /** True if an annotation makes it internal explicitly, rather than a name or a default suggesting it. */
-  readonly isDeclared: boolean
+  readonly isInternalByAnnotation: boolean
 }
 
 /** Infers from its class and annotations whether an Ingress is served only on a private network. */
-export function ingressPrivacy(ingress: Ingress): Privacy {
+export function inferIngressScope(ingress: Ingress): LoadBalancerScope {
   const annotations = ingress.metadata?.annotations ?? {}
   const name = classOf(ingress)
   // An AWS Application Load Balancer is internal by default.
   const isPrivateAlb = name === 'alb' && annotations['alb.ingress.kubernetes.io/scheme'] === undefined
   // The annotations are ignored for nginx classes: charts often set those of several controllers, and nginx does not
   // create a load balancer per Ingress.
-  const isDeclared = !name?.includes('nginx') && hasInternalAnnotation(annotations)
-  return { isInternal: isDeclared || isInternalName(name) || isPrivateAlb, isDeclared }
+  const isInternalByAnnotation = !name?.includes('nginx') && hasInternalAnnotation(annotations)
+  return { isInternal: isInternalByAnnotation || isInternalName(name) || isPrivateAlb, isInternalByAnnotation }
 }
 
 /** Reports whether an annotation or setting is an allowlist of source ranges. */
-export const isRangeKey = (key: string): boolean =>
+export const isAllowlistKey = (key: string): boolean =>
   /(?:white|allow)-?list(?:-source-range)?$|load-balancer-source-ranges$|inbound-cidrs$/.test(key)
 
 /**
  * Reports whether an allowlist contains the client's entire IP family. A client with an unknown address is assumed to
  * use IPv4.
  */
-export const admitsAll = (ranges: readonly string[], client: { readonly family: number } | undefined): boolean =>
-  ranges.includes(client?.family === 6 ? '::/0' : '0.0.0.0/0')
+export const allowsWholeIpFamily = (
+  ranges: readonly string[],
+  client: { readonly family: number } | undefined,
+): boolean => ranges.includes(client?.family === 6 ? '::/0' : '0.0.0.0/0')
 
 /** Which clients can reach the routes of a Gateway. An empty list imposes no restriction. */
-interface GatewayAccess extends Privacy {
+interface GatewayAccess extends LoadBalancerScope {
   /** The allowed source ranges from the Gateway's annotations and parameters, other than those in `allowed`. */
-  readonly ranges: readonly string[]
-  /** The allowlist in the Gateway's own parameters, which nginx applies. `denied` is the denylist there. */
-  readonly allowed: readonly string[]
-  readonly denied: readonly string[]
+  readonly loadBalancerRanges: readonly string[]
+  /** The allowlist in the Gateway's own parameters, which nginx applies. `nginxDenylist` is the denylist there. */
+  readonly nginxAllowlist: readonly string[]
+  readonly nginxDenylist: readonly string[]
   /** The keys in the Gateway's parameters that require authentication. */
-  readonly authentication: readonly string[]
+  readonly authParameterKeys: readonly string[]
   /** True for `satisfy: any`: passing either the allowlist or the authentication is enough. */
   readonly satisfiesAny: boolean
 }
 
-const listOf = (text: unknown = ''): readonly string[] =>
+const splitList = (text: unknown = ''): readonly string[] =>
   String(text)
     .split(/[\s,]+/)
     .filter(Boolean)
@@ -80,7 +82,7 @@ const listOf = (text: unknown = ''): readonly string[] =>
  * are the data of the ConfigMaps named by `parametersRef` of the Gateway and of its GatewayClass, with the keys that
  * Kubewire's nginx-based controller, ingress-ts, understands.
  */
-export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
+export function inferGatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
@@ -92,19 +94,19 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
     ...gatewayParameters
   } = dataOf(parametersRef, metadata?.namespace)
   const parameters = { ...dataOf(classParametersRef, classParametersRef?.namespace), ...gatewayParameters }
-  const isDeclared = [metadata?.annotations, annotations].some(hasInternalAnnotation)
+  const isInternalByAnnotation = [metadata?.annotations, annotations].some(hasInternalAnnotation)
   return {
     isInternal:
-      isDeclared ||
+      isInternalByAnnotation ||
       [metadata?.name, spec?.gatewayClassName].some(isInternalName) ||
       parameters['service-type'] === 'ClusterIP',
-    isDeclared,
-    ranges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
-      .filter(([key]) => isRangeKey(key))
-      .flatMap(([, value]) => listOf(value)),
-    allowed: listOf(allowed),
-    denied: listOf(gatewayParameters['denylist-source-range']),
-    authentication: ['auth-url', 'auth-type'].filter((key) => key in gatewayParameters),
+    isInternalByAnnotation,
+    loadBalancerRanges: Object.entries({ ...metadata?.annotations, ...annotations, ...parameters })
+      .filter(([key]) => isAllowlistKey(key))
+      .flatMap(([, value]) => splitList(value)),
+    nginxAllowlist: splitList(allowed),
+    nginxDenylist: splitList(gatewayParameters['denylist-source-range']),
+    authParameterKeys: ['auth-url', 'auth-type'].filter((key) => key in gatewayParameters),
     satisfiesAny: gatewayParameters['satisfy'] === 'any',
   }
 }

@@ -5,12 +5,12 @@
 
 import { isOneEditAway, type KubeObject, quoteFound } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
-import { builtInVersions, byKind, groupOf, isOtherGroup } from '@kubewire/kube-model/internal'
+import { builtInApiVersions, groupOf, invertKindTable, isCustomWithBuiltInKind } from '@kubewire/kube-model/internal'
 
-export { builtInVersions }
+export { builtInApiVersions }
 
-/** The API group of each custom resource kind that is analysed. `byKind` inverts a table into a map keyed by kind. */
-const customGroups = byKind({
+/** The API group of each custom resource kind that is analysed. `invertKindTable` inverts a table into a map keyed by kind. */
+const customResourceGroups = invertKindTable({
   'multicluster.x-k8s.io': 'ServiceImport',
   [gatewayGroup]: Object.keys(gatewayKinds).join(' '),
   'argoproj.io': 'Rollout',
@@ -19,7 +19,7 @@ const customGroups = byKind({
 })
 
 /** The current apiVersion of the built-in kinds that are not analysed, but whose apiVersion is still checked. */
-const unanalysedVersions = byKind({
+const unanalysedVersions = invertKindTable({
   'admissionregistration.k8s.io/v1': 'MutatingWebhookConfiguration ValidatingWebhookConfiguration',
   'apiextensions.k8s.io/v1': 'CustomResourceDefinition',
   'apiregistration.k8s.io/v1': 'APIService',
@@ -35,14 +35,16 @@ const unanalysedVersions = byKind({
 })
 
 /** The current built-in APIs for `helm template --api-versions`, both as `apps/v1` and as `apps/v1/Deployment`. */
-export const currentApis: readonly string[] = [
-  ...new Set([...builtInVersions, ...unanalysedVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`])),
+export const helmApiVersions: readonly string[] = [
+  ...new Set(
+    [...builtInApiVersions, ...unanalysedVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`]),
+  ),
 ]
 
 /** Reports whether objects of this group and kind are analysed. A Knative Service, for example, is not. */
-export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean {
-  const builtIn = builtInVersions.get(kind)
-  if (builtIn === undefined) return customGroups.get(kind) === groupOf(apiVersion)
+export function isAnalysedKind({ apiVersion = '', kind = '' }: KubeObject): boolean {
+  const builtIn = builtInApiVersions.get(kind)
+  if (builtIn === undefined) return customResourceGroups.get(kind) === groupOf(apiVersion)
   return apiVersion === '' || groupOf(builtIn) === groupOf(apiVersion)
 }
 
@@ -54,30 +56,30 @@ export function typeMetaError({
   apiVersion = '',
   kind = '',
 }: KubeObject): { readonly path: string; readonly message: string } | undefined {
-  const current = builtInVersions.get(kind) ?? unanalysedVersions.get(kind)
+  const currentApiVersion = builtInApiVersions.get(kind) ?? unanalysedVersions.get(kind)
   // `autoscaling/v1` is still served for HorizontalPodAutoscaler. It is accepted here whatever the kind.
-  if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
+  if (apiVersion === currentApiVersion || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
-  if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
+  if (group === gatewayGroup) return misspeltKindError(kind, Object.keys(gatewayKinds))
   // Skip custom resources. A group is taken to be built in if it has no dot, like `apps`, or is the kind's own group.
   // An unknown kind has no group of its own, so `networking.k8s.io` is used, which catches a typo such as `Ingres`.
-  const expectedGroup = current === undefined ? 'networking.k8s.io' : groupOf(current)
+  const expectedGroup = currentApiVersion === undefined ? 'networking.k8s.io' : groupOf(currentApiVersion)
   const isBuiltIn = !group.includes('.') || group === expectedGroup
-  // `isOtherGroup` is true for a custom resource that only shares a built-in kind, such as a Knative Service. It is
+  // `isCustomWithBuiltInKind` is true for a custom resource that only shares a built-in kind, such as a Knative Service. It is
   // false for a misspelt group, such as `networking.io`.
-  const isMisspeltGroup = builtInVersions.has(kind) && !isOtherGroup({ apiVersion, kind })
+  const isMisspeltGroup = builtInApiVersions.has(kind) && !isCustomWithBuiltInKind({ apiVersion, kind })
   if (!isBuiltIn && !isMisspeltGroup) return undefined
   if (kind === 'PodSecurityPolicy')
     return { path: 'kind', message: 'PodSecurityPolicy was removed in Kubernetes 1.25: use Pod Security admission' }
-  if (current !== undefined)
+  if (currentApiVersion !== undefined)
     return {
       path: 'apiVersion',
-      message: `${quoteFound(apiVersion)} ${/alpha|beta/.test(apiVersion) ? 'was removed' : 'does not exist'} for ${kind}: use ${current}`,
+      message: `${quoteFound(apiVersion)} ${/alpha|beta/.test(apiVersion) ? 'was removed' : 'does not exist'} for ${kind}: use ${currentApiVersion}`,
     }
-  return misspeltKind(kind, [...builtInVersions.keys(), ...unanalysedVersions.keys()])
+  return misspeltKindError(kind, [...builtInApiVersions.keys(), ...unanalysedVersions.keys()])
 }
 
-function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {
+function misspeltKindError(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {
   const intended = kinds.find(
     (known) => known.toLowerCase() === kind.normalize('NFKC').trim().toLowerCase() || isOneEditAway(known, kind),
   )

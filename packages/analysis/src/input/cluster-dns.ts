@@ -27,7 +27,7 @@ export interface ClusterDns {
   readonly server: DnsServer
   readonly problems: readonly Problem[]
   /** The imports, files and environment variables that the Corefile refers to and that were not available. */
-  readonly unread: ReadonlySet<string>
+  readonly missingInputs: ReadonlySet<string>
 }
 
 /** File contents by absolute path. */
@@ -38,14 +38,14 @@ export type MountedFiles = { readonly [path: string]: string }
  * is neither.
  */
 export function corefileOf(snapshot: ClusterSnapshot): Corefile {
-  const found = corefileConfigMap(snapshot)
-  return found
-    ? { text: found.data?.['Corefile'] ?? '', fileName: `ConfigMap ${keyOf(found)}` }
-    : { text: kubeadmCorefile, fileName: assumedCorefile }
+  const configMap = corefileConfigMap(snapshot)
+  return configMap
+    ? { text: configMap.data?.['Corefile'] ?? '', fileName: `ConfigMap ${keyOf(configMap)}` }
+    : { text: kubeadmCorefile, fileName: defaultCorefileName }
 }
 
 /** The `fileName` of the default Corefile that is used if the input has none. */
-export const assumedCorefile = 'the default kubeadm Corefile'
+export const defaultCorefileName = 'the default kubeadm Corefile'
 
 function corefileConfigMap({ configMaps }: ClusterSnapshot): ConfigMap | undefined {
   return ['coredns', 'rke2-coredns-rke2-coredns']
@@ -58,29 +58,32 @@ function corefileConfigMap({ configMaps }: ClusterSnapshot): ConfigMap | undefin
  * of `coredns-custom` in `custom/`, where AKS and k3s mount them.
  */
 export function mountedFiles(snapshot: ClusterSnapshot): MountedFiles {
-  const { Corefile: _, ...own } = corefileConfigMap(snapshot)?.data ?? {}
+  const { Corefile: _, ...siblingFiles } = corefileConfigMap(snapshot)?.data ?? {}
   const custom = Object.entries(snapshot.configMaps.get('coredns-custom', 'kube-system')?.data ?? {})
-  const entries = [...Object.entries(own), ...custom.map(([key, text]) => [`custom/${key}`, text])]
+  const entries = [...Object.entries(siblingFiles), ...custom.map(([key, text]) => [`custom/${key}`, text])]
   return Object.fromEntries(entries.sort().map(([path, text]) => [`/etc/coredns/${path}`, String(text)]))
 }
 
 /**
  * Returns the file system and environment for the Corefile parser. Imports are read from `files`, and no environment
- * variable is set. Each missing import, and each variable that the parser looks up, is recorded in `unread`.
+ * variable is set. Each missing import, and each variable that the parser looks up, is recorded in `missingInputs`.
  */
-export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = new Set()): CorefileSurroundings {
-  const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {
-    const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
+export function createParserEnvironment(
+  files: MountedFiles,
+  missingInputs: Set<string> = new Set(),
+): CorefileSurroundings {
+  const read: CorefileSurroundings['files']['read'] = (pattern, importingFile) => {
+    const directory = Object.hasOwn(files, importingFile) ? importingFile.replace(/[^/]*$/, '') : '/etc/coredns/'
     const path = pattern.startsWith('/') ? pattern : directory + pattern.replace(/^\.\//, '')
     // Converts the import's glob to a regex. Only the first `?` and the first `*` are converted to wildcards.
     const escaped = path.replaceAll(/[^\w*?]/g, '\\$&')
     const glob = new RegExp(`^${escaped.replace('?', '[^/]').replace('*', '[^/]*')}$`)
-    const found = Object.entries(files).flatMap(([file, text]) => (glob.test(file) ? { file, text } : []))
-    if (found.length === 0) unread.add(`import ${pattern}`)
-    return found
+    const matchingFiles = Object.entries(files).flatMap(([file, text]) => (glob.test(file) ? { file, text } : []))
+    if (matchingFiles.length === 0) missingInputs.add(`import ${pattern}`)
+    return matchingFiles
   }
   const environment = (name: string): undefined => {
-    unread.add(`variable ${name}`)
+    missingInputs.add(`variable ${name}`)
   }
   return { files: { read }, environment }
 }
@@ -90,13 +93,13 @@ export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = n
  *
  * @throws InputError when the Corefile has errors; the message lists all of them
  */
-export function startClusterDns(
+export function createClusterDns(
   snapshot: ClusterSnapshot,
   { text, fileName, plugins }: Corefile,
   files: MountedFiles = {},
 ): ClusterDns {
-  const unread = new Set<string>()
-  const parserEnvironment = parserEnvironmentOf(files, unread)
+  const missingInputs = new Set<string>()
+  const parserEnvironment = createParserEnvironment(files, missingInputs)
   // `plans` is the parsed Corefile. `root` is the base of relative paths, and is empty for the working directory.
   const { value: plans, problems } = serverPlans(text, {
     fileName,
@@ -115,24 +118,25 @@ export function startClusterDns(
   if (errors.length > 0)
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)
   // `ports` is the server's I/O interface (not network ports), here backed by the snapshot and `files`.
-  const ports = plainPorts({ snapshot, files, localAddresses: ownAddresses(snapshot) })
+  const ports = plainPorts({ snapshot, files, localAddresses: dnsPodAddresses(snapshot) })
   const readFile = (path: string): string | undefined => {
     // Every Pod has these two files, so they are not reported as missing.
-    if (!Object.hasOwn(files, path) && !['/etc/resolv.conf', '/etc/hosts'].includes(path)) unread.add(`file ${path}`)
+    if (!Object.hasOwn(files, path) && !['/etc/resolv.conf', '/etc/hosts'].includes(path))
+      missingInputs.add(`file ${path}`)
     return ports.readFile(path)
   }
-  return { server: createDnsServer(plans, { ...ports, readFile }), problems, unread }
+  return { server: createDnsServer(plans, { ...ports, readFile }), problems, missingInputs }
 }
 
 /**
  * Returns the addresses of the Pods behind the `kube-dns` Service. CoreDNS uses its own addresses to find the name
  * server records of its zones.
  */
-function ownAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
-  const own = [...endpointSlices].filter(
+function dnsPodAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
+  const kubeDnsSlices = [...endpointSlices].filter(
     ({ metadata }) => metadata?.namespace === 'kube-system' && metadata.labels?.[serviceNameLabel] === 'kube-dns',
   )
-  return own.flatMap(({ endpoints = [] }) => endpoints.flatMap(({ addresses = [] }) => addresses))
+  return kubeDnsSlices.flatMap(({ endpoints = [] }) => endpoints.flatMap(({ addresses = [] }) => addresses))
 }
 
 /**
@@ -140,7 +144,7 @@ function ownAddresses({ endpointSlices }: ClusterSnapshot): readonly string[] {
  *
  * @throws ArgumentError when no block of the Corefile listens for plain DNS
  */
-export function plainListener(server: DnsServer): Listener {
+export function plainDnsListener(server: DnsServer): Listener {
   const listener = server.listeners.find(({ scheme }) => scheme === 'dns')
   if (listener === undefined) throw new ArgumentError('expected a Corefile with a block that listens for plain DNS')
   return listener
@@ -163,6 +167,6 @@ const kubeadmCorefile = `.:53 {
 /**
  * Returns the cluster's forward lookup zones. The reverse zones are omitted, because they list the same objects again.
  */
-export function forwardZones(server: DnsServer): readonly ListedZone[] {
+export function forwardLookupZones(server: DnsServer): readonly ListedZone[] {
   return listClusterZones(server).filter(({ zone }) => !/(?:^|\.)(?:in-addr|ip6)\.arpa\.$/.test(zone))
 }

@@ -1,6 +1,6 @@
 // Determines whether an input (the objects read from manifest files or a live cluster) has every object of a kind. If
 // it does not, a missing object may still exist: files may describe only part of a cluster, and RBAC may hide objects.
-// The file also has the general caching helper `oncePer`.
+// The file also has the general caching helper `memoizeByIdentity`.
 
 import type { Input } from './input.ts'
 
@@ -18,8 +18,8 @@ export function hasAllOfKind(
   if (!isCluster) return isComplete
   // `partial` has only the kinds that could not be listed everywhere, each with the namespaces in which listing
   // succeeded.
-  const listed = partial?.[kind]
-  return listed === undefined || (namespace !== undefined && listed.includes(namespace))
+  const listedNamespaces = partial?.[kind]
+  return listedNamespaces === undefined || (namespace !== undefined && listedNamespaces.includes(namespace))
 }
 
 /** Returns advice on how to find out whether an object that is missing from the input exists. */
@@ -30,7 +30,7 @@ export function completenessAdvice({ isCluster }: Input, kind: string, namespace
 }
 
 /** Memoizes a function by the identity of its argument, using a WeakMap. */
-export function oncePer<K extends object, V>(compute: (key: K) => V): (key: K) => V {
+export function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const values = new WeakMap<K, V>()
   return (key) => {
     if (!values.has(key)) values.set(key, compute(key))

@@ -1,7 +1,7 @@
 // Generates copies of an input with different creation timestamps, so that `explain` can check whether its result
 // depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
 // the names break the tie, and a real cluster may choose differently. An object without a timestamp is called undated.
-// `oncePer` caches a function's result by the identity of its argument.
+// `memoizeByIdentity` caches a function's result by the identity of its argument.
 import {
   compareText,
   creationTimeMs,
@@ -12,10 +12,10 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewayRoute, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { claimsOf } from '@kubewire/nginx-gen/internal'
-import { oncePer } from './completeness.ts'
-import { nameOfObject } from './environments.ts'
-import { routesOf } from './gateway-input.ts'
+import { listHostClaims } from '@kubewire/nginx-gen/internal'
+import { memoizeByIdentity } from './completeness.ts'
+import { printObjectRef } from './environments.ts'
+import { gatewayRoutesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
 
 /** An Ingress or route, with the hosts and paths on which it may conflict with others of its kind. */
@@ -26,7 +26,7 @@ interface Contender {
    * Keys that are equal if two objects' paths conflict: `Ingress /api` for an Ingress path, `default` for a default
    * backend, and `/api` (without a trailing slash) for a route. So those of Ingresses never equal those of routes.
    */
-  readonly paths: readonly string[]
+  readonly pathKeys: readonly string[]
 }
 
 /**
@@ -53,7 +53,7 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
   const contenders = undatedContenders(input, host)
   if (contenders.length === 0) return []
   const byPath = groupBy(
-    contenders.flatMap(({ object, paths }) => [...new Set(paths)].map((path) => ({ object, path }))),
+    contenders.flatMap(({ object, pathKeys }) => [...new Set(pathKeys)].map((path) => ({ object, path }))),
     ({ path }) => path,
   )
   const groupsOfThreeOrMore = [...byPath.values()].filter((group) => group.length >= 3)
@@ -64,30 +64,32 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined
 
-const contendersIn = oncePer(({ snapshot }: Input): readonly Contender[] => [
+const contendersIn = memoizeByIdentity(({ snapshot }: Input): readonly Contender[] => [
   ...[...snapshot.ingresses].map(ingressContender),
-  ...routesOf(snapshot)
+  ...gatewayRoutesOf(snapshot)
     .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
     .map(routeContender),
 ])
 
 function ingressContender(ingress: Ingress): Contender {
   const { rules = [], defaultBackend } = ingress.spec ?? {}
-  // `claimsOf` lists the host names that the Ingress mentions. A `one-label` match is a wildcard such as
+  // `listHostClaims` lists the host names that the Ingress mentions. A `one-label` match is a wildcard such as
   // `*.example.org`. Any other pattern counts as `*`, which matches every host.
-  const hosts = claimsOf(ingress).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*'))
+  const hosts = listHostClaims(ingress).map(({ match, name }) =>
+    match === 'exact' || match === 'one-label' ? name : '*',
+  )
   const paths = rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`)
-  return { object: ingress, hosts, paths: defaultBackend ? [...paths, 'default'] : paths }
+  return { object: ingress, hosts, pathKeys: defaultBackend ? [...paths, 'default'] : paths }
 }
 
 function routeContender(route: GatewayRoute): Contender {
   const hosts = route.spec?.hostnames?.length ? route.spec.hostnames : ['*']
   // A rule without `matches` has one match, for every path.
   const allMatches = (route.spec?.rules ?? []).flatMap(({ matches = [{}] }) => matches)
-  return { object: route, hosts, paths: allMatches.map(({ path }) => path?.value?.replace(/\/$/, '') ?? '') }
+  return { object: route, hosts, pathKeys: allMatches.map(({ path }) => path?.value?.replace(/\/$/, '') ?? '') }
 }
 
-const contendersByHost = oncePer((input: Input) =>
+const contendersByHost = memoizeByIdentity((input: Input) =>
   groupBy(
     contendersIn(input).flatMap((contender) => contender.hosts.map((host) => ({ host, contender }))),
     ({ host }) => host,
@@ -102,14 +104,14 @@ const farFutureMs = 4e12
  * the oldest, and among several the one whose name sorts last wins. An undated route counts as the newest, and among
  * several the one whose name sorts first wins.
  */
-const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> => {
+const reversedTimestamps = memoizeByIdentity((input: Input): ReadonlyMap<string, number> => {
   const undated = contendersIn(input)
     .map(({ object }) => object)
     .filter(isUndated)
     .sort((a, b) => compareText(keyOf(a), keyOf(b)))
   return new Map(
     undated.map((object, index) => [
-      nameOfObject(object),
+      printObjectRef(object),
       // The objects are one second apart. Ingresses become the newest objects, and routes the oldest. The routes start
       // at 2 s after the epoch, which leaves 1 s for `withOldest`.
       object.kind === 'Ingress' ? farFutureMs + 1000 * index : 1000 * (undated.length + 1 - index),
@@ -117,26 +119,26 @@ const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> =
   )
 })
 
-const withReversedOrder = oncePer((input: Input) => withTimestamps(input, reversedTimestamps(input)))
+const withReversedOrder = memoizeByIdentity((input: Input) => withTimestamps(input, reversedTimestamps(input)))
 /**
  * `withOldest(input)(oldest)` returns the input with the reversed timestamps, except that `oldest` gets the earliest
  * one.
  */
-const withOldest = oncePer((input: Input) =>
-  oncePer((oldest: KubeObject) =>
-    withTimestamps(input, new Map([...reversedTimestamps(input), [nameOfObject(oldest), 1000]])),
+const withOldest = memoizeByIdentity((input: Input) =>
+  memoizeByIdentity((oldest: KubeObject) =>
+    withTimestamps(input, new Map([...reversedTimestamps(input), [printObjectRef(oldest), 1000]])),
   ),
 )
 
 function withTimestamps(input: Input, timestampsMs: ReadonlyMap<string, number>): Input {
-  const dated = (object: KubeObject): KubeObject => {
-    const ms = timestampsMs.get(nameOfObject(object))
+  const withTimestamp = (object: KubeObject): KubeObject => {
+    const ms = timestampsMs.get(printObjectRef(object))
     return ms === undefined
       ? object
       : { ...object, metadata: { ...object.metadata, creationTimestamp: new Date(ms).toISOString() } }
   }
   const { ingresses, httpRoutes, grpcRoutes }: GatewaySnapshot = snapshotOf(
-    contendersIn(input).map(({ object }) => dated(object)),
+    contendersIn(input).map(({ object }) => withTimestamp(object)),
   )
   const snapshot = {
     ...input.snapshot,
@@ -144,5 +146,5 @@ function withTimestamps(input: Input, timestampsMs: ReadonlyMap<string, number>)
     ...(httpRoutes && { httpRoutes }),
     ...(grpcRoutes && { grpcRoutes }),
   }
-  return { ...input, objects: input.objects.map(dated), snapshot }
+  return { ...input, objects: input.objects.map(withTimestamp), snapshot }
 }

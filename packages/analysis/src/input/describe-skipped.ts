@@ -26,19 +26,19 @@ export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonl
       // `why` is the item's own error message. To keep the line short, only the first item shows it. A `limit` above
       // the default of 3, as with `--verbose`, asks for detail, so every item shows its message.
       const isExplained = limit > 3 || name === items[0]?.name
-      return isExplained && why !== undefined ? `${name}: ${shortened(why)}` : name
+      return isExplained && why !== undefined ? `${name}: ${shortenMiddle(why)}` : name
     })
-    return `${descriptions[reason]}: ${listNames(names, limit)}`
+    return `${descriptions[reason]}: ${printCountAndNames(names, limit)}`
   })
 }
 
 /** Shortens a long error message in the middle, because kubectl and helm print the cause last. */
-function shortened(why: string): string {
+function shortenMiddle(why: string): string {
   return why.length <= 1000 ? why : `${why.slice(0, 300)} … ${why.slice(-700)}`
 }
 
 /** Formats the count of distinct names and the first `limit` of them, like `5 (a, b, c, …)`. */
-export function listNames(all: readonly string[], limit = 3): string {
+export function printCountAndNames(all: readonly string[], limit = 3): string {
   const names = [...new Set(all)]
   return `${names.length} (${names.slice(0, limit).join(', ')}${names.length > limit ? ', …' : ''})`
 }

@@ -49,7 +49,7 @@ function fieldPath(parent: string, key: string): string {
  * Parses YAML or JSON text. Returns a list for several documents, and `{}` for empty text. Returns the text itself if
  * a document does not parse, or is a string, number or boolean, as plain text usually is when read as YAML.
  */
-export function parseOrText(text: string): unknown {
+export function parseYamlOrKeepText(text: string): unknown {
   const documents = decodeDocuments(text)
   const values = documents.flatMap((one) => ('value' in one && typeof one.value === 'object' ? [one.value] : []))
   if (values.length < documents.length) return text

@@ -6,17 +6,17 @@ import type { Input } from './input.ts'
 import { toInput } from './to-input.ts'
 
 /** Returns `Kind namespace/name` for an object, applying the default namespace. */
-export const nameOfObject = (object: KubeObject): string => printRef(refOf(withDefaultNamespace(object)))
+export const printObjectRef = (object: KubeObject): string => printRef(refOf(withDefaultNamespace(object)))
 
 /** Returns the names of the objects that are defined more than once. */
-export function repeatedNames({ problems }: Input): ReadonlySet<string> {
+export function duplicateObjectRefs({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code === 'CLI_DUPLICATE_OBJECT').map(({ object }) => printRef(object)))
 }
 
 /** Returns the directories that define any of the named objects. */
-export function directoriesWith(input: Input, names: ReadonlySet<string>): readonly Input[] {
+export function directoriesDefining(input: Input, objectRefs: ReadonlySet<string>): readonly Input[] {
   return (input.directories?.() ?? []).filter(({ objects }) =>
-    objects.some((object) => names.has(nameOfObject(object))),
+    objects.some((object) => objectRefs.has(printObjectRef(object))),
   )
 }
 
@@ -27,7 +27,7 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
  * - If Flux or Argo CD assigns both it and `chosen` to a cluster, it is kept if that is the same cluster.
  * - Otherwise, it is kept unless it is in `conflicting`.
  */
-export function environmentOf(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
+export function buildEnvironmentInput(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
   const isKept = ({ cluster, directory }: Input): boolean =>
     cluster === undefined || chosen.cluster === undefined
       ? !conflicting.some((one) => one.directory === directory)

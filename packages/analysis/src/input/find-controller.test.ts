@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { ingress } from '../testing/objects.ts'
-import { findController } from './find-controller.ts'
+import { inferMainController } from './find-controller.ts'
 import { toInput } from './to-input.ts'
 
 const objectsOf = (host) => [
@@ -13,7 +13,9 @@ const hostsOf = ({ translation }) => translation.value.servers.map(({ host }) =>
 
 it('translates an input once for equal options', () => {
   const input = toInput(objectsOf('a.test'))
-  expect(findController(input, { ingressClass: 'second' })).toBe(findController(input, { ingressClass: 'second' }))
+  expect(inferMainController(input, { ingressClass: 'second' })).toBe(
+    inferMainController(input, { ingressClass: 'second' }),
+  )
 })
 
 it('gives what a new translation gives, while the input and the options change', () => {
@@ -22,7 +24,7 @@ it('gives what a new translation gives, while the input and the options change',
   const changes = fc.record({ ingressClass: fc.constantFrom('nginx', 'second'), watchWithoutClass: fc.boolean() })
   const property = fc.property(fc.constantFrom(...inputs), changes, (input, change) => {
     Object.assign(options, change)
-    expect(hostsOf(findController(input, options))).toEqual(hostsOf(findController({ ...input }, change)))
+    expect(hostsOf(inferMainController(input, options))).toEqual(hostsOf(inferMainController({ ...input }, change)))
   })
   fc.assert(property, { seed: 1, numRuns: 30 })
 })

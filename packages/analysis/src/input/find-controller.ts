@@ -15,11 +15,11 @@ import {
   sortedObjects,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf, podTemplateOf } from '@kubewire/kube-model/infer'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { isReadKind } from './api-versions.ts'
-import { oncePer } from './completeness.ts'
+import { isAnalysedKind } from './api-versions.ts'
+import { memoizeByIdentity } from './completeness.ts'
 import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
 
@@ -31,13 +31,13 @@ export interface InferredController {
   /** The options that were used for the translation. */
   readonly options: IngressOptions
   /** The options from the arguments of the controller's container, if the input contains it. */
-  readonly args?: IngressOptions | undefined
+  readonly optionsFromArgs?: IngressOptions | undefined
   /** The Ingresses that this controller ignores because of their class. */
   readonly ignoredIngresses: readonly Ingress[]
 }
 
-/** The cache of `findController`: the controllers that were already built for an input, with their options. */
-const controllersIn = oncePer(
+/** The cache of `inferMainController`: the controllers that were already built for an input, with their options. */
+const controllerCacheOf = memoizeByIdentity(
   (_: Input): { readonly userOptions: IngressOptions; readonly controller: InferredController }[] => [],
 )
 
@@ -45,29 +45,29 @@ const controllersIn = oncePer(
  * Returns the main controller of an input. The given options override the arguments of a controller in the input, which
  * override the defaults. The result is cached per input and options, so all analyses share one model.
  */
-export function findController(input: Input, userOptions: IngressOptions = {}): InferredController {
-  const cache = controllersIn(input)
+export function inferMainController(input: Input, userOptions: IngressOptions = {}): InferredController {
+  const cache = controllerCacheOf(input)
   const cached = cache.find((one) => deepEqual(one.userOptions, userOptions))
   if (cached !== undefined) return cached.controller
-  const controller = readController(input, userOptions)
+  const controller = buildController(input, userOptions)
   cache.push({ userOptions: { ...userOptions }, controller })
   return controller
 }
 
-function readController(input: Input, userOptions: IngressOptions): InferredController {
+function buildController(input: Input, userOptions: IngressOptions): InferredController {
   // Keep only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is dropped.
-  const objects = input.objects.filter(isReadKind)
+  const objects = input.objects.filter(isAnalysedKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
   const requestedClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)
   const controllerClass = requestedClass?.spec?.controller
-  const installedArgs = chooseInstalled(objects.flatMap(argumentsOf), userOptions.ingressClass, controllerClass)
+  const installedArgs = chooseInstalled(objects.flatMap(readControllerArgs), userOptions.ingressClass, controllerClass)
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
   const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
   const flags = {
     ...(controllerClass === undefined ? {} : { controllerClass }),
     ...installedFlags,
-    ...definedOptions(userOptions),
+    ...withoutUndefined(userOptions),
   }
   // A cluster's IngressClasses are used as they are if all could be listed. Otherwise, and for files, the
   // controller's IngressClass is added if it is missing.
@@ -91,7 +91,7 @@ function readController(input: Input, userOptions: IngressOptions): InferredCont
   const ignoredIngresses = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
-  return { snapshot, translation, options, ignoredIngresses, args: installedArgs }
+  return { snapshot, translation, options, ignoredIngresses, optionsFromArgs: installedArgs }
 }
 
 /**
@@ -115,27 +115,27 @@ function chooseInstalled(
  * Returns the main controller and, unless `ingressClass` is given, one for each other class that appears to be
  * ingress-nginx.
  */
-export function controllersOf(
+export function inferControllers(
   input: Input,
   userOptions: IngressOptions = {},
 ): readonly [InferredController, ...InferredController[]] {
-  const main = findController(input, userOptions)
-  const classes = userOptions.ingressClass === undefined ? nginxClasses(main) : []
+  const main = inferMainController(input, userOptions)
+  const classes = userOptions.ingressClass === undefined ? otherNginxClasses(main) : []
   // The user's `watchWithoutClass` applies only to the main controller.
   const { watchWithoutClass: _takenByMain, ...rest } = userOptions
-  return [main, ...classes.map((ingressClass) => findController(input, { ...rest, ingressClass }))]
+  return [main, ...classes.map((ingressClass) => inferMainController(input, { ...rest, ingressClass }))]
 }
 
 /**
  * Returns the classes of the controller's ignored Ingresses that appear to be ingress-nginx, going by the
  * IngressClass's controller, the class name or the annotations.
  */
-export function nginxClasses({ ignoredIngresses, snapshot }: InferredController): readonly string[] {
+export function otherNginxClasses({ ignoredIngresses, snapshot }: InferredController): readonly string[] {
   const names = ignoredIngresses.flatMap((ingress) => {
     const name = classOf(ingress) ?? ''
     const controller = snapshot.ingressClasses.get(name)?.spec?.controller
     const isAnnotated = Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.startsWith('nginx.ingress.'))
-    const looksLikeNginx = name.includes('nginx') || (isAnnotated && !otherProduct.test(name))
+    const looksLikeNginx = name.includes('nginx') || (isAnnotated && !otherProductPattern.test(name))
     // The IngressClass decides if there is one. Any controller name under `k8s.io/` counts as ingress-nginx, whose
     // default is `k8s.io/ingress-nginx`.
     const isNginx = controller === undefined ? looksLikeNginx : controller.startsWith('k8s.io/')
@@ -144,7 +144,7 @@ export function nginxClasses({ ignoredIngresses, snapshot }: InferredController)
   return [...new Set(names)]
 }
 
-const otherProduct = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
+const otherProductPattern = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
 
 /**
  * Returns the ConfigMaps whose name or labels suggest the settings of ingress-nginx, or of ingress-ts, Kubewire's
@@ -176,7 +176,7 @@ function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): strin
 }
 
 /** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */
-function argumentsOf(object: KubeObject): readonly IngressOptions[] {
+function readControllerArgs(object: KubeObject): readonly IngressOptions[] {
   return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
     const argv = [command, args].flat().map(String)
     if (!argv.some((arg) => /^\/nginx-ingress-controller$|^--controller-class=k8s\.io\//.test(arg))) return []

@@ -21,7 +21,7 @@ import {
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
-import { isStreamKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
+import { isStreamRouteKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
@@ -53,12 +53,12 @@ export function checkGatewayObject(
 }
 
 /** Returns the well-formed routes of every kind. */
-export function routesOf(snapshot: GatewaySnapshot): readonly GatewayRoute[] {
+export function gatewayRoutesOf(snapshot: GatewaySnapshot): readonly GatewayRoute[] {
   return routeKinds.flatMap((kind) => wellFormed(kind, snapshot[gatewayKinds[kind]]))
 }
 
 /** Returns the manifest of a route, including the vendor filters and status that resolution drops. */
-export function writtenRoute(
+export function routeManifest(
   snapshot: GatewaySnapshot,
   { kind, name, namespace }: ObjectRef,
 ): GatewayRoute | undefined {
@@ -108,7 +108,7 @@ export interface ServedRule {
   /** The intersection of the route's hostname and the listener's. */
   readonly hostname: string
   /** The index of the rule in `spec.rules`. */
-  readonly index: number
+  readonly ruleIndex: number
   readonly match: ResolvedMatch
   readonly target: RuleTarget
 }
@@ -129,9 +129,9 @@ export function servedRules({
 function servedRulesOfRoute(listener: ResolvedListener, route: ResolvedRoute): readonly ServedRule[] {
   const served: ServedRule[] = []
   for (const hostname of servedHostnames(route.hostnames, listener.hostname)) {
-    for (const { index, matches, targets } of route.rules) {
+    for (const { index: ruleIndex, matches, targets } of route.rules) {
       for (const match of matches) {
-        for (const target of targets) served.push({ index, match, target, route: route.ref, listener, hostname })
+        for (const target of targets) served.push({ ruleIndex, match, target, route: route.ref, listener, hostname })
       }
     }
   }
@@ -159,23 +159,23 @@ export interface ServedStream {
  */
 export function servedStreams(
   { listeners }: Pick<ResolvedGateway, 'listeners'>,
-  isAssumed = false,
+  isPlaceholderGateway = false,
 ): readonly ServedStream[] {
   return listeners.flatMap((listener) =>
     listener.routes
-      .filter(({ ref }) => isStreamKind(ref.kind))
-      .flatMap((route) => servedStreamsOfRoute(listener, route, isAssumed)),
+      .filter(({ ref }) => isStreamRouteKind(ref.kind))
+      .flatMap((route) => servedStreamsOfRoute(listener, route, isPlaceholderGateway)),
   )
 }
 
 function servedStreamsOfRoute(
   listener: ResolvedListener,
   route: ResolvedRoute,
-  isAssumed: boolean,
+  isPlaceholderGateway: boolean,
 ): readonly ServedStream[] {
   const { protocol, port: listenerPort } = listener.object
   const hostnames = protocol === 'TLS' ? servedHostnames(route.hostnames, listener.hostname) : ['*']
-  const isPortKnown = !isAssumed || route.object.spec?.parentRefs?.some((one) => one.port === listenerPort)
+  const isPortKnown = !isPlaceholderGateway || route.object.spec?.parentRefs?.some((one) => one.port === listenerPort)
   const port = isPortKnown ? listenerPort : undefined
   const backends = permittedBackends(route)
   return hostnames.flatMap((hostname) =>
@@ -186,7 +186,7 @@ function servedStreamsOfRoute(
 /** Returns a route's backendRefs that have a positive weight and, if they need one, a ReferenceGrant. */
 function permittedBackends({ ref, object, rules }: ResolvedRoute): readonly ServedStream['backend'][] {
   return rules.flatMap(({ index, targets }) =>
-    weighted(object.spec?.rules?.[index]?.backendRefs)
+    backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs)
       .filter((_, targetIndex) => !targets[targetIndex]?.lacksGrant)
       .map(({ reference }) => {
         const { kind = 'Service', namespace = ref.namespace ?? '', name, port } = reference
@@ -199,7 +199,7 @@ function permittedBackends({ ref, object, rules }: ResolvedRoute): readonly Serv
  * Returns the backendRefs with a positive weight, each with its original index. Their order matches the resolved
  * rule's `targets`.
  */
-export function weighted<T extends GatewayReference & { readonly weight?: number }>(
+export function backendRefsWithWeight<T extends GatewayReference & { readonly weight?: number }>(
   backendRefs: readonly T[] = [],
 ): readonly { readonly reference: T; readonly refIndex: number }[] {
   return backendRefs

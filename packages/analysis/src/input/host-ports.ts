@@ -13,7 +13,7 @@ interface HostPort {
  * Describes each host port, like `host port 53/UDP on 127.0.0.1`. The protocol is omitted for TCP, and the address if
  * `hostIP` is not set.
  */
-export function hostPortsOf({ containers = [], initContainers = [] }: KnownPod['spec']): readonly string[] {
+export function describeHostPorts({ containers = [], initContainers = [] }: KnownPod['spec']): readonly string[] {
   return [...containers, ...initContainers]
     .flatMap(({ ports = [] }): readonly HostPort[] => ports)
     .filter(({ hostPort }) => hostPort)

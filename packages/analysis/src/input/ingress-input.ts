@@ -3,7 +3,7 @@
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import {
   type ControllerOptions,
   controllerOptionFlags,
@@ -20,7 +20,7 @@ export type IngressOptions = Partial<ControllerOptions>
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */
 export function translateInput(snapshot: ClusterSnapshot, options: IngressOptions = {}): Translation {
   // By default, assume the optional nginx modules (Brotli, ModSecurity) that the ConfigMaps or Ingresses enable.
-  const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...definedOptions(options) })
+  const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...withoutUndefined(options) })
   return { ...translation, problems: [...translation.problems, ...ignoredIngressWarnings(snapshot, translation)] }
 }
 

@@ -124,7 +124,7 @@ export function mayHideObjects({ digest, reason }: Skipped): boolean {
  * Reports whether a problem means that part of the input could not be read. `MODEL_` codes come from parsing manifests,
  * and `IPT_SAVE_` codes from parsing iptables-save output.
  */
-export function isUnreadable({ code }: Problem): boolean {
+export function isUnreadableInput({ code }: Problem): boolean {
   return (
     code.startsWith('MODEL_') || code.startsWith('IPT_SAVE_') || ['CLI_OBJECT_SHAPE', 'CLI_NOT_RENDERED'].includes(code)
   )

@@ -11,18 +11,18 @@ import { InputError } from '../errors.ts'
  * @throws InputError when the text has no table or no built-in chain, or says that a table could not be printed
  */
 export function readInstalledRules(text: string, family: IpFamily, fileName: string): WithProblems<Ruleset> {
-  const [unprinted] = unprintedTables(text)
-  if (unprinted !== undefined)
+  const [unprintedTable] = unprintedTables(text)
+  if (unprintedTable !== undefined)
     throw new InputError(
-      `${fileName}: table ${unprinted} is missing because iptables-save could not print it; the packet cannot be traced`,
+      `${fileName}: table ${unprintedTable} is missing because iptables-save could not print it; the packet cannot be traced`,
     )
   // `listingToSave` converts the output of `iptables -S`, and returns `undefined` if it does not recognize the text.
   const parsed = parseSave(listingToSave(text) ?? familySection(text, family), { family, fileName })
   const tables = Object.values(parsed.value.tables)
   if (tables.length === 0) {
-    const found = text.split('\n').find((line) => line.trim() !== '')
-    const what = found === undefined ? 'nothing' : quoteFound(found)
-    throw new InputError(`${fileName}: expected iptables-save output, with tables such as *nat, found ${what}`)
+    const firstLine = text.split('\n').find((line) => line.trim() !== '')
+    const foundText = firstLine === undefined ? 'nothing' : quoteFound(firstLine)
+    throw new InputError(`${fileName}: expected iptables-save output, with tables such as *nat, found ${foundText}`)
   }
   if (!tables.some((chains) => builtInChains.some((name) => chains?.has(name)))) {
     throw new InputError(

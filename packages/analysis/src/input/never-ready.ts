@@ -24,7 +24,7 @@ type Probes = {
  * endpoint. Returns `undefined` otherwise, and also if the Service selects no Pod, or sets `publishNotReadyAddresses`,
  * which makes readiness irrelevant.
  */
-export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
+export function findProbeBlockingReadiness(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
   const { selector = {}, publishNotReadyAddresses } = spec
   if (publishNotReadyAddresses || Object.keys(selector).length === 0) return undefined
   const probes = pods.select(metadata?.namespace, { matchLabels: selector }).map(brokenProbe)

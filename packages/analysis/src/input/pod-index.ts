@@ -18,8 +18,8 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { assumedPods, podTemplateOf } from '@kubewire/kube-model/infer'
-import { isReadKind } from './api-versions.ts'
-import { oncePer } from './completeness.ts'
+import { isAnalysedKind } from './api-versions.ts'
+import { memoizeByIdentity } from './completeness.ts'
 
 /** A real or inferred Pod, or the Pod template of a workload for which no Pods are inferred. */
 export interface KnownPod {
@@ -41,15 +41,15 @@ export interface KnownPod {
 /** Looks up Pods by address, name or selector. */
 export interface PodIndex {
   readonly all: readonly KnownPod[]
-  at(address: string): KnownPod | undefined
-  named(namespace: string, name: string): KnownPod | undefined
+  findByAddress(address: string): KnownPod | undefined
+  findByName(namespace: string, name: string): KnownPod | undefined
   /** Returns the Pods that a selector matches in `namespace`, or in all namespaces if it is `undefined`. */
   select(namespace: string | undefined, selector: LabelSelector): readonly KnownPod[]
 }
 
 /** Returns the Pod index for a list of objects. The result is cached. */
-export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((inputObjects) => {
-  const all = knownPods(inputObjects)
+export const podIndex: (objects: readonly KubeObject[]) => PodIndex = memoizeByIdentity((inputObjects) => {
+  const all = buildKnownPods(inputObjects)
   const byNamespace = groupBy(all, ({ namespace }) => namespace)
   const byLabel = podsByLabel(all)
   // A `hostNetwork` Pod has its node's address, which does not identify it.
@@ -59,8 +59,8 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((i
   const byName = new Map(all.map((pod) => [`${pod.namespace}/${pod.name}`, pod]))
   return {
     all,
-    at: (address) => byAddress.get(address),
-    named: (namespace, name) => byName.get(`${namespace}/${name}`),
+    findByAddress: (address) => byAddress.get(address),
+    findByName: (namespace, name) => byName.get(`${namespace}/${name}`),
     select: (namespace, selector) => {
       // Starts from the smallest index entry that contains all matches, and then applies the full selector.
       const [smallest] = Object.entries(selector.matchLabels ?? {})
@@ -100,10 +100,10 @@ function podsByLabel(all: readonly KnownPod[]): ReadonlyMap<string, readonly Kno
  * Returns the `key=value` in `labels` that looks like a typo of a label in `selectorLabels`, provided that the
  * selector's other labels all match.
  */
-export function misspeltLabel(selectorLabels: Labels, labels: Labels): string | undefined {
-  const [missed, ...more] = Object.entries(selectorLabels).filter(([key, value]) => labels[key] !== value)
-  if (missed === undefined || more.length > 0) return undefined
-  const text = missed.join('=')
+export function findMisspeltLabel(selectorLabels: Labels, labels: Labels): string | undefined {
+  const [unmatchedLabel, ...more] = Object.entries(selectorLabels).filter(([key, value]) => labels[key] !== value)
+  if (unmatchedLabel === undefined || more.length > 0) return undefined
+  const text = unmatchedLabel.join('=')
   // Labels that differ only in a number or a one-letter word, such as `api-v1` and `api-v2` or `shop-a` and `shop-b`,
   // are not typos.
   const stem = (label: string): string => label.replaceAll(/\d+|\b[a-z]\b/g, '')
@@ -143,7 +143,7 @@ export function commandArgsOf({ spec }: KnownPod): readonly string[] {
  * Reports whether the Pod probably does not listen on `port`: it declares ports other than for metrics, health checks
  * and the like, but no port, probe, argument or variable mentions this number.
  */
-export function lacksPort(pod: KnownPod, port: number): boolean {
+export function probablyLacksPort(pod: KnownPod, port: number): boolean {
   const declared = declaredPorts(pod).filter(
     ({ name = '' }) => !/metric|prom|health|probe|admin|debug|telemetry/.test(name),
   )
@@ -167,10 +167,10 @@ function templateOf(object: KubeObject): Pod | undefined {
   return object.kind === 'CronJob' ? spec?.jobTemplate?.spec?.template : podTemplateOf(object)
 }
 
-function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
-  // `isReadKind` skips the kinds that Kubewire does not analyse, such as a custom resource that is also called Job.
+function buildKnownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
+  // `isAnalysedKind` skips the kinds that Kubewire does not analyse, such as a custom resource that is also called Job.
   const relevant = inputObjects.filter(
-    (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
+    (object) => isAnalysedKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')

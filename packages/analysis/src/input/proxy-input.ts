@@ -44,14 +44,16 @@ export interface ProxySettings {
  *
  * @throws ArgumentError when there are Nodes and none has that name
  */
-export function checkNode(snapshots: readonly ClusterSnapshot[], { node = '' }: ProxySettings): void {
-  const known = [...new Set(snapshots.flatMap(({ nodes }) => [...nodes].map(({ metadata }) => metadata?.name ?? '')))]
-  if (node === '' || known.length === 0 || known.includes(node)) return
-  throw new ArgumentError(`expected --node with one of ${known.sort().join(', ')}, found ${JSON.stringify(node)}`)
+export function checkNodeName(snapshots: readonly ClusterSnapshot[], { node = '' }: ProxySettings): void {
+  const nodeNames = [
+    ...new Set(snapshots.flatMap(({ nodes }) => [...nodes].map(({ metadata }) => metadata?.name ?? ''))),
+  ]
+  if (node === '' || nodeNames.length === 0 || nodeNames.includes(node)) return
+  throw new ArgumentError(`expected --node with one of ${nodeNames.sort().join(', ')}, found ${JSON.stringify(node)}`)
 }
 
 /** Returns the Node that the settings name, by default the first by name, or `undefined` if there is no such Node. */
-export function nodeOf(snapshot: ClusterSnapshot, settings: ProxySettings): Node | undefined {
+export function selectedNodeOf(snapshot: ClusterSnapshot, settings: ProxySettings): Node | undefined {
   return settings.node ? snapshot.nodes.get(settings.node) : sortedObjects(snapshot.nodes)[0]
 }
 
@@ -61,7 +63,7 @@ export function nodeOf(snapshot: ClusterSnapshot, settings: ProxySettings): Node
  * @throws ArgumentError when `--cluster-cidr` is not a valid CIDR
  */
 export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySettings, family: IpFamily): ProxyOptions {
-  const node = nodeOf(snapshot, settings)
+  const node = selectedNodeOf(snapshot, settings)
   const configuration = configurationOf(node, settings)
   const nodeInfo = {
     nodeName: node?.metadata?.name ?? settings.node ?? '',
@@ -80,25 +82,25 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySetting
  * configured Pod network, it replaces that network, so that kube-proxy recognizes the traffic as a Pod's. Without a Pod
  * network of that IP family, kube-proxy recognizes no Pod by address, so the settings stay as they are.
  */
-export function withAssumedPod(settings: ProxySettings, node: Node | undefined, pod: Ip): ProxySettings {
+export function withAssumedPodAddress(settings: ProxySettings, node: Node | undefined, podIp: Ip): ProxySettings {
   const { clusterCidrs, detectLocalMode } = configurationOf(node, settings)
-  const texts = detectLocalMode === 'NodeCIDR' ? (node?.spec?.podCIDRs ?? []) : clusterCidrs
-  const networks = texts.flatMap((text) => parseCidr(text) ?? []).filter(({ family }) => family === pod.family)
+  const podCidrs = detectLocalMode === 'NodeCIDR' ? (node?.spec?.podCIDRs ?? []) : clusterCidrs
+  const networks = podCidrs.flatMap((text) => parseCidr(text) ?? []).filter(({ family }) => family === podIp.family)
   // Only ClusterCIDR and NodeCIDR recognize Pod traffic by its address. The other modes go by its interface.
   const detectsByAddress = detectLocalMode.endsWith('CIDR')
   if (!detectsByAddress || networks.length === 0) return settings
-  if (networks.every((network) => contains(network, pod))) return settings
-  return { ...settings, clusterCidrs: [`${pod.text}/${familyBits(pod.family)}`] }
+  if (networks.every((network) => contains(network, podIp))) return settings
+  return { ...settings, clusterCidrs: [`${podIp.text}/${familyBits(podIp.family)}`] }
 }
 
 /** Returns the addresses that are local to a node: loopback, and those in the Node's status. */
 export function localAddresses(node: Node | undefined): Cidr[] {
   const loopback = ['127.0.0.0/8', '::1/128'].map(parseCidr).filter((cidr) => cidr !== undefined)
-  return [...loopback, ...nodeNetworks(node)]
+  return [...loopback, ...nodeAddressCidrs(node)]
 }
 
 /** Returns the addresses of a Node, each as a /32 or /128 CIDR. */
-export function nodeNetworks(node: Node | undefined): Cidr[] {
+export function nodeAddressCidrs(node: Node | undefined): Cidr[] {
   return allAddresses(node).map((ip) => cidrOf(ip, familyBits(ip.family)))
 }
 

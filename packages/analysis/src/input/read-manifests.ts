@@ -14,15 +14,15 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { duplicateKeyProblems, parseFieldPath, receivedObject, withoutNulls } from '@kubewire/kube-model/internal'
+import { duplicateKeyProblems, normalizeObject, parseFieldPath, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
-import { isReadKind, typeMetaError } from './api-versions.ts'
+import { isAnalysedKind, typeMetaError } from './api-versions.ts'
 import { checkGatewayObject } from './gateway-input.ts'
 import type { Input, Skipped } from './input.ts'
 import {
   directoryOf,
   type ManifestFile,
-  placeholder,
+  placeholderPattern,
   readKustomizations,
   skippedFile,
   skippedObject,
@@ -54,7 +54,7 @@ export interface ReadOptions {
 export function readManifests(source: string | readonly ManifestFile[], options: ReadOptions = {}): Input {
   const files = typeof source === 'string' ? [{ name: 'manifests', text: source }] : source
   const kustomizations = readKustomizations(files)
-  const state: ReadState = { placed: [], problems: [], skipped: [] }
+  const state: ReadState = { parsedObjects: [], problems: [], skipped: [] }
   for (const file of files) {
     options.onFile?.(file)
     const parsed = parseManifests(file.text, file.name)
@@ -68,13 +68,13 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     for (const problem of parsed.problems) state.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
     for (const placed of withSourcePositions(parsed.placed, file))
-      readObject({ ...placed, object: inNamespace(placed.object, namespace) }, file, options, state)
+      addObject({ ...placed, object: withFallbackNamespace(placed.object, namespace) }, file, options, state)
   }
-  return inputOf(state)
+  return buildInput(state)
 }
 
 /** A parsed object with its position, and the directory and cluster that it was read for. */
-interface ReadObject extends ManifestObject {
+interface ObjectInDirectory extends ManifestObject {
   /**
    * The directory of the file that was read. For rendered text, `position` points to a source file that may be
    * elsewhere. If the file has a cluster, ` for CLUSTER` is appended, so that each cluster gets its own input.
@@ -84,44 +84,47 @@ interface ReadObject extends ManifestObject {
 }
 
 interface ReadState {
-  readonly placed: ReadObject[]
+  readonly parsedObjects: ObjectInDirectory[]
   readonly problems: Problem[]
   readonly skipped: Skipped[]
 }
 
 /** Adds an object to `state`, as placed or skipped, together with its problems. */
-function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, state: ReadState): void {
-  const reason = whySkipObject(placed.object)
+function addObject(parsedObject: ManifestObject, file: ManifestFile, options: ReadOptions, state: ReadState): void {
+  const reason = whySkipObject(parsedObject.object)
   if (reason !== undefined) {
-    state.skipped.push(skippedObject(nameOf(placed), placed.object, reason))
+    state.skipped.push(skippedObject(printedRefOf(parsedObject), parsedObject.object, reason))
     return
   }
-  const { object, problems } = checkObject(placed, options)
+  const { object, problems } = checkObject(parsedObject, options)
   // An object in a discovered file is skipped as a template if one of its errors quotes a placeholder such as `{{`.
-  const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
+  const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholderPattern.test(message))
   if (isTemplate) {
-    state.skipped.push(skippedObject(nameOf(placed), placed.object, 'template'))
+    state.skipped.push(skippedObject(printedRefOf(parsedObject), parsedObject.object, 'template'))
     return
   }
-  if (object === undefined) state.skipped.push(skippedObject(nameOf(placed), placed.object, 'invalid'))
+  if (object === undefined)
+    state.skipped.push(skippedObject(printedRefOf(parsedObject), parsedObject.object, 'invalid'))
   else {
     const { cluster } = file
     const directory = directoryOf(file.name) + (cluster === undefined ? '' : ` for ${cluster}`)
-    state.placed.push({ ...placed, object, directory, cluster })
+    state.parsedObjects.push({ ...parsedObject, object, directory, cluster })
   }
   for (const problem of problems) state.problems.push(problem)
   // A duplicate key is reported with a problem code that starts with `MODEL_`. In this package, that prefix means that
   // input could not be read, which is not the case here, so the code is replaced.
-  for (const problem of duplicateKeyProblems(placed)) state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
+  for (const problem of duplicateKeyProblems(parsedObject))
+    state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
 /**
- * Validates an object. `isReadKind` is true for the kinds that are analysed. For other kinds, `validate` is not called,
+ * Validates an object. `isAnalysedKind` is true for the kinds that are analysed. For other kinds, `validate` is not called,
  * and only a removed or misspelt apiVersion or kind is reported.
  */
-function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
-  const { object, positionOf } = placed
-  const checked = isReadKind(object) && validate ? validate(placed) : { object: receivedObject(object), problems: [] }
+function checkObject(parsedObject: ManifestObject, { validate }: ReadOptions): CheckedObject {
+  const { object, positionOf } = parsedObject
+  const checked =
+    isAnalysedKind(object) && validate ? validate(parsedObject) : { object: normalizeObject(object), problems: [] }
   const gatewayKind = gatewayKindOf(object)
   if (gatewayKind !== undefined && checked.object !== undefined)
     return checkGatewayObject(gatewayKind, withoutNulls(object), positionOf)
@@ -138,7 +141,7 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
     },
   ]
   // An object whose only error is an outdated apiVersion is still analysed.
-  return isReadKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
+  return isAnalysedKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
 }
 
 /**
@@ -151,21 +154,21 @@ function withSourcePositions(objects: readonly ManifestObject[], file: ManifestF
     (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
     kindAndName,
   )
-  return objects.map((placed) => {
-    const [definition, ...others] = definitions.get(kindAndName(placed)) ?? []
+  return objects.map((parsedObject) => {
+    const [definition, ...others] = definitions.get(kindAndName(parsedObject)) ?? []
     const isUnique = definition !== undefined && others.length === 0
-    return isUnique ? { ...definition, object: placed.object } : locatedByLine(placed, file)
+    return isUnique ? { ...definition, object: parsedObject.object } : withPositionsByLine(parsedObject, file)
   })
 }
 
 /** Maps the positions of an object in rendered text back to the source file. */
-function locatedByLine(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
-  if (locate === undefined) return placed
+function withPositionsByLine(parsedObject: ManifestObject, { locate }: ManifestFile): ManifestObject {
+  if (locate === undefined) return parsedObject
   return {
-    ...placed,
-    position: locate(placed.position.line),
-    positionOf: (path) => locate(placed.positionOf(path).line),
-    duplicateKeys: (placed.duplicateKeys ?? []).map(({ path, position, earlier }) => ({
+    ...parsedObject,
+    position: locate(parsedObject.position.line),
+    positionOf: (path) => locate(parsedObject.positionOf(path).line),
+    duplicateKeys: (parsedObject.duplicateKeys ?? []).map(({ path, position, earlier }) => ({
       path,
       position: locate(position.line),
       earlier: locate(earlier.line),
@@ -173,39 +176,42 @@ function locatedByLine(placed: ManifestObject, { locate }: ManifestFile): Manife
   }
 }
 
-function inNamespace(object: KubeObject, namespace: string | undefined): KubeObject {
+function withFallbackNamespace(object: KubeObject, namespace: string | undefined): KubeObject {
   if (!namespace || object.metadata?.namespace || clusterScopedKinds.has(object.kind ?? '')) return object
   return { ...object, metadata: { ...object.metadata, namespace } }
 }
 
 /**
- * Builds the `Input`. `borrowed` are Gateways and related objects from other directories. They are added only to the
+ * Builds the `Input`. `sharedObjects` are Gateways and related objects from other directories. They are added only to the
  * snapshot, so that routes can attach to them.
  */
-function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly ReadObject[] = []): Input {
-  const analysed = placed.filter(({ object }) => isReadKind(object))
-  const others = placed.filter(({ object }) => !isReadKind(object))
+function buildInput(
+  { parsedObjects, problems, skipped }: ReadState,
+  sharedObjects: readonly ObjectInDirectory[] = [],
+): Input {
+  const analysed = parsedObjects.filter(({ object }) => isAnalysedKind(object))
+  const others = parsedObjects.filter(({ object }) => !isAnalysedKind(object))
   // The last entry of a name wins, so an analysed object hides a custom resource of the same kind and name.
-  const byName = new Map([...others, ...analysed].map((one) => [nameOf(one), one]))
-  const repeated = [...groupBy(analysed, nameOf).values()].filter((copies) => copies.length > 1)
-  const inferred = manifestSnapshot([...borrowed, ...analysed].map(({ object }) => object))
+  const byName = new Map([...others, ...analysed].map((one) => [printedRefOf(one), one]))
+  const duplicateGroups = [...groupBy(analysed, printedRefOf).values()].filter((copies) => copies.length > 1)
+  const inferred = manifestSnapshot([...sharedObjects, ...analysed].map(({ object }) => object))
 
   // If two directories define the same object, they are taken to be different environments, such as staging and
   // production, and the result also offers one input per directory. A repeated Namespace object does not count.
-  const hasEnvironments = repeated.some(
+  const hasEnvironments = duplicateGroups.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
   // The inputs of the directories are built on first use.
   let directoryInputs: readonly Input[] | undefined
   const directories = (): readonly Input[] => {
-    directoryInputs ??= splitByDirectory(placed, sharedGatewayObjects(analysed))
+    directoryInputs ??= splitByDirectory(parsedObjects, sharedGatewayObjects(analysed))
     return directoryInputs
   }
   const distinctProblems = new Map(problems.map((one) => [JSON.stringify(one), one])).values()
   return {
     objects: [...analysed, ...others].map(({ object }) => object),
     snapshot: inferred.snapshot,
-    problems: [...distinctProblems, ...repeated.flatMap(duplicateProblems), ...inferred.problems],
+    problems: [...distinctProblems, ...duplicateGroups.flatMap(duplicateProblems), ...inferred.problems],
     positions: new Map([...byName].map(([name, { position }]) => [name, position])),
     positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,
@@ -213,15 +219,18 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   }
 }
 
-const directoryAt = ({ directory }: ReadObject): string => directory
+const directoryAt = ({ directory }: ObjectInDirectory): string => directory
 
 /** Returns one input per directory. A directory with Gateway API objects borrows the `shared` ones of the others. */
-function splitByDirectory(placed: readonly ReadObject[], shared: readonly ReadObject[]): readonly Input[] {
-  return [...groupBy(placed, directoryAt)].map(([directory, part]) => {
+function splitByDirectory(
+  parsedObjects: readonly ObjectInDirectory[],
+  shared: readonly ObjectInDirectory[],
+): readonly Input[] {
+  return [...groupBy(parsedObjects, directoryAt)].map(([directory, part]) => {
     const cluster = part[0]?.cluster
     const usesGatewayApi = part.some(({ object }) => gatewayKindOf(object))
-    const borrowed = usesGatewayApi ? shared.filter((one) => one.directory !== directory) : []
-    const input = inputOf({ placed: [...part], problems: [], skipped: [] }, borrowed)
+    const sharedObjects = usesGatewayApi ? shared.filter((one) => one.directory !== directory) : []
+    const input = buildInput({ parsedObjects: [...part], problems: [], skipped: [] }, sharedObjects)
     return { directory, ...(cluster === undefined ? {} : { cluster }), ...input }
   })
 }
@@ -230,15 +239,15 @@ function splitByDirectory(placed: readonly ReadObject[], shared: readonly ReadOb
  * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. They usually have
  * their own directory, so the other directories borrow them. An object with conflicting definitions is left out.
  */
-function sharedGatewayObjects(analysed: readonly ReadObject[]): readonly ReadObject[] {
+function sharedGatewayObjects(analysed: readonly ObjectInDirectory[]): readonly ObjectInDirectory[] {
   const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
-  const wanted = analysed.filter(({ object }) => kinds.includes(object.kind ?? ''))
-  return [...groupBy(wanted, nameOf).values()].flatMap(([first, ...rest]) =>
+  const candidates = analysed.filter(({ object }) => kinds.includes(object.kind ?? ''))
+  return [...groupBy(candidates, printedRefOf).values()].flatMap(([first, ...rest]) =>
     first !== undefined && rest.every(({ object }) => deepEqual(object, first.object)) ? first : [],
   )
 }
 
-function nameOf({ object }: ManifestObject): string {
+function printedRefOf({ object }: ManifestObject): string {
   return printRef(refOf(withDefaultNamespace(object)))
 }
 

@@ -2,7 +2,7 @@
 // Secrets. Repositories rarely contain those, so `explain` and `diff` assume that they exist.
 
 import { type ConfigMap, type Ingress, type KubeObject, type Secret, snapshotOf } from '@kubewire/kube-model'
-import { oncePer } from './completeness.ts'
+import { memoizeByIdentity } from './completeness.ts'
 import type { Input } from './input.ts'
 
 /** Identifies a Secret. */
@@ -48,13 +48,13 @@ function referencesOf(object: KubeObject): readonly (string | undefined)[] {
 }
 
 /** A placeholder CA certificate: an empty ASN.1 sequence. It is accepted because nothing is verified offline. */
-const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
+const placeholderCaCertificate = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n'
 
 /**
  * Returns placeholders for the password and CA Secrets that are referenced but are in none of the inputs. Without them,
  * an Ingress or route would deny every request.
  */
-export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
+export function buildAssumedSecrets(inputs: readonly Input[]): readonly Secret[] {
   const secrets: Secret[] = []
   // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap. Ingresses are typed as
   // ConfigMaps without `data`, so that one loop reads both.
@@ -81,13 +81,13 @@ function placeholderSecret(key: string, { namespace, name }: SecretName): Secret
   // Only printable ASCII is kept, because `btoa` throws on characters beyond Latin-1.
   const data = key.endsWith('auth-secret')
     ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
-    : { 'ca.crt': btoa(assumedAuthority) }
+    : { 'ca.crt': btoa(placeholderCaCertificate) }
   return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data }
 }
 
 /** Returns the input with placeholders for missing password and CA Secrets, so that authentication can be evaluated. */
-export const withAssumedSecrets: (input: Input) => Input = oncePer((input: Input) => {
-  const assumed = assumedSecrets([input])
+export const withAssumedSecrets: (input: Input) => Input = memoizeByIdentity((input: Input) => {
+  const assumed = buildAssumedSecrets([input])
   const { secrets } = snapshotOf([...input.snapshot.secrets, ...assumed])
   return assumed.length === 0 ? input : { ...input, snapshot: { ...input.snapshot, secrets } }
 })

@@ -4,9 +4,9 @@
 
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
-import { digestOf, leafDigests, parseOrText } from './digest.ts'
+import { digestOf, leafDigests, parseYamlOrKeepText } from './digest.ts'
 import type { Skipped, SkipReason } from './input.ts'
-import { hostsIn } from './vendor-objects.ts'
+import { hostnamesInText } from './vendor-objects.ts'
 
 /** A manifest file to pass to `readManifests`. */
 export interface ManifestFile {
@@ -33,10 +33,10 @@ export interface ManifestFile {
 }
 
 /** Matches the placeholders of Helm, Jinja, envsubst, Flux and kustomize variables, and ones like `<HOST_NAME>`. */
-export const placeholder: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A-Z0-9_-]+>/
+export const placeholderPattern: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A-Z0-9_-]+>/
 
 /** Matches a top-level `apiVersion` or `kind` in YAML, or `apiVersion` in JSON or flow style. */
-const typeField = /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m
+const typeMetaPattern = /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m
 
 /** Matches the placeholders that can break YAML syntax: those of Helm and Jinja, and `${` at the start of a line. */
 const templateSyntax = /\{\{|\{%|^[ \t]*\$\{/m
@@ -52,7 +52,7 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
   if (problems.length === 0) return undefined
   // The file has errors. It counts as a broken manifest only if it still looks like one.
   const topLevelKeys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
-  const isManifest = objects.length > 0 || topLevelKeys.size > 1 || (hasYamlError && typeField.test(text))
+  const isManifest = objects.length > 0 || topLevelKeys.size > 1 || (hasYamlError && typeMetaPattern.test(text))
   if (!isManifest) return 'not-manifest'
   return hasYamlError && templateSyntax.test(text) ? 'template' : undefined
 }
@@ -82,7 +82,7 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
     digest: digestOf(text),
     // `values` has a digest of each value by path, so that `diff` can ignore comments and key order. A template has
     // none, because it is not valid YAML.
-    ...(reason !== 'template' && { values: leafDigests(parseOrText(text)) }),
+    ...(reason !== 'template' && { values: leafDigests(parseYamlOrKeepText(text)) }),
     ...(hasPolicy ? { policiesIn } : {}),
   }
 }
@@ -110,8 +110,8 @@ function mayContainSettings(id: string, text: string): boolean {
  */
 export function skippedObject(name: string, object: KubeObject, reason: SkipReason): Skipped {
   const { namespace = 'default' } = object.metadata ?? {}
-  const policiesIn = placeholder.test(namespace) ? '*' : namespace
-  const hosts = reason === 'encrypted' ? [] : hostsIn(JSON.stringify((object as { spec?: unknown }).spec ?? ''))
+  const policiesIn = placeholderPattern.test(namespace) ? '*' : namespace
+  const hosts = reason === 'encrypted' ? [] : hostnamesInText(JSON.stringify((object as { spec?: unknown }).spec ?? ''))
   return {
     name,
     reason,
@@ -149,7 +149,7 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
   const roles = new Map<string, 'kustomization' | 'patch'>()
   const namespaces = new Map<string, string>()
   for (const { name, text } of files.filter((file) => /(?:^|\/)kustomization\.ya?ml$/.test(file.name))) {
-    roles.set(normalPath(name), 'kustomization')
+    roles.set(normalizePath(name), 'kustomization')
     const [document] = decodeDocuments(text)
     const fields = (document !== undefined && 'value' in document ? document.value : {}) as Record<string, unknown>
     // An entry is a path, or an object with a `path`. It is relative to the kustomization's directory, which appending
@@ -157,20 +157,23 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
     const paths = (key: string): readonly string[] =>
       [fields[key] ?? []]
         .flat()
-        .map((entry) => normalPath(`${name}/../${(entry as { path?: string } | null)?.path ?? entry}`))
+        .map((entry) => normalizePath(`${name}/../${(entry as { path?: string } | null)?.path ?? entry}`))
     for (const path of ['patches', 'patchesStrategicMerge', 'patchesJson6902'].flatMap(paths)) roles.set(path, 'patch')
     const { namespace } = fields
     if (typeof namespace === 'string') for (const path of paths('resources')) namespaces.set(path, namespace)
   }
-  return { roleOf: (name) => roles.get(normalPath(name)), namespaceOf: (name) => namespaces.get(normalPath(name)) }
+  return {
+    roleOf: (name) => roles.get(normalizePath(name)),
+    namespaceOf: (name) => namespaces.get(normalizePath(name)),
+  }
 }
 
 /** Returns the normalized path of a file's directory. */
 export function directoryOf(name: string): string {
-  return normalPath(`${name}/..`)
+  return normalizePath(`${name}/..`)
 }
 
-function normalPath(path: string): string {
+function normalizePath(path: string): string {
   const parts: string[] = []
   for (const part of path.split(/[/\\]/)) {
     if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()

@@ -20,7 +20,7 @@ import {
 import { type GatewaySnapshot, gatewayKinds, routeServices } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { ArgumentError } from '../errors.ts'
-import { routesOf } from './gateway-input.ts'
+import { gatewayRoutesOf } from './gateway-input.ts'
 import type { Input } from './input.ts'
 
 /** A namespace and a label selector. An empty string selects everything. */
@@ -44,24 +44,24 @@ export function selectInput(input: Input, selection: InputSelection): Input {
 /** Applies `selectInput` to inputs that will be compared. It is enough for one of them to contain a selected object. */
 export function selectInputs(inputs: readonly Input[], selection: InputSelection): readonly Input[] {
   if (selection.namespace === '' && selection.selector === '') return inputs
-  const isSelected = selectedBy(selection)
+  const isSelected = buildSelectionFilter(selection)
   const selectable = inputs.flatMap(({ snapshot }) => [
     ...snapshot.services,
     ...snapshot.ingresses,
-    ...routesOf(snapshot),
+    ...gatewayRoutesOf(snapshot),
   ])
   // With only `-n`, any object in the namespace is enough, even if it is not a Service, Ingress or route.
   const hasNamespaceObjects = selection.selector === '' && inputs.some(({ objects }) => objects.some(isSelected))
-  if (!hasNamespaceObjects && !selectable.some(isSelected)) throw nothingSelected(selection, selectable)
-  return inputs.map((input) => narrowed(input, selection, isSelected))
+  if (!hasNamespaceObjects && !selectable.some(isSelected)) throw nothingSelectedError(selection, selectable)
+  return inputs.map((input) => narrowInput(input, selection, isSelected))
 }
 
 type IsSelected = (object: KubeObject) => boolean
 
 /** Keeps the selected objects, the Services that they refer to, and all objects of the kinds that are not filtered. */
-function narrowed(input: Input, selection: InputSelection, isSelected: IsSelected): Input {
+function narrowInput(input: Input, selection: InputSelection, isSelected: IsSelected): Input {
   const { services, ingresses } = input.snapshot
-  const routes = routesOf(input.snapshot).filter(isSelected)
+  const routes = gatewayRoutesOf(input.snapshot).filter(isSelected)
   const referencedServices = new Set([
     ...[...ingresses].filter(isSelected).flatMap(servicesOf),
     ...routes.flatMap(routeServices).map(printRef),
@@ -87,7 +87,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
       const object = byRef.get(printRef(problem.object))
       return object === undefined || isKept(object)
     }),
-    selected: { whole: input, holds: refSelector(input, selection, isSelected) },
+    selected: { whole: input, holds: buildRefFilter(input, selection, isSelected) },
   }
 }
 
@@ -96,7 +96,7 @@ function isFilteredKind({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 
-function selectedBy({ namespace, selector }: InputSelection): IsSelected {
+function buildSelectionFilter({ namespace, selector }: InputSelection): IsSelected {
   const requirements = parseSelector(selector)
   if (requirements === undefined) {
     throw new ArgumentError(`expected a selector such as app=tea,tier!=test, found ${quoteFound(selector)}`)
@@ -109,14 +109,14 @@ function selectedBy({ namespace, selector }: InputSelection): IsSelected {
  * Returns a function that reports whether a reference names a selected object. For an object that is not in the input,
  * only the namespace is checked.
  */
-function refSelector(
+function buildRefFilter(
   { objects }: Input,
   { namespace }: InputSelection,
   isSelected: IsSelected,
 ): (ref: ObjectRef) => boolean {
-  const known = new Map(objects.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
+  const objectsByRef = new Map(objects.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   return (ref) => {
-    const object = known.get(printRef(ref))
+    const object = objectsByRef.get(printRef(ref))
     return object === undefined ? namespace === '' || ref.namespace === namespace : isSelected(object)
   }
 }
@@ -131,13 +131,16 @@ function servicesOf({ metadata, spec }: Ingress): readonly string[] {
   )
 }
 
-function nothingSelected({ namespace, selector }: InputSelection, selectable: readonly KubeObject[]): ArgumentError {
+function nothingSelectedError(
+  { namespace, selector }: InputSelection,
+  selectable: readonly KubeObject[],
+): ArgumentError {
   const namespaces = [...new Set(selectable.map(({ metadata }) => metadata?.namespace ?? ''))].sort()
-  const wanted = [
+  const criteria = [
     ...(namespace === '' ? [] : [`of namespace ${quoteFound(namespace)}`]),
     ...(selector === '' ? [] : [`with labels ${quoteFound(selector)}`]),
   ]
   const foundText =
     namespaces.length === 0 ? 'none at all' : `none among ${selectable.length} of namespace ${namespaces.join(', ')}`
-  return new ArgumentError(`expected a Service or Ingress ${wanted.join(' ')}, found ${foundText}`)
+  return new ArgumentError(`expected a Service or Ingress ${criteria.join(' ')}, found ${foundText}`)
 }

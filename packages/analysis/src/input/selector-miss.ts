@@ -1,24 +1,24 @@
 // Finds the workload that a Service's selector was probably meant to match, when it matches no Pod. `explain` and
 // `lint` use it to suggest a fix.
 import { keyOf, type Labels, printRef, type Service } from '@kubewire/kube-model'
-import { type KnownPod, misspeltLabel, type PodIndex } from './pod-index.ts'
+import { findMisspeltLabel, type KnownPod, type PodIndex } from './pod-index.ts'
 
 /** The workload that is closest to matching a selector, and how it differs. */
-export interface SelectorMiss {
+export interface SelectorNearMatch {
   /** A Pod or Pod template. Its `ref` and `object` are those of the workload, or of the Pod itself. */
   readonly pod: KnownPod
   /** Such as `Deployment shop/api has app=api-v2`. */
-  readonly text: string
+  readonly description: string
   /**
    * A corrected selector that matches the workload. Absent if the differing label is probably set at run time, or if
    * the workload is in another namespace.
    */
-  readonly selector?: Labels
+  readonly correctedSelector?: Labels
   /**
    * True if the selector is taken to be wrong even though the analysed manifests may omit some Pods: it has a typo, or
    * the workload has the Service's name and a counterpart of an unmatched label.
    */
-  readonly isCertain: boolean
+  readonly isSelectorWrong: boolean
 }
 
 // Operators and sidecars move these labels between Pods, for example to mark the primary of a database.
@@ -33,7 +33,7 @@ function isSetAtRunTime([key, value]: readonly [string, string]): boolean {
  * Returns the closest workload in the Service's namespace, or else one in another namespace that matches the selector.
  * Returns `undefined` if there is no candidate, or if the closest one already matches.
  */
-export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | undefined {
+export function findSelectorNearMatch(pods: PodIndex, service: Service): SelectorNearMatch | undefined {
   const { selector = {} } = service.spec ?? {}
   if (Object.keys(selector).length === 0) return undefined
   const pod = closestPod(pods, service, selector)
@@ -41,7 +41,11 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   // `undefined` searches all namespaces.
   const [elsewhere] = pods.select(undefined, { matchLabels: selector })
   if (elsewhere === undefined) return undefined
-  return { pod: elsewhere, text: `${printRef(elsewhere.ref)} matches, but is in another namespace`, isCertain: false }
+  return {
+    pod: elsewhere,
+    description: `${printRef(elsewhere.ref)} matches, but is in another namespace`,
+    isSelectorWrong: false,
+  }
 }
 
 const hasSameName = ({ object }: KnownPod, service: Service): boolean => keyOf(object) === keyOf(service)
@@ -50,16 +54,16 @@ const hasSameName = ({ object }: KnownPod, service: Service): boolean => keyOf(o
 function closestPod(pods: PodIndex, service: Service, selector: Labels): KnownPod | undefined {
   let closest: KnownPod | undefined
   let bestScore = 0
-  const wanted = Object.entries(selector)
+  const selectorLabels = Object.entries(selector)
   // A label that differs only by a typo, or a workload that has the Service's name, counts for more than one matching
   // label. A value under another key counts for less.
   const similarity = (pod: KnownPod): number => {
     let score = 0
-    for (const [key, value] of wanted) {
+    for (const [key, value] of selectorLabels) {
       if (pod.labels[key] === value) score += 2
       else if (Object.values(pod.labels).includes(value)) score += 1
     }
-    if (misspeltLabel(selector, pod.labels) !== undefined) score += 3
+    if (findMisspeltLabel(selector, pod.labels) !== undefined) score += 3
     if (hasSameName(pod, service)) score += 2.5
     return score
   }
@@ -73,12 +77,12 @@ function closestPod(pods: PodIndex, service: Service, selector: Labels): KnownPo
 }
 
 /** Describes how the Pod's labels differ from the selector, and corrects it. Returns `undefined` if they match. */
-function compareLabels(pod: KnownPod, service: Service, selector: Labels): SelectorMiss | undefined {
-  const wanted = Object.entries(selector)
+function compareLabels(pod: KnownPod, service: Service, selector: Labels): SelectorNearMatch | undefined {
+  const selectorLabels = Object.entries(selector)
   const { labels } = pod
-  const unmatched = wanted.filter(([key, value]) => labels[key] !== value)
+  const unmatched = selectorLabels.filter(([key, value]) => labels[key] !== value)
   if (unmatched.length === 0) return undefined
-  const typo = misspeltLabel(selector, labels)
+  const typo = findMisspeltLabel(selector, labels)
   // Finds the Pod's counterpart of each unmatched label: its label with the same key or, if it lacks that key, a label
   // with the same value or the one that differs by a typo (`typo`, as `key=value`).
   const replacements = unmatched.map(([key, value]) =>
@@ -87,17 +91,17 @@ function compareLabels(pod: KnownPod, service: Service, selector: Labels): Selec
     ),
   )
   const parts = unmatched.map(([key], index) => replacements[index]?.join('=') ?? `no label ${key}`)
-  const text = `${printRef(pod.ref)} has ${parts.join(' and ')}`
-  if (typo === undefined && unmatched.every(isSetAtRunTime)) return { pod, text, isCertain: false }
-  const matched = wanted.filter((label) => !unmatched.includes(label))
-  const found = replacements.filter((one) => one !== undefined)
-  const corrected = [...matched, ...found]
+  const description = `${printRef(pod.ref)} has ${parts.join(' and ')}`
+  if (typo === undefined && unmatched.every(isSetAtRunTime)) return { pod, description, isSelectorWrong: false }
+  const matched = selectorLabels.filter((label) => !unmatched.includes(label))
+  const counterparts = replacements.filter((one) => one !== undefined)
+  const corrected = [...matched, ...counterparts]
   return {
     pod,
-    text,
+    description,
     // If nothing of the selector remains, select all of the Pod's labels.
-    selector: corrected.length > 0 ? Object.fromEntries(corrected) : labels,
-    isCertain: typo !== undefined || (hasSameName(pod, service) && found.length > 0),
+    correctedSelector: corrected.length > 0 ? Object.fromEntries(corrected) : labels,
+    isSelectorWrong: typo !== undefined || (hasSameName(pod, service) && counterparts.length > 0),
   }
 }
 

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { readyEndpoints, slicesOf, usableEndpoints } from './slices-of.ts'
+import { endpointSlicesOf, readyEndpoints, usableEndpoints } from './slices-of.ts'
 
 test('only ready endpoints of the Service itself count; a condition that is absent means ready', () => {
   const tea = service('shop/tea')
@@ -14,7 +14,7 @@ test('only ready endpoints of the Service itself count; a condition that is abse
     ]),
     endpointSlice('other/tea', ['10.0.0.9']),
   ])
-  const ready = readyEndpoints(slicesOf(snapshot, tea))
+  const ready = readyEndpoints(endpointSlicesOf(snapshot, tea))
   expect(ready.flatMap(({ addresses = [] }) => addresses)).toEqual(['10.0.0.1', '10.0.0.3'])
 })
 

@@ -10,17 +10,17 @@ import {
 } from '@kubewire/kube-model'
 
 /** Returns the EndpointSlices of a Service, in no particular order. */
-export function slicesOf(snapshot: ClusterSnapshot, service: Service): readonly EndpointSlice[] {
+export function endpointSlicesOf(snapshot: ClusterSnapshot, service: Service): readonly EndpointSlice[] {
   const { namespace, name } = service.metadata ?? {}
   return slicesByService(snapshot).get(`${namespace}/${name}`) ?? []
 }
 
-const indexes = new WeakMap<ClusterSnapshot, ReadonlyMap<string, readonly EndpointSlice[]>>()
+const sliceIndexCache = new WeakMap<ClusterSnapshot, ReadonlyMap<string, readonly EndpointSlice[]>>()
 
 /** Groups the slices of a snapshot by the `namespace/name` of their Service. The result is cached. */
 function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly EndpointSlice[]> {
-  const known = indexes.get(snapshot)
-  if (known !== undefined) return known
+  const cached = sliceIndexCache.get(snapshot)
+  if (cached !== undefined) return cached
   const index = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = `${slice.metadata?.namespace}/${slice.metadata?.labels?.[serviceNameLabel]}`
@@ -28,7 +28,7 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
     group.push(slice)
     index.set(key, group)
   }
-  indexes.set(snapshot, index)
+  sliceIndexCache.set(snapshot, index)
   return index
 }
 
@@ -54,7 +54,7 @@ export function readyEndpoints(slices: readonly EndpointSlice[]): readonly Endpo
  * input. Returns an empty object if the Service has slices or no selector.
  */
 export function endpointDeterminingFields(snapshot: ClusterSnapshot, service: Service | undefined): object {
-  if (service?.spec?.selector === undefined || slicesOf(snapshot, service).length > 0) return {}
+  if (service?.spec?.selector === undefined || endpointSlicesOf(snapshot, service).length > 0) return {}
   const { selector, ports = [], publishNotReadyAddresses } = service.spec
   const targetPort = Object.fromEntries(
     ports.map(({ port, protocol = 'TCP', targetPort = port }) => [`${port}/${protocol}`, targetPort]),

@@ -19,17 +19,17 @@ import {
   resolveGateways,
   wellFormed,
 } from '@kubewire/kube-model/gateway'
-import { oncePer } from './completeness.ts'
-import { routesOf } from './gateway-input.ts'
+import { memoizeByIdentity } from './completeness.ts'
+import { gatewayRoutesOf } from './gateway-input.ts'
 
 /** The resolved Gateways of other controllers. */
-export interface SpecGateways {
+export interface OtherGatewayResolution {
   readonly resolution: GatewayResolution
   /**
    * The placeholder Gateways, as `namespace/name`, that were created because routes refer to them and the input lacks
    * them.
    */
-  readonly assumed: ReadonlySet<string>
+  readonly placeholderGatewayKeys: ReadonlySet<string>
 }
 
 /**
@@ -40,29 +40,29 @@ export interface SpecGateways {
 export function resolveOtherGateways(
   snapshot: GatewaySnapshot,
   ownGateways: GatewayResolution | undefined,
-): SpecGateways {
-  return resolvedIn(snapshot)(ownGateways ?? noGateways)
+): OtherGatewayResolution {
+  return resolveCached(snapshot)(ownGateways ?? noGateways)
 }
 
 type OwnGateways = Pick<GatewayResolution, 'gateways'>
 
 const noGateways: OwnGateways = { gateways: [] }
 // A cache with two keys: the snapshot, then the Gateways of ingress-ts.
-const resolvedIn = oncePer((snapshot: GatewaySnapshot) =>
-  oncePer((ownGateways: OwnGateways) => resolve(snapshot, ownGateways)),
+const resolveCached = memoizeByIdentity((snapshot: GatewaySnapshot) =>
+  memoizeByIdentity((ownGateways: OwnGateways) => resolveBySpecification(snapshot, ownGateways)),
 )
 
-function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGateways {
+function resolveBySpecification(snapshot: GatewaySnapshot, ownGateways: OwnGateways): OtherGatewayResolution {
   const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
-  const routes = routesOf(snapshot)
-  const absent = absentGateways(snapshot, routes)
+  const routes = gatewayRoutesOf(snapshot)
+  const placeholderGateways = buildPlaceholderGateways(snapshot, routes)
   // A "portable" object has only the fields that every implementation treats alike.
   const portable: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))
       .map(portableGateway),
     ...wellFormed('ListenerSet', snapshot.listenerSets).map(portableListenerSet),
-    ...absent,
+    ...placeholderGateways,
     ...routes.map(portableRoute),
     ...(routes.length > 0 ? [...snapshot.services].map(portableService) : []),
     ...(snapshot.referenceGrants ?? []),
@@ -79,10 +79,10 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
       mixesTlsAndHttps: true,
     },
   )
-  return { resolution, assumed: new Set(absent.map(keyOf)) }
+  return { resolution, placeholderGatewayKeys: new Set(placeholderGateways.map(keyOf)) }
 }
 
-const specReasons = new Set([
+const specMandatedReasons = new Set([
   'NoMatchingParent',
   'NotAllowedByListeners',
   'NoMatchingListenerHostname',
@@ -93,13 +93,13 @@ const specReasons = new Set([
 ])
 
 /** Reports whether every conformant implementation would report this condition reason. */
-export function isSpecReason(reason: string): boolean {
-  return specReasons.has(reason)
+export function isSpecMandatedReason(reason: string): boolean {
+  return specMandatedReasons.has(reason)
 }
 
 /** Returns the errors that every conformant implementation would report. */
-export function specErrors({ resolution }: SpecGateways): readonly ObjectFault[] {
-  return resolutionFaults(resolution).filter((error) => isSpecReason(error.reason))
+export function specMandatedErrors({ resolution }: OtherGatewayResolution): readonly ObjectFault[] {
+  return resolutionFaults(resolution).filter((error) => isSpecMandatedReason(error.reason))
 }
 
 /**
@@ -110,11 +110,11 @@ function portableListener({ filters: _, tls, ...listener }: Listener): Listener 
   if (listener.protocol === 'TLS') return { ...listener, tls: { mode: tls?.mode ?? 'Terminate' } }
   if (listener.protocol !== 'HTTPS') return listener
   const secrets = (tls?.certificateRefs ?? []).filter(({ kind = 'Secret' }) => kind === 'Secret')
-  return { ...listener, tls: { certificateRefs: secrets.length > 0 ? secrets : [{ name: vendorCertificate }] } }
+  return { ...listener, tls: { certificateRefs: secrets.length > 0 ? secrets : [{ name: placeholderTlsSecretName }] } }
 }
 
 /** The placeholder Secret name for a listener that gets its certificate from vendor-specific options. */
-export const vendorCertificate = 'certificate-of-the-implementation'
+export const placeholderTlsSecretName = 'certificate-of-the-implementation'
 
 function portableGateway({ spec, ...gateway }: Gateway): Gateway {
   if (spec === undefined) return gateway
@@ -150,7 +150,7 @@ function portableRoute(route: GatewayRoute): GatewayRoute {
  * Creates a placeholder for each Gateway that routes refer to and the input lacks. Its listeners follow the routes'
  * parentRefs and admit every namespace, so that the routes' backends are still resolved.
  */
-function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
+function buildPlaceholderGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
   const references = routes
     .flatMap(gatewayReferencesOf)
     .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined)

@@ -9,7 +9,7 @@ import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod
  * `podsWithoutPort` are the suspected strays: the number appears nowhere in their ports, arguments, environment or
  * probes. Declaring ports is optional, so no Pod is suspected unless another one declares the port.
  */
-export function strayPods(
+export function splitSelectedPodsByPort(
   pods: PodIndex,
   { metadata, spec }: Service,
   port: number,

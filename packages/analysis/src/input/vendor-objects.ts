@@ -1,11 +1,11 @@
 // Recognizes the networking objects and annotations of other products, such as Istio and Traefik. Kubewire does not
 // simulate them, so `explain`, `diff` and `lint` use this file to say when a result may be incomplete.
-// `isReadKind` is true for the kinds that Kubewire does analyse. An API group without a dot, such as `apps`, is built
+// `isAnalysedKind` is true for the kinds that Kubewire does analyse. An API group without a dot, such as `apps`, is built
 // into Kubernetes, so it never belongs to another product.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
-import { isReadKind } from './api-versions.ts'
-import { oncePer } from './completeness.ts'
+import { isAnalysedKind } from './api-versions.ts'
+import { memoizeByIdentity } from './completeness.ts'
 
 const networkingGroups =
   /traefik|istio\.io|cilium\.io|projectcalico|antrea|projectcontour|route\.openshift|linkerd|konghq|envoyproxy|metallb|k8s\.aws|networking\.gke|cloud\.google\.com|networking\.(?:x-)?k8s\.io|externaldns|nginx\.org|getambassador|solo\.io|kgateway|apisix|haproxy|k8s\.ovn|cni\.cncf|knative|kuma\.io|consul\.|tailscale|ngrok|cloudflare/
@@ -15,7 +15,7 @@ const networkingKinds = /Route|Ingress|Gateway|NetworkPolicy|Middleware|LoadBala
 export function isVendorNetworking(object: KubeObject): boolean {
   const [group = ''] = (object.apiVersion ?? '').split('/')
   return (
-    !isReadKind(object) &&
+    !isAnalysedKind(object) &&
     group.includes('.') &&
     (networkingGroups.test(group) || networkingKinds.test(object.kind ?? ''))
   )
@@ -38,14 +38,14 @@ export function hasUnsimulatedEffect(object: KubeObject): boolean {
   if (isVendorNetworking(object) || /^(?:Ingress|Gateway)Class$/.test(kind)) return true
   // A document with neither a name nor a spec is taken to be a tool's configuration file, not a cluster object.
   if (!object.metadata?.name && !('spec' in object)) return false
-  return !isReadKind(object) && group.includes('.') && !harmlessGroups.test(group) && !harmlessKinds.test(kind)
+  return !isAnalysedKind(object) && group.includes('.') && !harmlessGroups.test(group) && !harmlessKinds.test(kind)
 }
 
 /**
  * Returns the distinct words of a text that look like host names. Hosts in URLs are skipped, because they are usually
  * destinations rather than names that are served.
  */
-export function hostsIn(text: string): readonly string[] {
+export function hostnamesInText(text: string): readonly string[] {
   // Also remove the escape sequence `\n`, whose `n` would otherwise become part of the next word. A DNS name has at
   // most 253 characters.
   const words = text.replaceAll(/\\n|:\/\/[\w.-]+/g, ' ').split(/[^\w.-]+/)
@@ -56,14 +56,14 @@ export function hostsIn(text: string): readonly string[] {
  * Matches the annotation keys that configure nothing in a controller: `kubernetes.io/ingress.class`, which only selects
  * one, and those of deployment tools, dashboards and the like.
  */
-const bookkeeping =
+const bookkeepingKeyPattern =
   /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/
 
 /**
  * Returns the keys of the annotations that a controller may act on: those with a prefix, except known bookkeeping ones.
  */
 export function vendorAnnotations({ metadata }: KubeObject): readonly string[] {
-  return Object.keys(metadata?.annotations ?? {}).filter((key) => key.includes('/') && !bookkeeping.test(key))
+  return Object.keys(metadata?.annotations ?? {}).filter((key) => key.includes('/') && !bookkeepingKeyPattern.test(key))
 }
 
 /**
@@ -81,7 +81,7 @@ export function trafficAnnotations(object: KubeObject): { readonly [key: string]
 }
 
 /** Reports whether an annotation's name suggests that it restricts which clients can connect. */
-export function isProtectionKey(key: string): boolean {
+export function isAccessControlKey(key: string): boolean {
   return /auth|white-?list|allow-?list|deny-?list|source-range|middleware|inbound-cidrs|security-group|waf|plugins|ip-?filter|allow-?cidr/i.test(
     key,
   )
@@ -105,8 +105,8 @@ export const vendorRouteKinds: readonly { group: string; kind: string; plural: s
   return { group, kind, plural, isNamespaced: true }
 })
 
-/** Returns the objects whose kind is in `vendorRouteKinds`. `oncePer` caches the result for each array. */
-export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObject[] = oncePer((objects) =>
+/** Returns the objects whose kind is in `vendorRouteKinds`. `memoizeByIdentity` caches the result for each array. */
+export const vendorRoutesIn: (objects: readonly KubeObject[]) => readonly KubeObject[] = memoizeByIdentity((objects) =>
   objects
     .filter(({ apiVersion, kind }) =>
       vendorRouteKinds.some((one) => one.kind === kind && apiVersion?.startsWith(`${one.group}/`)),
@@ -126,14 +126,14 @@ export function vendorObjectForHost(objects: readonly KubeObject[], host: string
 
 /** Returns the Istio VirtualService that applies to a Service inside the mesh, if there is one. */
 export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Service): ObjectRef | undefined {
-  const route = otherRoutes(objects).find((object) => {
+  const route = vendorRoutesIn(objects).find((object) => {
     // `mesh` is Istio's reserved gateway name for all sidecars, and the default.
     const { hosts, gateways = ['mesh'] } = (object as { spec?: { hosts?: unknown; gateways?: unknown } }).spec ?? {}
     // A short host name is relative to the namespace of the VirtualService, so append that namespace. In namespace
     // `shop`, the hosts `tea`, `tea.shop` and `tea.shop.svc.cluster.local` then all start with `tea.shop.`.
-    const isNamed = (host: unknown): boolean =>
+    const namesService = (host: unknown): boolean =>
       `${host}.${object.metadata?.namespace}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)
-    return object.kind === 'VirtualService' && [gateways].flat().includes('mesh') && [hosts].flat().some(isNamed)
+    return object.kind === 'VirtualService' && [gateways].flat().includes('mesh') && [hosts].flat().some(namesService)
   })
   return route && refOf(route)
 }

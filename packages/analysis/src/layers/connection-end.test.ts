@@ -47,13 +47,16 @@ describe('a pod that has no address yet', () => {
   const bares = snapshotOf([pod('shop/cup', []), slice])
 
   test('has the one under which a Service knows it, be it of a workload', () => {
-    expect(parseConnectionEnd('pod/shop/tea-0', bares)).toMatchObject({ ip: { text: '10.244.200.7' }, isAssumed: true })
+    expect(parseConnectionEnd('pod/shop/tea-0', bares)).toMatchObject({
+      ip: { text: '10.244.200.7' },
+      isIpAssumed: true,
+    })
   })
 
   test('else the one that it would have as an endpoint', () => {
     expect(parseConnectionEnd('pod/shop/cup', bares)).toMatchObject({
       ip: { text: expect.stringMatching(/^10\.244\./) },
-      isAssumed: true,
+      isIpAssumed: true,
     })
   })
 

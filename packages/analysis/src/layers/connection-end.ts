@@ -2,18 +2,18 @@
 // such as `service/shop/tea`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type ConnectionEnd, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
+import { type ConnectionEnd, ConnectionEndError, parseConnectionEnd as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
 /**
- * Calls `read`, and rethrows a `PlaceError` (an address or object reference that cannot be resolved) as an
+ * Calls `read`, and rethrows a `ConnectionEndError` (an address or object reference that cannot be resolved) as an
  * `ArgumentError` (a mistake in the caller's arguments).
  */
-export function asArgument<T>(read: () => T): T {
+export function rethrowAsArgumentError<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {
-    throw error instanceof PlaceError ? new ArgumentError(error.message) : error
+    throw error instanceof ConnectionEndError ? new ArgumentError(error.message) : error
   }
 }
 
@@ -23,13 +23,13 @@ export function asArgument<T>(read: () => T): T {
  * @throws ArgumentError when the text is malformed, or the snapshot lacks the named object, its address or its port
  */
 export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
-  return asArgument(() => parse(text, snapshot))
+  return rethrowAsArgumentError(() => parse(text, snapshot))
 }
 
 /** Returns a note if the named object has no address in the input and one was assumed. */
 export function assumedAddressNote(text: string, snapshot: ClusterSnapshot): readonly string[] {
-  const { ip, isAssumed = false } = parseConnectionEnd(text, snapshot)
-  return isAssumed ? [`${text} has no address yet; ${ip.text} is assumed`] : []
+  const { ip, isIpAssumed = false } = parseConnectionEnd(text, snapshot)
+  return isIpAssumed ? [`${text} has no address yet; ${ip.text} is assumed`] : []
 }
 
 /**

@@ -1,12 +1,12 @@
 // Checks the targets of the `auth-url` and `auth-signin` annotations: whether the auth Service can be reached, and
 // whether the sign-in page causes a redirect loop. Used by `explain` and `lint`. A `Model` is the nginx configuration
-// that the ingress controller builds, and `simulateIngresses` routes a request through it without running nginx.
+// that the ingress controller builds, and `simulateIngressesOnly` routes a request through it without running nginx.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 
 /** The Service that an `auth-url` names, and the error, if any, that prevents the auth subrequest from reaching it. */
 export interface AuthService {
@@ -23,7 +23,7 @@ export interface AuthService {
  * Resolves an `auth-url` to a Service, or returns `undefined` if it does not name one. The form `NAME.NAMESPACE` counts
  * as a Service only if that Service is in the snapshot.
  */
-export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthService | undefined {
+export function resolveAuthService({ services }: ClusterSnapshot, url: string): AuthService | undefined {
   const serviceUrl = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]+)?)?(?::(\d+))?(?:[/?]|$)/
   const [, scheme, name, namespace, suffix = '', urlPort] = serviceUrl.exec(url.toLowerCase()) ?? []
   if (name === undefined || namespace === undefined) return undefined
@@ -68,7 +68,7 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
  *
  * @param model - a model in which every backend has an endpoint
  */
-export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
+export function findLoopingSignInUrl(model: Model, request: SimulatedRequest): string | undefined {
   const { host = '', scheme = 'http' } = request
   const requestAuth = externalAuthOf(model, request)
   // Drops the query and expands the nginx variables for the host and scheme. Other variables cannot be evaluated.
@@ -86,7 +86,7 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
     path: pathname,
   })
   // `_` is the default server. If it gets the sign-in request, no rule names that host, so it may be served elsewhere.
-  const isServedHere = hostname === host || pageAuth?.server !== '_'
+  const isServedHere = hostname === host || pageAuth?.serverName !== '_'
   const hasSameAuth = pageAuth?.url === requestAuth?.url && pageAuth?.signIn !== undefined
   return isServedHere && hasSameAuth ? signInUrl : undefined
 }
@@ -98,14 +98,14 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
 function externalAuthOf(
   model: Model,
   request: SimulatedRequest,
-): { readonly url: string; readonly signIn: string | undefined; readonly server: string | undefined } | undefined {
+): { readonly url: string; readonly signIn: string | undefined; readonly serverName: string | undefined } | undefined {
   // `features` are the parsed annotations of the matched Ingress. `model.plain` has those of an Ingress without any.
-  const { trace, decision, features = model.plain, target } = simulateIngresses(model, request)
+  const { trace, decision, features = model.plain, target } = simulateIngressesOnly(model, request)
   // The last argument of the innermost `location` directive is its path, with a leading `^` if it is a regex.
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''
   const { authUrl, satisfiesAny } = protectionsOf(model, features, path, target)
   if (authUrl === undefined || satisfiesAny) return undefined
   if (decision.location === undefined || decision.kind === 'redirected') return undefined
   const { signin } = features['external-auth'] as { readonly signin?: string }
-  return { url: authUrl, signIn: signin, server: decision.server?.host }
+  return { url: authUrl, signIn: signin, serverName: decision.server?.host }
 }

@@ -2,7 +2,7 @@ import { type ClusterSnapshot, printExplanation, snapshotOf } from '@kubewire/ku
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { servingBackends, translateIngresses } from '@kubewire/nginx-gen'
 import { describe, expect, test } from 'vitest'
-import { explainDataPlane, printServing } from './ingress-backend.ts'
+import { explainDataPlane, printServingBackends } from './ingress-backend.ts'
 
 const rule = (name: string): object => ({
   host: 'shop.example.org',
@@ -71,7 +71,7 @@ describe('the line about a canary pair names', () => {
   ])('%s', (_name, annotations, headers, line) => {
     const { value: model } = translateIngresses(cluster(annotations as { readonly [name: string]: string }))
     const serving = servingBackends(model, 'shop-tea-80', { host: 'shop.example.org', headers })
-    expect(printServing(model, 'shop-tea-80', serving)).toBe(line)
+    expect(printServingBackends(model, 'shop-tea-80', serving)).toBe(line)
   })
 })
 

@@ -10,7 +10,7 @@ import {
   type ServingBackend,
   type SimulatedRequest,
 } from '@kubewire/nginx-gen'
-import { namesUnderAliases } from '@kubewire/nginx-gen/internal'
+import { namesUnderWildcardAliases } from '@kubewire/nginx-gen/internal'
 
 /**
  * Formats the backends in one line, with their shares of the traffic and any header or cookie that forces the canary.
@@ -18,14 +18,18 @@ import { namesUnderAliases } from '@kubewire/nginx-gen/internal'
  * @param upstream - the name of the main backend, whose first `alternatives` entry names its canary
  * @param serving - the backends that may get the request: the main backend, its canary, or both
  */
-export function printServing(model: Model, upstream: string, serving: readonly ServingBackend[]): string {
-  const names = serving.map(({ backend, probability }) =>
+export function printServingBackends(
+  model: Model,
+  upstream: string,
+  servingBackends: readonly ServingBackend[],
+): string {
+  const names = servingBackends.map(({ backend, probability }) =>
     probability === 1 ? backend.name : `${backend.name} [${printPercent(probability)}]`,
   )
   const backends = backendsByName(model)
   const canaryBackend = backends.get(backends.get(upstream)?.alternatives[0] ?? '')
   // The conditions are shown only if the weight decides, and not if the request itself already forces a backend.
-  const conditions = serving.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(canaryBackend)
+  const conditions = servingBackends.some(({ isByWeight }) => !isByWeight) ? [] : canaryConditions(canaryBackend)
   const conditionText =
     conditions.length === 0 ? '' : ` (always to ${canaryBackend?.name} where ${conditions.join(' or ')})`
   return `${names.join(' or ')}${conditionText}`
@@ -37,21 +41,21 @@ export function printServing(model: Model, upstream: string, serving: readonly S
  */
 export function explainDataPlane(
   model: Model,
-  serving: readonly ServingBackend[],
+  servingBackends: readonly ServingBackend[],
   request: SimulatedRequest,
 ): Explanation[] {
   return [
     ...(request.scheme === 'https' ? [explainCertificate(model, request.host)] : []),
-    ...serving.map(({ backend, probability, why }) => explainBackend(backend, probability, why)),
+    ...servingBackends.map(({ backend, probability, why }) => explainBackend(backend, probability, why)),
   ]
 }
 
 /** Describes the header and cookie conditions that send a request to the canary regardless of its weight. */
 function canaryConditions(canaryBackend: Backend | undefined): readonly string[] {
   const { header, headerValue, headerPattern, cookie } = canaryBackend?.canary ?? {}
-  const wanted = headerValue ?? (headerPattern === undefined ? 'always' : `a match for ${headerPattern}`)
+  const requiredValue = headerValue ?? (headerPattern === undefined ? 'always' : `a match for ${headerPattern}`)
   return [
-    ...(header === undefined ? [] : [`the header ${header} is ${wanted}`]),
+    ...(header === undefined ? [] : [`the header ${header} is ${requiredValue}`]),
     ...(cookie === undefined ? [] : [`the cookie ${cookie} is always`]),
   ]
 }
@@ -79,8 +83,8 @@ export function explainCertificate(model: Model, host: string): Explanation {
   const { hosts, certificates } = model.tls
   const wildcard = name.replace(/^[^.]+/, '*')
   // `hosts` maps names to certificate IDs. A name without an entry gets the wildcard's certificate, unless the name is
-  // served in its own right and the wildcard is only a `server-alias`. `namesUnderAliases` lists those names.
-  const id = hosts[name] ?? (namesUnderAliases(model).includes(name) ? undefined : hosts[wildcard])
+  // served in its own right and the wildcard is only a `server-alias`. `namesUnderWildcardAliases` lists those names.
+  const id = hosts[name] ?? (namesUnderWildcardAliases(model).includes(name) ? undefined : hosts[wildcard])
   const certificate = certificates.find((candidate) => candidate.id === id)
   if (certificate === undefined) return { where: 'certificate', what: `the default certificate is served for ${name}` }
   const { dnsNames, notAfterMs } = certificate.facts

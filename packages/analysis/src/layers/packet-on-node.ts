@@ -6,7 +6,7 @@ import { ArgumentError } from '../errors.ts'
 import { localAddresses } from '../input/proxy-input.ts'
 
 /** What the user specified: further addresses of the node, and the packet's input and output interfaces. */
-interface NodeInfo {
+interface PacketNodeOptions {
   readonly nodeAddresses?: readonly string[]
   readonly inInterface?: string
   readonly outInterface?: string
@@ -16,12 +16,12 @@ interface NodeInfo {
  * Returns the node's local addresses, and the packet with its interfaces and `entry`. `entry` is `local` (sent by the
  * node itself) if the source is a local address and no input interface is given. Otherwise it is `arriving`.
  */
-export function packetOnNode(
+export function preparePacketOnNode(
   packet: Packet,
   node: Node | undefined,
-  { nodeAddresses = [], inInterface, outInterface }: NodeInfo,
+  { nodeAddresses = [], inInterface, outInterface }: PacketNodeOptions,
 ): { readonly packet: Packet; readonly localAddresses: readonly Cidr[] } {
-  const nodeCidrs = [...localAddresses(node), ...nodeAddresses.map(hostPrefix)]
+  const nodeCidrs = [...localAddresses(node), ...nodeAddresses.map(parseNodeAddress)]
   const entry = !inInterface && nodeCidrs.some((cidr) => contains(cidr, packet.source)) ? 'local' : 'arriving'
   return {
     packet: { ...packet, entry, ...(inInterface ? { inInterface } : {}), ...(outInterface ? { outInterface } : {}) },
@@ -30,7 +30,7 @@ export function packetOnNode(
 }
 
 /** Parses a value of `--node-address` into a /32 or /128 CIDR. Throws an ArgumentError if it is not an IP address. */
-export function hostPrefix(address: string): Cidr {
+export function parseNodeAddress(address: string): Cidr {
   const ip = parseIp(address)
   if (ip !== undefined) return cidrOf(ip, familyBits(ip.family))
   throw new ArgumentError(`expected --node-address with an IP address, found ${JSON.stringify(address)}`)

@@ -1,6 +1,6 @@
 import type { Pod } from '@kubewire/kube-model'
 import { expect, it, test } from 'vitest'
-import { podResolver, podSpecOf } from './pod-resolver.ts'
+import { buildPodResolverConfig, findPodSpec } from './pod-resolver.ts'
 
 const cluster = ['shop.svc.cluster.local.', 'svc.cluster.local.', 'cluster.local.']
 
@@ -48,7 +48,7 @@ test.each<[string, NonNullable<Pod['spec']>, readonly string[], number, readonly
   ],
   ['unless it says otherwise', { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' }, cluster, 5, []],
 ])('%s', (_, spec, searches, ndots, notes) => {
-  expect(podResolver(spec, 'shop')).toEqual({ searches, ndots, notes })
+  expect(buildPodResolverConfig(spec, 'shop')).toEqual({ searches, ndots, notes })
 })
 
 it('finds the spec of a pod, and of the workload that would make it', () => {
@@ -57,7 +57,7 @@ it('finds the spec of a pod, and of the workload that would make it', () => {
     { kind: 'Deployment', metadata: { namespace: 'shop', name: 'tea' }, spec: { template } },
     { kind: 'Pod', metadata: { name: 'toolbox' }, spec: { dnsPolicy: 'None' } },
   ]
-  expect(podSpecOf(objects, 'shop', 'tea-0')).toEqual({ dnsPolicy: 'Default' })
-  expect(podSpecOf(objects, 'default', 'toolbox')).toEqual({ dnsPolicy: 'None' })
-  expect(podSpecOf(objects, 'shop', 'toolbox')).toEqual({})
+  expect(findPodSpec(objects, 'shop', 'tea-0')).toEqual({ dnsPolicy: 'Default' })
+  expect(findPodSpec(objects, 'default', 'toolbox')).toEqual({ dnsPolicy: 'None' })
+  expect(findPodSpec(objects, 'shop', 'toolbox')).toEqual({})
 })

@@ -14,7 +14,7 @@ import {
 import { workloadKinds } from '@kubewire/kube-model/infer'
 
 /** The resolver settings of a Pod. */
-export interface PodResolver {
+export interface PodResolverConfig {
   /** The search suffixes in order, each with a trailing dot. */
   readonly searches: readonly string[]
   /** A name with at least this many dots is tried as an absolute name before the search suffixes. */
@@ -29,9 +29,9 @@ type PodSpec = NonNullable<Pod['spec']>
  * Returns the resolver settings that the kubelet gives a Pod in `namespace`. The node's own search suffixes are unknown
  * and omitted. `zone` is the cluster domain, with a trailing dot.
  */
-export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.local.'): PodResolver {
+export function buildPodResolverConfig(spec: PodSpec, namespace: string, zone = 'cluster.local.'): PodResolverConfig {
   const { dnsConfig: { nameservers = [], searches = [], options = [] } = {} } = spec
-  const policy = policyOf(spec)
+  const policy = effectiveDnsPolicy(spec)
   const isClusterFirst = policy.startsWith('ClusterFirst')
   const clusterSuffixes = isClusterFirst ? [`${namespace}.svc.${zone}`, `svc.${zone}`, zone] : []
   const added = searches.map((suffix) => (suffix.endsWith('.') ? suffix : `${suffix}.`))
@@ -52,18 +52,20 @@ export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.lo
  * Returns the spec of the named Pod. Manifests rarely contain Pods, so for a StatefulSet-style name such as `web-0`, it
  * falls back to the Pod template of any workload named `web`. Returns an empty spec if neither exists.
  */
-export function podSpecOf(objects: Iterable<KubeObject>, namespace: string, name: string): PodSpec {
-  const wanted = [`Pod ${namespace}/${name}`]
+export function findPodSpec(objects: Iterable<KubeObject>, namespace: string, name: string): PodSpec {
+  const candidateRefs = [`Pod ${namespace}/${name}`]
   const owner = /^(.+)-\d+$/.exec(name)?.[1]
-  if (owner !== undefined) wanted.push(...[...workloadKinds].map((kind) => `${kind} ${namespace}/${owner}`))
-  const found = [...objects].filter((object) => wanted.includes(printRef(refOf(withDefaultNamespace(object)))))
-  const pod = found.find(({ kind }) => kind === 'Pod') ?? found[0]
+  if (owner !== undefined) candidateRefs.push(...[...workloadKinds].map((kind) => `${kind} ${namespace}/${owner}`))
+  const candidates = [...objects].filter((object) =>
+    candidateRefs.includes(printRef(refOf(withDefaultNamespace(object)))),
+  )
+  const pod = candidates.find(({ kind }) => kind === 'Pod') ?? candidates[0]
   const { spec } = (pod ?? {}) as { readonly spec?: PodSpec & { readonly template?: Pod } }
   return (pod?.kind === 'Pod' ? spec : spec?.template?.spec) ?? {}
 }
 
 /** Returns the effective `dnsPolicy`: with `hostNetwork`, `ClusterFirst` falls back to `Default`. */
-function policyOf({ dnsPolicy = 'ClusterFirst', hostNetwork = false }: PodSpec): string {
+function effectiveDnsPolicy({ dnsPolicy = 'ClusterFirst', hostNetwork = false }: PodSpec): string {
   return dnsPolicy === 'ClusterFirst' && hostNetwork ? 'Default' : dnsPolicy
 }
 
@@ -77,7 +79,7 @@ function whyDefault({ dnsPolicy = 'ClusterFirst' }: PodSpec): string {
  * known, kubeadm's default of 10.96.0.10 is assumed.
  */
 export function usesClusterDns(spec: PodSpec, { services }: ClusterSnapshot): boolean {
-  const policy = policyOf(spec)
+  const policy = effectiveDnsPolicy(spec)
   if (policy !== 'None') return policy !== 'Default'
   const [server = ''] = spec.dnsConfig?.nameservers ?? []
   const nodeLocalCache = '169.254.20.10'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { podResolver } from './pod-resolver.ts'
-import { searchNames } from './search-list.ts'
+import { buildPodResolverConfig } from './pod-resolver.ts'
+import { expandSearchList } from './search-list.ts'
 
 test.each([
   [
@@ -20,5 +20,5 @@ test.each([
     ],
   ],
 ])('%s', (_name, asked, expected) => {
-  expect(searchNames(asked, podResolver({}, 'shop'))).toEqual(expected)
+  expect(expandSearchList(asked, buildPodResolverConfig({}, 'shop'))).toEqual(expected)
 })

@@ -16,7 +16,7 @@ export const tenPercentCanary =
   'nginx.ingress.kubernetes.io/canary: "true", nginx.ingress.kubernetes.io/canary-weight: "10"'
 
 /** The options of `exampleIngress`. */
-export interface ExampleIngress {
+export interface ExampleIngressOptions {
   readonly name?: string
   /** The content of the `annotations` flow mapping, without its braces. */
   readonly annotations?: string
@@ -27,7 +27,7 @@ export interface ExampleIngress {
 }
 
 /** Returns an Ingress of class `nginx` in the namespace `shop`. */
-export function exampleIngress({ name = 'front', annotations, tls, rules }: ExampleIngress): string {
+export function exampleIngress({ name = 'front', annotations, tls, rules }: ExampleIngressOptions): string {
   const metadata =
     annotations === undefined
       ? `metadata: {name: ${name}, namespace: shop}`

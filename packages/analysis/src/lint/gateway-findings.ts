@@ -4,8 +4,8 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { ObjectFault } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, gatewayProblem } from '@kubewire/nginx-gen/gateway'
-import { oncePer } from '../input/completeness.ts'
-import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
+import { resolveOtherGateways, specMandatedErrors } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
@@ -22,7 +22,7 @@ export function gatewayFindings(
   const ownErrors = gatewayFaults(translationOf(snapshot).value)
   return [...ownErrors, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
     const { object, path, message, fallback } = gatewayProblem(error)
-    const ifIncomplete = milderMessage(snapshot, error)
+    const ifIncomplete = messageIfIncomplete(snapshot, error)
     return {
       object,
       path,
@@ -37,22 +37,22 @@ export function gatewayFindings(
  * Returns the errors that the specification defines for the Gateways of other controllers, and for routes whose Gateway
  * is not in the input.
  */
-const otherGatewayErrors = oncePer((snapshot: ClusterSnapshot) =>
-  specErrors(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
+const otherGatewayErrors = memoizeByIdentity((snapshot: ClusterSnapshot) =>
+  specMandatedErrors(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
 )
 
 /** Returns the message for files that may not describe the whole cluster, if other objects could resolve the error. */
-function milderMessage(snapshot: ClusterSnapshot, error: ObjectFault): string | undefined {
+function messageIfIncomplete(snapshot: ClusterSnapshot, error: ObjectFault): string | undefined {
   if (dependsOnLabels(snapshot, error)) return `unless its Namespace is labelled elsewhere, ${error.message}`
-  if (mayBeGranted(snapshot, error)) return `unless it is defined elsewhere, ${error.message}`
-  return error.isMissing ? notInFiles(error.message) : undefined
+  if (mayHaveGrantElsewhere(snapshot, error)) return `unless it is defined elsewhere, ${error.message}`
+  return error.isMissing ? rewordAsNotInFiles(error.message) : undefined
 }
 
 /**
  * Reports whether a missing ReferenceGrant may be defined elsewhere. A grant is kept with the object that it exposes,
  * so files that lack that object (`ungranted`, a Service or Secret) probably lack its grant too.
  */
-function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
+function mayHaveGrantElsewhere({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
   if (ungranted === undefined) return false
   const collection = ungranted.kind === 'Service' ? services : secrets
   return collection.get(ungranted.name, ungranted.namespace) === undefined
@@ -64,7 +64,7 @@ function dependsOnLabels({ namespaces }: ClusterSnapshot, error: ObjectFault): b
 }
 
 /** Rewords a "does not exist" message for files that may not describe the whole cluster. */
-export function notInFiles(message: string): string {
+export function rewordAsNotInFiles(message: string): string {
   return message.replace('does not exist', 'is not in the files; it must be defined elsewhere')
 }
 

@@ -16,9 +16,9 @@ import {
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
-import { isReadKind } from '../input/api-versions.ts'
-import { listNames } from '../input/describe-skipped.ts'
-import { controllersOf, type InferredController } from '../input/find-controller.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
+import { printCountAndNames } from '../input/describe-skipped.ts'
+import { type InferredController, inferControllers } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -88,7 +88,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
     (finding) => isSelected(finding.object) && !isOfBorrowedObject(finding),
   )
   const problems = inputProblems(input, parts, isSelected)
-  const isClean = !problems.some(isRejection) && !findings.some(isFailing)
+  const isClean = !problems.some(isFailingProblem) && !findings.some(isFailing)
   return { isClean, findings, problems, notes: [...coverageNotes(input, results), summaryNote(input, rules)] }
 }
 
@@ -120,7 +120,7 @@ function coverageNotes(input: Input, results: readonly PartResult[]): readonly s
   const ingressNames = ingresses.map((ingress) => `${printRef(refOf(ingress))} of class ${classOf(ingress) ?? 'none'}`)
   const vendorObjects = input.objects.filter(isVendorNetworking).map((object) => printRef(refOf(object)))
   const noteOn = (title: string, names: readonly string[]): readonly string[] =>
-    names.length > 0 ? [`${title}: ${listNames(names)}`] : []
+    names.length > 0 ? [`${title}: ${printCountAndNames(names)}`] : []
   const directoriesNote = `some objects are defined in several directories, so each of the ${results.length} was checked on its own, and "the files" means that directory`
   return [
     ...noteOn('Gateways of other controllers and their routes checked by the specification only', gateways),
@@ -132,25 +132,26 @@ function coverageNotes(input: Input, results: readonly PartResult[]): readonly s
 }
 
 function summaryNote({ objects }: Input, rules: readonly LintRule[]): string {
-  const count = (kind: string): number => objects.filter((object) => object.kind === kind && isReadKind(object)).length
+  const count = (kind: string): number =>
+    objects.filter((object) => object.kind === kind && isAnalysedKind(object)).length
   const routes = ['HTTP', 'GRPC', 'TLS', 'TCP', 'UDP'].reduce((sum, name) => sum + count(`${name}Route`), 0)
   const policies = count('NetworkPolicy')
-  const checked = [counted(count('Service'), 'Service')]
-  if (routes > 0) checked.push(counted(routes, 'route'))
-  if (policies > 0) checked.push(counted(policies, 'NetworkPolicy', 'NetworkPolicies'))
-  const ingresses = counted(count('Ingress'), 'Ingress', 'Ingresses')
-  return `checked ${checked.join(', ')} and ${ingresses} among ${counted(objects.length, 'object')} with ${counted(rules.length, 'rule')}`
+  const checked = [printCount(count('Service'), 'Service')]
+  if (routes > 0) checked.push(printCount(routes, 'route'))
+  if (policies > 0) checked.push(printCount(policies, 'NetworkPolicy', 'NetworkPolicies'))
+  const ingresses = printCount(count('Ingress'), 'Ingress', 'Ingresses')
+  return `checked ${checked.join(', ')} and ${ingresses} among ${printCount(objects.length, 'object')} with ${printCount(rules.length, 'rule')}`
 }
 
 /**
  * Reports whether a problem fails a run. An unknown field does, because kubectl rejects the object even though the rest
  * of it would work.
  */
-export function isRejection({ severity, code }: Problem): boolean {
+export function isFailingProblem({ severity, code }: Problem): boolean {
   return severity === 'error' || code === 'CLI_UNKNOWN_FIELD'
 }
 
-function counted(count: number, singular: string, plural = `${singular}s`): string {
+function printCount(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`
 }
 
@@ -175,20 +176,20 @@ interface PartResult {
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
   // `watchWithoutClass` is forced on, so that Ingresses without a class are checked too. The rule `ingress-of-nobody`
   // reports that they may not be served. It is skipped if the user has set that option, because they are served then.
-  const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
+  const controllers = inferControllers(input, { ...options.ingress, watchWithoutClass: true })
   const [main] = controllers
-  const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
+  const enabledRules = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
   const runOptions = { ...options, isComplete: options.isComplete === true || input.isCluster === true }
-  const snapshots = controllers.map(controllerSnapshot)
+  const snapshots = controllers.map(registerControllerSnapshot)
   const otherIngresses = main.ignoredIngresses.filter(
     ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
-  const findings = snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, runOptions))
+  const findings = snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, enabledRules, runOptions))
   if (otherIngresses.length > 0) {
     const snapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
     // The rules look the snapshot up in this set, and then do not assume the behaviour of ingress-nginx.
     otherControllerSnapshots.add(snapshot)
-    const generalRules = wanted.filter(({ id }) => anyClassRules.includes(id))
+    const generalRules = enabledRules.filter(({ id }) => anyClassRules.includes(id))
     for (const finding of runLint({ ...input, snapshot }, generalRules, runOptions)) findings.push(finding)
   }
   return {
@@ -212,11 +213,11 @@ function otherGateways({ snapshot, translation }: InferredController): readonly 
  * Returns a snapshot with only this controller's Ingresses. It also registers the controller's translation (its model
  * of the cluster), which the rules look up by that snapshot.
  */
-function controllerSnapshot({ snapshot, translation, ignoredIngresses }: InferredController): ClusterSnapshot {
-  const foreign = new Set(ignoredIngresses)
+function registerControllerSnapshot({ snapshot, translation, ignoredIngresses }: InferredController): ClusterSnapshot {
+  const ignored = new Set(ignoredIngresses)
   const view = {
     ...snapshot,
-    ingresses: snapshotOf([...snapshot.ingresses].filter((one) => !foreign.has(one))).ingresses,
+    ingresses: snapshotOf([...snapshot.ingresses].filter((one) => !ignored.has(one))).ingresses,
   }
   setTranslation(view, translation)
   return view

@@ -13,10 +13,10 @@ export type FindingsFormat = 'text' | 'json' | 'sarif' | 'github' | 'junit'
 const printers: {
   readonly [format in FindingsFormat]: (findings: readonly RuleFinding[], version?: string) => string
 } = {
-  text: (findings) => findings.filter(isShown).map(textLine).join(''),
+  text: (findings) => findings.filter(isUnsuppressed).map(textLine).join(''),
   json: (findings) => printJson(findings),
   sarif: printSarif,
-  github: (findings) => findings.filter(isShown).map(githubLine).join(''),
+  github: (findings) => findings.filter(isUnsuppressed).map(githubLine).join(''),
   junit: printJunit,
 }
 
@@ -32,7 +32,7 @@ export function printFindings(findings: readonly RuleFinding[], format: Findings
   return printers[format](findings, version)
 }
 
-function isShown({ suppression }: RuleFinding): boolean {
+function isUnsuppressed({ suppression }: RuleFinding): boolean {
   return suppression === undefined
 }
 

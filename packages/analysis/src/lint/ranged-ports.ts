@@ -5,7 +5,7 @@ import { buildRuleset, type PortView, proxyOptions } from '@kubewire/iptables-ge
 import { type ClusterSnapshot, type IpFamily, type Service, snapshotOf, sortedObjects } from '@kubewire/kube-model'
 
 /** The ports of a Service in one IP family. */
-export interface RangedPorts {
+export interface PortsWithSourceRanges {
   readonly service: Service
   readonly family: IpFamily
   /** The settings of each Service port, such as its addresses and traffic policies. */
@@ -16,7 +16,7 @@ export interface RangedPorts {
  * Returns an entry for each IP family of each LoadBalancer Service that sets `loadBalancerSourceRanges`. `ports` is
  * empty for a family that the Service does not have.
  */
-export function rangedPorts({ services }: ClusterSnapshot): readonly RangedPorts[] {
+export function portsWithSourceRanges({ services }: ClusterSnapshot): readonly PortsWithSourceRanges[] {
   return sortedObjects(services)
     .filter(({ spec }) => spec?.type === 'LoadBalancer' && spec.loadBalancerSourceRanges?.length)
     .flatMap((service) =>

@@ -4,7 +4,7 @@
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
 import { hasAllOfKind } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import { placeholder } from '../input/repository-files.ts'
+import { placeholderPattern } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { suppressFindings } from './suppress-findings.ts'
@@ -13,7 +13,7 @@ import { suppressFindings } from './suppress-findings.ts'
  * For each rule, the kinds whose absence it reports. The default is Service. If RBAC hides objects of such a kind, the
  * cluster is treated as incomplete for that rule.
  */
-const requiredKinds: { readonly [rule: string]: readonly string[] } = {
+const missingKindsByRule: { readonly [rule: string]: readonly string[] } = {
   'gateway-invalid': ['Secret'],
   'headless-without-ready': ['EndpointSlice'],
   'ingress-of-nobody': ['IngressClass'],
@@ -62,7 +62,7 @@ export function runLint(
 function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string | undefined): boolean {
   if (!input.isCluster) return false
   const namespace = crossNamespaceRules.includes(ruleId) ? undefined : findingNamespace
-  const kinds = requiredKinds[ruleId] ?? ['Service']
+  const kinds = missingKindsByRule[ruleId] ?? ['Service']
   // The `false` is `isComplete`, which `hasAllOfKind` ignores for a live cluster.
   return kinds.some((kind) => !hasAllOfKind(input, false, kind, namespace))
 }
@@ -72,7 +72,7 @@ function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string |
  * before deployment. Returns `undefined` for other messages.
  */
 function placeholderCaveat(message: string): string | undefined {
-  return placeholder.test(message) ? `unless the placeholder is substituted: ${message}` : undefined
+  return placeholderPattern.test(message) ? `unless the placeholder is substituted: ${message}` : undefined
 }
 
 /** Reports whether a finding fails a run. Notes and suppressed findings do not. */

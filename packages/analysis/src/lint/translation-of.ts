@@ -5,8 +5,8 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
-import { oncePer } from '../input/completeness.ts'
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import { memoizeByIdentity } from '../input/completeness.ts'
 import { translateInput } from '../input/ingress-input.ts'
 
 const translations = new WeakMap<ClusterSnapshot, Translation>()
@@ -27,8 +27,8 @@ export function setTranslation(snapshot: ClusterSnapshot, translation: Translati
  * ingress-nginx would, including Ingresses without a class.
  */
 export function translationOf(snapshot: ClusterSnapshot): Translation {
-  const known = translations.get(snapshot)
-  if (known !== undefined) return known
+  const cached = translations.get(snapshot)
+  if (cached !== undefined) return cached
   const translation = translateInput(snapshot, {
     ingressClass: 'nginx',
     controllerClass: 'k8s.io/ingress-nginx',
@@ -40,13 +40,13 @@ export function translationOf(snapshot: ClusterSnapshot): Translation {
 }
 
 /** Simulates a request as if every Service had an endpoint. Missing endpoints are reported by other rules. */
-export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
+export function simulateRequestOutcome(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
   const { value: model } = translationOf(snapshot)
-  return simulateIngresses(withEndpoints(model), request).trace.outcome
+  return simulateIngressesOnly(withDummyEndpoints(model), request).trace.outcome
 }
 
-/** Returns a copy of the model in which every backend has one dummy endpoint. `oncePer` caches the copy. */
-export const withEndpoints: (model: Model) => Model = oncePer((model: Model): Model => {
+/** Returns a copy of the model in which every backend has one dummy endpoint. `memoizeByIdentity` caches the copy. */
+export const withDummyEndpoints: (model: Model) => Model = memoizeByIdentity((model: Model): Model => {
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }
 })

@@ -27,7 +27,7 @@ export function isReportedByLint({ code }: Problem): boolean {
  * Converts the problems that `isReportedByLint` accepts to findings. A problem's `fallback` is text that says what
  * happens as a result.
  */
-export function unreadFindings(problems: readonly Problem[]): readonly RuleFinding[] {
+export function inputProblemFindings(problems: readonly Problem[]): readonly RuleFinding[] {
   return problems.filter(isReportedByLint).map(({ code, severity, object, path, message, fallback, position }) => ({
     rule: ruleNames[code] ?? 'unreadable-input',
     severity,
@@ -42,6 +42,6 @@ export function unreadFindings(problems: readonly Problem[]): readonly RuleFindi
  * Returns an error finding for a file or directory that cannot be read at all. There is no Kubernetes object to name,
  * so the finding names the command-line option `-f` instead.
  */
-export function unreadPath(message: string): RuleFinding {
+export function unreadablePathFinding(message: string): RuleFinding {
   return { rule: 'unreadable-input', severity: 'error', object: { kind: 'File', name: '-f' }, path: '', message }
 }

@@ -2,7 +2,7 @@
 // The generated policies are not in the files, so the connections that they could affect are reported as unknown.
 
 import type { KubeObject } from '@kubewire/kube-model'
-import { isReadKind } from '../input/api-versions.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
 import type { Direction } from './network-policy.ts'
 
 /** An object that generates NetworkPolicies, and the traffic that they could restrict. */
@@ -17,9 +17,9 @@ export interface PolicyGenerator {
 export function policyGenerators(objects: readonly KubeObject[]): readonly PolicyGenerator[] {
   return objects.flatMap((object): readonly PolicyGenerator[] => {
     const { apiVersion = '', kind, metadata, spec } = object as KubeObject & { readonly spec?: unknown }
-    // The kinds that Kubewire analyses (`isReadKind`), such as Deployment or NetworkPolicy, generate no policies.
+    // The kinds that Kubewire analyses (`isAnalysedKind`), such as Deployment or NetworkPolicy, generate no policies.
     // Neither does a CustomResourceDefinition, even if its schema mentions one.
-    if (isReadKind(object) || kind === 'CustomResourceDefinition') return []
+    if (isAnalysedKind(object) || kind === 'CustomResourceDefinition') return []
     // Two kinds generate policies without embedding a NetworkPolicy object, so their whole spec counts as the template:
     // a Capsule Tenant lists only policy specs, and a Kyverno GeneratingPolicy builds policies in CEL.
     const isIndirect =

@@ -1,6 +1,6 @@
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { matchPeers, matchPorts, privateNetworks, rulesOf, typicalDnsPod } from './network-policy.ts'
+import { matchPeers, matchPorts, policyRulesOf, privateNetworks, typicalDnsPod } from './network-policy.ts'
 
 const pod = (more = {}) => ({ namespace: 'shop', name: 'web', labels: { app: 'web' }, spec: {}, ...more })
 const podAt = (address, more) => ({ kind: 'pod', pod: pod(more), ip: parseIp(address) })
@@ -18,15 +18,17 @@ describe('which directions a policy restricts', () => {
     ['policyTypes Egress', { policyTypes: ['Egress'], ingress: [{}] }, ['egress']],
     ['policyTypes Ingress beside egress rules', { policyTypes: ['Ingress'], egress: [{}] }, ['ingress']],
   ])('%s', (_, spec, directions) => {
-    expect(['ingress', 'egress'].filter((direction) => rulesOf({ spec }, direction))).toEqual(directions)
+    expect(['ingress', 'egress'].filter((direction) => policyRulesOf({ spec }, direction))).toEqual(directions)
   })
 
   it('reads from for ingress and to for egress, and a null rule as an empty one', () => {
     const rule = { from: [{ podSelector: {} }], to: [{ namespaceSelector: {} }], ports: [{ port: 80 }] }
     const policy = { spec: { ingress: [rule], egress: [null, rule] } }
-    expect(rulesOf(policy, 'ingress')).toMatchObject([{ path: 'spec.ingress[0]', peers: rule.from, ports: rule.ports }])
-    expect(rulesOf(policy, 'egress')).toMatchObject([{ peers: [], ports: [] }, { peers: rule.to }])
-    expect(rulesOf({}, 'ingress')).toEqual([])
+    expect(policyRulesOf(policy, 'ingress')).toMatchObject([
+      { path: 'spec.ingress[0]', peers: rule.from, ports: rule.ports },
+    ])
+    expect(policyRulesOf(policy, 'egress')).toMatchObject([{ peers: [], ports: [] }, { peers: rule.to }])
+    expect(policyRulesOf({}, 'ingress')).toEqual([])
   })
 })
 

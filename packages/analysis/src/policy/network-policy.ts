@@ -13,7 +13,7 @@ import {
   parseCidrSloppy,
   selectorOf,
 } from '@kubewire/kube-model'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 
 /** The fields of a networking.k8s.io/v1 NetworkPolicy that are evaluated. */
@@ -58,7 +58,7 @@ export interface PolicyRule {
 }
 
 /** One end of a connection. */
-export type Peer =
+export type FlowEnd =
   | { readonly kind: 'pod'; readonly pod: KnownPod; readonly ip?: Ip | undefined }
   /**
    * An address outside the Pod network; without `ip`, an unspecified public address. `isMasquerade` marks a node's
@@ -73,8 +73,8 @@ export type Peer =
 
 /** A connection. `port` is the destination port after DNAT, and `protocol` is in upper case. */
 export interface Flow {
-  readonly from: Peer
-  readonly to: Peer
+  readonly from: FlowEnd
+  readonly to: FlowEnd
   readonly port: number
   readonly protocol: string
 }
@@ -99,7 +99,7 @@ export interface PolicyEnvironment {
  * Returns a policy's rules for one direction, or undefined if the policy does not restrict that direction. An empty
  * list allows nothing.
  */
-export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): readonly PolicyRule[] | undefined {
+export function policyRulesOf({ spec = {} }: NetworkPolicy, direction: Direction): readonly PolicyRule[] | undefined {
   // Without `policyTypes`, a policy always restricts ingress, and restricts egress only if it has egress rules.
   const defaults = ['Ingress', ...(spec.egress?.length ? ['Egress'] : [])]
   const types = spec.policyTypes?.length ? spec.policyTypes : defaults
@@ -113,12 +113,12 @@ export function rulesOf({ spec = {} }: NetworkPolicy, direction: Direction): rea
   }))
 }
 
-const requirementsOf = oncePer(selectorOf)
+const requirementsOf = memoizeByIdentity(selectorOf)
 
 /**
  * Reports whether labels match a selector. An absent selector matches everything, and an invalid one matches nothing.
  */
-export function selects(selector: LabelSelector | undefined, labels: Labels): boolean {
+export function selectsLabels(selector: LabelSelector | undefined, labels: Labels): boolean {
   const requirements = selector === undefined ? [] : requirementsOf(selector)
   return requirements !== undefined && matchesSelector(requirements, labels)
 }
@@ -157,11 +157,11 @@ export function matchPorts({ ports }: PolicyRule, flow: Flow): PolicyMatch {
 /** Matches a rule's peers against the other end of a connection. `namespace` is the policy's namespace. */
 export function matchPeers(
   { peers }: PolicyRule,
-  other: Peer,
+  remoteEnd: FlowEnd,
   namespace: string,
   environment: PolicyEnvironment,
 ): PolicyMatch {
-  return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, other, namespace, environment)))
+  return peers.length === 0 || anyMatch(peers.map((peer) => matchPeer(peer, remoteEnd, namespace, environment)))
 }
 
 /**
@@ -170,38 +170,39 @@ export function matchPeers(
  */
 export function matchNamespace(selector: LabelSelector, name: string, environment: PolicyEnvironment): PolicyMatch {
   const labels = environment.namespaceLabels(name)
-  const allLabels = { ...labels, [nameLabel]: name }
+  const allLabels = { ...labels, [namespaceNameLabel]: name }
   const requirements = requirementsOf(selector)
   // An invalid selector matches nothing.
   if (requirements === undefined) return false
   return allMatch(
     requirements.map((requirement): PolicyMatch => {
-      if (labels !== undefined || requirement.key === nameLabel) return matchesSelector([requirement], allLabels)
+      if (labels !== undefined || requirement.key === namespaceNameLabel)
+        return matchesSelector([requirement], allLabels)
       return `it depends on the label ${requirement.key} of Namespace ${name}, which is not in the input`
     }),
   )
 }
 
-const nameLabel = 'kubernetes.io/metadata.name'
+const namespaceNameLabel = 'kubernetes.io/metadata.name'
 
 function matchPeer(
   { ipBlock, podSelector, namespaceSelector }: PolicyPeer,
-  other: Peer,
+  remoteEnd: FlowEnd,
   namespace: string,
   environment: PolicyEnvironment,
 ): PolicyMatch {
-  if (ipBlock !== undefined) return matchBlock(ipBlock, other, environment)
-  if (other.kind === 'address') return false
+  if (ipBlock !== undefined) return matchIpBlock(ipBlock, remoteEnd, environment)
+  if (remoteEnd.kind === 'address') return false
   if (podSelector === undefined && namespaceSelector === undefined) return false
   // A Pod outside the input is assumed to be in another namespace, so only a `namespaceSelector` can match it.
-  if (other.kind === 'unseen') {
+  if (remoteEnd.kind === 'unseen') {
     if (namespaceSelector === undefined) return false
     const isForAll = [namespaceSelector, podSelector ?? {}].every((selector) => selectorOf(selector)?.length === 0)
-    return isForAll || `it depends on the namespace and labels of ${other.name}, which is not in the input`
+    return isForAll || `it depends on the namespace and labels of ${remoteEnd.name}, which is not in the input`
   }
-  const { pod } = other
+  const { pod } = remoteEnd
   const match = allMatch([
-    selects(podSelector, pod.labels),
+    selectsLabels(podSelector, pod.labels),
     namespaceSelector === undefined
       ? pod.namespace === namespace
       : matchNamespace(namespaceSelector, pod.namespace, environment),
@@ -219,16 +220,16 @@ export function hostNetworkCaveat({ namespace, name }: KnownPod): string {
 
 type IpBlock = NonNullable<PolicyPeer['ipBlock']>
 
-const parseBlock = oncePer(({ cidr = '', except = [] }: IpBlock) => ({
+const parseIpBlock = memoizeByIdentity(({ cidr = '', except = [] }: IpBlock) => ({
   cidr,
   block: parseCidrSloppy(cidr),
   excepted: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
 /** Matches an `ipBlock` against a peer. A possible match of a Pod is undecided if the network plugin may ignore it. */
-function matchBlock(ipBlock: IpBlock, other: Peer, environment: PolicyEnvironment): PolicyMatch {
-  const match = matchAddress(ipBlock, other, environment)
-  const isPod = other.kind !== 'address'
+function matchIpBlock(ipBlock: IpBlock, remoteEnd: FlowEnd, environment: PolicyEnvironment): PolicyMatch {
+  const match = matchAddress(ipBlock, remoteEnd, environment)
+  const isPod = remoteEnd.kind !== 'address'
   return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
 }
 
@@ -236,15 +237,15 @@ function matchBlock(ipBlock: IpBlock, other: Peer, environment: PolicyEnvironmen
  * Reports whether the peer's address is in an `ipBlock`. If the address is unknown, the result is decided only if the
  * block contains all or none of its possible values: the Pod networks for a Pod, and the public addresses otherwise.
  */
-function matchAddress(ipBlock: IpBlock, other: Peer, { podNetworks }: PolicyEnvironment): PolicyMatch {
-  const { cidr, block, excepted } = parseBlock(ipBlock)
+function matchAddress(ipBlock: IpBlock, remoteEnd: FlowEnd, { podNetworks }: PolicyEnvironment): PolicyMatch {
+  const { cidr, block, excepted } = parseIpBlock(ipBlock)
   if (block === undefined) return false
   // Of an address that was invented for a Pod, only the family counts.
-  const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
+  const ip = remoteEnd.kind === 'pod' && remoteEnd.pod.isAddressAssumed ? undefined : remoteEnd.ip
   if (ip !== undefined) return contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
-  const isPod = other.kind !== 'address'
+  const isPod = remoteEnd.kind !== 'address'
   // Without an address, assume the family of the first Pod network for a Pod, and IPv4 otherwise.
-  const family = other.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
+  const family = remoteEnd.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
   if (block.family !== family) return false
   const coverages = isPod
     ? podNetworks.filter((range) => range.family === family).map((range) => coverage(range, block, excepted))
@@ -254,14 +255,14 @@ function matchAddress(ipBlock: IpBlock, other: Peer, { podNetworks }: PolicyEnvi
   return `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
 }
 
-const within = (inner: Cidr, outer: Cidr): boolean =>
+const isSubnetOf = (inner: Cidr, outer: Cidr): boolean =>
   inner.family === outer.family && inner.first >= outer.first && inner.last <= outer.last
-const overlaps = (a: Cidr, b: Cidr): boolean => within(a, b) || within(b, a)
+const overlaps = (a: Cidr, b: Cidr): boolean => isSubnetOf(a, b) || isSubnetOf(b, a)
 
 /** Reports how much of `range` lies in `block` and outside its `excepted` ranges. */
 function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  if (!overlaps(range, block) || excepted.some((exception) => within(range, exception))) return 'none'
-  return within(range, block) && !excepted.some((exception) => overlaps(exception, range)) ? 'all' : 'some'
+  if (!overlaps(range, block) || excepted.some((exception) => isSubnetOf(range, exception))) return 'none'
+  return isSubnetOf(range, block) && !excepted.some((exception) => overlaps(exception, range)) ? 'all' : 'some'
 }
 
 /** The private address ranges of RFC 1918 and RFC 4193. */
@@ -269,14 +270,14 @@ export const privateNetworks: readonly Cidr[] = ['10.0.0.0/8', '172.16.0.0/12', 
   (text) => parseCidrSloppy(text) ?? [],
 )
 /** The private ranges, plus the carrier-grade NAT, link-local and IPv4 loopback ranges. */
-const notPublic = [
+const nonPublicNetworks = [
   ...privateNetworks,
   ...['100.64.0.0/10', '169.254.0.0/16', '127.0.0.0/8', 'fe80::/10'].flatMap((text) => parseCidrSloppy(text) ?? []),
 ]
 
 /** Reports how much of the public address space lies in an `ipBlock`. */
 function publicCoverage(block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  const isNotPublic = (range: Cidr): boolean => notPublic.some((one) => within(range, one))
+  const isNotPublic = (range: Cidr): boolean => nonPublicNetworks.some((one) => isSubnetOf(range, one))
   if (isNotPublic(block)) return 'none'
   return block.text.endsWith('/0') && excepted.every(isNotPublic) ? 'all' : 'some'
 }

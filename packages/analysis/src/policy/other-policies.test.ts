@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { couldApply, isOtherPolicy, otherPolicyKinds } from './other-policies.ts'
+import { isOtherPolicy, otherPolicyKinds, otherPolicyMayApply } from './other-policies.ts'
 
 const web = { namespace: 'shop', labels: { app: 'web' }, spec: {} }
 const facts = { namespaceLabels: (name) => (name === 'shop' ? { team: 'a' } : undefined) }
@@ -8,7 +8,9 @@ const labels = (matchLabels) => ({ matchLabels })
 /** The directions in which a policy could have a say about the Pod. */
 const directions = (apiVersion, kind, namespace, body, pod = web) =>
   ['ingress', 'egress']
-    .filter((direction) => couldApply({ apiVersion, kind, metadata: { namespace }, ...body }, pod, direction, facts))
+    .filter((direction) =>
+      otherPolicyMayApply({ apiVersion, kind, metadata: { namespace }, ...body }, pod, direction, facts),
+    )
     .join(' ')
 
 it.each([

@@ -4,7 +4,7 @@
 
 import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
-import { type Direction, matchNamespace, type PolicyEnvironment, selects } from './network-policy.ts'
+import { type Direction, matchNamespace, type PolicyEnvironment, selectsLabels } from './network-policy.ts'
 
 /**
  * The recognized kinds, with the group and plural needed to list them. In the table, `*` marks a cluster-scoped kind.
@@ -24,14 +24,14 @@ export const otherPolicyKinds: readonly { group: string; kind: string; plural: s
     }),
   )
 
-const kindOf = ({ apiVersion = '', kind }: KubeObject): (typeof otherPolicyKinds)[number] | undefined =>
+const otherPolicyKindOf = ({ apiVersion = '', kind }: KubeObject): (typeof otherPolicyKinds)[number] | undefined =>
   kind?.endsWith('Policy')
     ? otherPolicyKinds.find((one) => one.kind === kind && apiVersion.startsWith(`${one.group}/`))
     : undefined
 
 /** Reports whether an object is of one of the `otherPolicyKinds`. */
 export function isOtherPolicy(object: KubeObject): boolean {
-  return kindOf(object) !== undefined
+  return otherPolicyKindOf(object) !== undefined
 }
 
 /** The spec fields of all these kinds, merged into one type. Each kind has only some of them. */
@@ -48,13 +48,13 @@ interface OtherSpec {
 }
 
 /** Reports whether a policy could affect this Pod and direction. Returns false only if it certainly cannot. */
-export function couldApply(
+export function otherPolicyMayApply(
   policy: KubeObject,
   pod: KnownPod,
   direction: Direction,
   environment: PolicyEnvironment,
 ): boolean {
-  const { group = '', isNamespaced } = kindOf(policy) ?? {}
+  const { group = '', isNamespaced } = otherPolicyKindOf(policy) ?? {}
   const { namespace } = policy.metadata ?? {}
   // Istio applies a policy in its root namespace to the whole mesh.
   const isMeshWide = group === 'security.istio.io' && namespace === 'istio-system'
@@ -75,7 +75,7 @@ export function couldApply(
  * only traffic that the network has let through, and a BaselineAdminNetworkPolicy yields to every NetworkPolicy that
  * selects the Pod. `kind` may be followed by `.GROUP`.
  */
-export function mayOverrule(kind: string): boolean {
+export function mayOverruleNetworkPolicy(kind: string): boolean {
   return !/^(?:AuthorizationPolicy|BaselineAdminNetworkPolicy)\b/.test(kind)
 }
 
@@ -87,7 +87,7 @@ function specApplies(
   environment: PolicyEnvironment,
 ): boolean {
   if (group === 'security.istio.io')
-    return direction === 'ingress' && selects(spec.selector as LabelSelector, pod.labels)
+    return direction === 'ingress' && selectsLabels(spec.selector as LabelSelector, pod.labels)
   if (group === 'cilium.io') return ciliumSpecApplies(spec, pod, direction)
   if (group.endsWith('projectcalico.org')) return calicoSpecApplies(spec, pod, direction)
   // The remaining kinds are the admin network policies and Antrea's. Without a `subject`, every Pod may be selected.
@@ -97,7 +97,7 @@ function specApplies(
   return (
     hasRules(spec, direction) &&
     matchNamespace(namespaceSelector, pod.namespace, environment) !== false &&
-    selects(pods?.podSelector, pod.labels)
+    selectsLabels(pods?.podSelector, pod.labels)
   )
 }
 
@@ -132,7 +132,7 @@ function ciliumSpecApplies(spec: OtherSpec, pod: KnownPod, direction: Direction)
   const isDefaultDeny = (spec['enableDefaultDeny'] as OtherSpec | undefined)?.[direction] === true
   if (!hasRules(spec, direction) && !isDefaultDeny) return false
   const labels = { ...pod.labels, 'io.kubernetes.pod.namespace': pod.namespace }
-  return selects(ciliumSelector(spec.endpointSelector ?? {}), labels)
+  return selectsLabels(ciliumSelector(spec.endpointSelector ?? {}), labels)
 }
 
 /**

@@ -1,6 +1,6 @@
 import { parseIp, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { otherApiPolicyRef, policyIndex } from './policy-index.ts'
+import { buildPolicyIndex, otherApiPolicyRef } from './policy-index.ts'
 
 const object = (apiVersion, kind, key, spec, more) => {
   const [name, namespace] = key.split('/').reverse()
@@ -28,10 +28,10 @@ const allow = (...from) => policy('shop/allow', { ...app('api'), ingress: [{ fro
 
 /** `allowed`, `denied`, or `unknown` with the name of the object in doubt. By default, web calls api. */
 function decide(objects, { from = pod('web'), to = pod('api'), direction = 'ingress', isComplete, ...input } = {}) {
-  const index = policyIndex({ objects, snapshot: snapshotOf(objects), ...input }, isComplete)
-  const { isAllowed, undecidedPolicy } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
-  if (typeof isAllowed === 'boolean') return isAllowed ? 'allowed' : 'denied'
-  expect(isAllowed).toMatch(/\w/)
+  const index = buildPolicyIndex({ objects, snapshot: snapshotOf(objects), ...input }, isComplete)
+  const { verdict, undecidedPolicy } = index.decide({ from, to, port: 8080, protocol: 'TCP' }, direction)
+  if (typeof verdict === 'boolean') return verdict ? 'allowed' : 'denied'
+  expect(verdict).toMatch(/\w/)
   return undecidedPolicy === undefined ? 'unknown' : `unknown: ${undecidedPolicy.metadata.name}`
 }
 
@@ -71,9 +71,12 @@ describe('NetworkPolicies', () => {
   it('says which policies and rules decided', () => {
     const objects = [denyAll, allow(app('db')), policy('shop/other', app('db'))]
     const flow = { from: pod('web'), to: pod('api'), port: 80, protocol: 'TCP' }
-    const { isolating, rules } = policyIndex({ objects, snapshot: snapshotOf([]) }).decide(flow, 'ingress')
-    expect(isolating.map(({ metadata }) => metadata.name)).toEqual(['deny', 'allow'])
-    expect(rules).toMatchObject([{ rule: { path: 'spec.ingress[0]' }, peers: false, ports: true }])
+    const { isolatingPolicies, ruleResults } = buildPolicyIndex({ objects, snapshot: snapshotOf([]) }).decide(
+      flow,
+      'ingress',
+    )
+    expect(isolatingPolicies.map(({ metadata }) => metadata.name)).toEqual(['deny', 'allow'])
+    expect(ruleResults).toMatchObject([{ rule: { path: 'spec.ingress[0]' }, peersMatch: false, portsMatch: true }])
   })
 })
 

@@ -2,7 +2,7 @@
 // undecided if a policy that cannot be evaluated could change it. Used by `explain`, `diff` and `lint`.
 //
 // Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a sentence that says what it depends
-// on. A `Flow` is one connection, and a `Peer` is one of its ends.
+// on. A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
 import {
   groupBy,
@@ -14,8 +14,8 @@ import {
   refOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { isReadKind } from '../input/api-versions.ts'
-import { hasAllOfKind, oncePer } from '../input/completeness.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
+import { hasAllOfKind, memoizeByIdentity } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { policyGenerators } from './generated-policies.ts'
@@ -23,36 +23,36 @@ import {
   allMatch,
   type Direction,
   type Flow,
+  type FlowEnd,
   hostNetworkCaveat,
   matchPeers,
   matchPorts,
   type NetworkPolicy,
-  type Peer,
   type PolicyEnvironment,
   type PolicyMatch,
   type PolicyRule,
+  policyRulesOf,
   privateNetworks,
-  rulesOf,
-  selects,
+  selectsLabels,
 } from './network-policy.ts'
-import { couldApply, isOtherPolicy, mayOverrule, otherPolicyKinds } from './other-policies.ts'
-import { unknownField } from './unknown-fields.ts'
+import { isOtherPolicy, mayOverruleNetworkPolicy, otherPolicyKinds, otherPolicyMayApply } from './other-policies.ts'
+import { findUnknownField } from './unknown-fields.ts'
 
 /** The result of matching one rule against one connection. */
 export interface RuleResult {
   readonly policy: NetworkPolicy
   readonly rule: PolicyRule
-  readonly peers: PolicyMatch
-  readonly ports: PolicyMatch
+  readonly peersMatch: PolicyMatch
+  readonly portsMatch: PolicyMatch
 }
 
 /** Whether the policies allow a connection in one direction, with the policies and rules that were considered. */
 export interface PolicyDecision {
   /** `true` or `false`, or a string with the reason why the result is undecided. */
-  readonly isAllowed: PolicyMatch
+  readonly verdict: PolicyMatch
   /** The NetworkPolicies that select the Pod for this direction. */
-  readonly isolating: readonly NetworkPolicy[]
-  readonly rules: readonly RuleResult[]
+  readonly isolatingPolicies: readonly NetworkPolicy[]
+  readonly ruleResults: readonly RuleResult[]
   /** The policy that makes the result undecided, if there is one. */
   readonly undecidedPolicy?: KubeObject | undefined
 }
@@ -64,7 +64,7 @@ export interface PolicyIndex {
   readonly all: readonly NetworkPolicy[]
   readonly environment: PolicyEnvironment
   /** Returns the NetworkPolicies that select a Pod and restrict the given direction. */
-  isolating(pod: KnownPod, direction: Direction): readonly NetworkPolicy[]
+  isolatingPoliciesOf(pod: KnownPod, direction: Direction): readonly NetworkPolicy[]
   decide(flow: Flow, direction: Direction): PolicyDecision
 }
 
@@ -72,14 +72,16 @@ export interface PolicyIndex {
  * Returns the networking.k8s.io NetworkPolicies among `objects`. Of several with the same namespace and name, the last
  * wins.
  */
-export const networkPolicies: (objects: readonly KubeObject[]) => readonly NetworkPolicy[] = oncePer((objects) => [
-  ...new Map(
-    objects
-      .filter((object) => object.kind === 'NetworkPolicy' && isReadKind(object))
-      .map(withDefaultNamespace)
-      .map((policy) => [keyOf(policy), policy]),
-  ).values(),
-])
+export const networkPolicies: (objects: readonly KubeObject[]) => readonly NetworkPolicy[] = memoizeByIdentity(
+  (objects) => [
+    ...new Map(
+      objects
+        .filter((object) => object.kind === 'NetworkPolicy' && isAnalysedKind(object))
+        .map(withDefaultNamespace)
+        .map((policy) => [keyOf(policy), policy]),
+    ).values(),
+  ],
+)
 
 /** Returns a key of the index, such as `shop app=tea`. Policies without `matchLabels` have a key without a label. */
 function labelKey(namespace: string | undefined, label?: readonly [key: string, value: string]): string {
@@ -92,7 +94,7 @@ function labelKey(namespace: string | undefined, label?: readonly [key: string, 
  * @param isComplete - True if the input is the whole cluster. A namespace without a Namespace object then counts as
  * having no labels. Otherwise its labels are unknown.
  */
-export function policyIndex(input: Input, isComplete = false): PolicyIndex {
+export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex {
   const all = networkPolicies(input.objects)
   const byLabel = groupBy(all, ({ metadata, spec }) => {
     const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
@@ -102,16 +104,18 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
   const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
   // The kinds that RBAC did not allow to be listed in all namespaces.
-  const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
-  const environment = environmentOf(input, isComplete)
-  const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
+  const partlyListedKinds = kinds.filter((kind) => input.partial?.[kind] !== undefined)
+  const environment = buildPolicyEnvironment(input, isComplete)
+  const isolatingPoliciesOf = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
     const keys = [labelKey(namespace), ...Object.entries(labels).map((label) => labelKey(namespace, label))]
     return keys
       .flatMap((key) => byLabel.get(key) ?? [])
-      .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
+      .filter(
+        (policy) => selectsLabels(policy.spec?.podSelector, labels) && policyRulesOf(policy, direction) !== undefined,
+      )
   }
   // Policies with a field that the API does not define, such as a misspelt one.
-  const malformed = all.filter((policy) => unknownField(policy) !== undefined)
+  const malformed = all.filter((policy) => findUnknownField(policy) !== undefined)
   // Sources that were skipped, such as a Helm chart that was not rendered. `policiesIn` is the namespace in which such
   // a source may define NetworkPolicies, or `*` for any.
   const unrendered = (input.skipped ?? []).filter(({ policiesIn }) => policiesIn !== undefined)
@@ -124,105 +128,108 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
    *
    * @param isAllowed - the result of the NetworkPolicies alone
    */
-  const undecidedByUnevaluated = (
+  const undecidedByOtherApiOrRbac = (
     pod: KnownPod,
     direction: Direction,
-    isAllowed: PolicyMatch,
+    verdict: PolicyMatch,
   ): PartialDecision | undefined => {
     // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
-    const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
+    const matters = (kind = ''): boolean => verdict !== false || mayOverruleNetworkPolicy(kind)
     const applicable = otherPolicies.filter(
-      (policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment),
+      (policy) => matters(policy.kind) && otherPolicyMayApply(policy, pod, direction, environment),
     )
     if (applicable.length > 0) {
       const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
       const reason = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
-      return { undecidedPolicy: applicable[0], isAllowed: reason }
+      return { undecidedPolicy: applicable[0], verdict: reason }
     }
     // Only what could be listed counts here, even if the input is declared to be complete.
     const assumesComplete = false
-    const hiddenKind = partlyRead.find(
+    const hiddenKind = partlyListedKinds.find(
       (kind) => matters(kind) && !hasAllOfKind(input, assumesComplete, kind, pod.namespace),
     )
     if (hiddenKind === undefined) return undefined
-    return { isAllowed: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
+    return { verdict: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
   }
 
   /**
    * Returns an undecided result for each malformed, unrendered or generated NetworkPolicy that could select the Pod.
    * The caller needs these only if no known rule allows the connection, because NetworkPolicies are additive.
    */
-  const undecidedByUnreadable = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
+  const undecidedByUnknownPolicies = (
+    { namespace, labels }: KnownPod,
+    direction: Direction,
+  ): readonly PartialDecision[] => [
     ...malformed
-      .filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels))
+      .filter(({ metadata, spec }) => metadata?.namespace === namespace && selectsLabels(spec?.podSelector, labels))
       .map((undecidedPolicy) => ({
         undecidedPolicy,
-        isAllowed: `${printRef(refOf(undecidedPolicy))} has the unknown field ${unknownField(undecidedPolicy)}`,
+        verdict: `${printRef(refOf(undecidedPolicy))} has the unknown field ${findUnknownField(undecidedPolicy)}`,
       })),
     ...unrendered
       .filter(({ policiesIn }) => policiesIn === '*' || policiesIn === namespace)
-      .map(({ name }) => ({ isAllowed: `${name} is not rendered, and may define a NetworkPolicy` })),
+      .map(({ name }) => ({ verdict: `${name} is not rendered, and may define a NetworkPolicy` })),
     ...generators
       .filter((one) => (one.namespace ?? namespace) === namespace && one.directions.includes(direction))
       .map(({ object }) => ({
-        isAllowed: `${printRef(refOf(object))} generates NetworkPolicies, which are not evaluated`,
+        verdict: `${printRef(refOf(object))} generates NetworkPolicies, which are not evaluated`,
       })),
   ]
 
-  /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `other` is the other end. */
+  /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */
   const decideByRules = (
     pod: KnownPod,
-    other: Peer,
+    remoteEnd: FlowEnd,
     direction: Direction,
     policies: readonly NetworkPolicy[],
     rules: readonly RuleResult[],
   ): PartialDecision => {
-    const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
-    if (results.includes(true)) return { isAllowed: true }
-    const [undecided] = undecidedByUnreadable(pod, direction)
+    const results = rules.map(({ peersMatch, portsMatch }) => allMatch([peersMatch, portsMatch]))
+    if (results.includes(true)) return { verdict: true }
+    const [undecided] = undecidedByUnknownPolicies(pod, direction)
     if (undecided !== undefined) return undecided
-    if (policies.length === 0) return { isAllowed: true }
+    if (policies.length === 0) return { verdict: true }
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
     if (undecidedIndex >= 0)
-      return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
+      return { verdict: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
     // Whether NetworkPolicy applies to a hostNetwork Pod depends on the network plugin.
-    if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
+    if (pod.spec.hostNetwork) return { verdict: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
     // The Pod is isolated and no rule matches, which leaves only connections from its own node.
-    const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
-    return typeof isAllowed === 'string' ? { isAllowed, undecidedPolicy: policies[0] } : { isAllowed }
+    const verdict = direction === 'ingress' && matchOwnNode(input, pod, remoteEnd)
+    return typeof verdict === 'string' ? { verdict, undecidedPolicy: policies[0] } : { verdict }
   }
 
   const decide = (flow: Flow, direction: Direction): PolicyDecision => {
-    const [selectedEnd, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
-    if (selectedEnd.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
+    const [selectedEnd, remoteEnd] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
+    if (selectedEnd.kind !== 'pod') return { verdict: true, isolatingPolicies: [], ruleResults: [] }
     const { pod } = selectedEnd
-    const policies = isolating(pod, direction)
-    // A malformed policy still isolates the Pod, but its rules are not trusted; see `undecidedByUnreadable`.
-    const rules = policies
-      .filter((policy) => unknownField(policy) === undefined)
+    const policies = isolatingPoliciesOf(pod, direction)
+    // A malformed policy still isolates the Pod, but its rules are not trusted; see `undecidedByUnknownPolicies`.
+    const ruleResults = policies
+      .filter((policy) => findUnknownField(policy) === undefined)
       .flatMap((policy) =>
-        (rulesOf(policy, direction) ?? []).map((rule) => ({
+        (policyRulesOf(policy, direction) ?? []).map((rule) => ({
           policy,
           rule,
-          peers: matchPeers(rule, other, pod.namespace, environment),
-          ports: matchPorts(rule, flow),
+          peersMatch: matchPeers(rule, remoteEnd, pod.namespace, environment),
+          portsMatch: matchPorts(rule, flow),
         })),
       )
-    const byRules = decideByRules(pod, other, direction, policies, rules)
-    const decision = undecidedByUnevaluated(pod, direction, byRules.isAllowed) ?? byRules
-    return { isolating: policies, rules, ...decision }
+    const byRules = decideByRules(pod, remoteEnd, direction, policies, ruleResults)
+    const decision = undecidedByOtherApiOrRbac(pod, direction, byRules.verdict) ?? byRules
+    return { isolatingPolicies: policies, ruleResults, ...decision }
   }
-  return { all, environment, isolating, decide }
+  return { all, environment, isolatingPoliciesOf, decide }
 }
 
-type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'undecidedPolicy'>
+type PartialDecision = Pick<PolicyDecision, 'verdict' | 'undecidedPolicy'>
 
 /**
  * Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. If that cannot
  * be decided, returns the reason as a string.
  */
-function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
+function matchOwnNode({ snapshot }: Input, pod: KnownPod, client: FlowEnd): PolicyMatch {
   // A hostNetwork client has its node's address, so the result is undecided unless it is known to run on another node.
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod
@@ -246,7 +253,7 @@ export function otherApiPolicyRef(policy: KubeObject): ReturnType<typeof refOf> 
 }
 
 /** Collects what rules are matched against: the labels of namespaces and, for `ipBlock`, the Pod CIDRs. */
-function environmentOf(input: Input, isComplete: boolean): PolicyEnvironment {
+function buildPolicyEnvironment(input: Input, isComplete: boolean): PolicyEnvironment {
   const namespaces = new Map(
     input.objects
       .filter(({ kind }) => kind === 'Namespace')

@@ -1,7 +1,7 @@
 // Detects unknown fields in a NetworkPolicy. A rule without `from`, `to` or `ports` matches every peer or port, so
 // ignoring a misspelt field would make the rule seem to allow more than intended.
 import type { KubeObject } from '@kubewire/kube-model'
-import { oncePer } from '../input/completeness.ts'
+import { memoizeByIdentity } from '../input/completeness.ts'
 
 /** The known fields of a value. `true` accepts any value. A list is described by the shape of its items. */
 type Shape = true | { readonly [field: string]: Shape }
@@ -9,7 +9,7 @@ type Shape = true | { readonly [field: string]: Shape }
 const selector: Shape = { matchLabels: true, matchExpressions: { key: true, operator: true, values: true } }
 const peer: Shape = { podSelector: selector, namespaceSelector: selector, ipBlock: { cidr: true, except: true } }
 const ports: Shape = { protocol: true, port: true, endPort: true }
-const policy: Shape = {
+const networkPolicyShape: Shape = {
   apiVersion: true,
   kind: true,
   metadata: true,
@@ -21,8 +21,8 @@ const policy: Shape = {
  * Returns the path of the first field that networking.k8s.io/v1 NetworkPolicy does not define, such as
  * `spec.ingress[0].form`, or undefined if there is none. The result is cached for each object.
  */
-export const unknownField: (object: KubeObject) => string | undefined = oncePer((object) =>
-  unknownPaths(object, policy, '')[0]?.slice(1),
+export const findUnknownField: (object: KubeObject) => string | undefined = memoizeByIdentity((object) =>
+  unknownPaths(object, networkPolicyShape, '')[0]?.slice(1),
 )
 
 /** Returns the paths of all unknown fields, each with a leading dot. */

@@ -3,10 +3,10 @@
 
 import { escapeLine } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
-import { shellArg } from '../report/escape.ts'
+import { quoteShellArg } from '../report/escape.ts'
 
 /** The timeout of one connection. The scripts enforce it themselves, so they end even if kubectl is killed. */
-export const checkSeconds = 6
+export const checkTimeoutSeconds = 6
 
 /** How much of one check's output is read. It is enough to detect response headers larger than 32 KiB. */
 export const maxOutputBytes = 36_000
@@ -16,13 +16,13 @@ export interface ProbeCheck {
   readonly kind: 'resolve' | 'tcp' | 'http' | 'https'
   readonly address: string
   readonly port: number
-  readonly host: string
+  readonly hostHeader: string
   readonly path: string
   /**
    * The TLS server name, if it differs from `host`. An IP address is checked against the certificate but not sent as
    * SNI.
    */
-  readonly serverName?: string | undefined
+  readonly tlsServerName?: string | undefined
 }
 
 /** The options of `explain --probe`. */
@@ -45,11 +45,11 @@ export interface ProbeSettings extends ProbeOptions {
 }
 
 /**
- * The arguments for kubectl, Node.js or both. With both, `kubectl` is a port-forward, and `node` receives its local
+ * The arguments for kubectl, Node.js or both. With both, `kubectlArgs` is a port-forward, and `node` receives its local
  * port.
  */
 export interface ProbeCommand {
-  readonly kubectl?: readonly string[]
+  readonly kubectlArgs?: readonly string[]
   node?(localPort?: string): readonly string[]
 }
 
@@ -78,17 +78,25 @@ export function execCommand(
     ...requestArgs(settings),
     ...checks.flatMap(checkArgs),
   ]
-  return exec(settings, pod, container, argv)
+  return kubectlExecCommand(settings, pod, container, argv)
 }
 
 /**
  * Returns the command that lists a Pod's listening sockets. Any container will do, because they share a network
  * namespace.
  */
-export function socketsCommand(settings: ProbeSettings, pod: KnownPod, container?: string): ProbeCommand {
+export function listSocketsCommand(settings: ProbeSettings, pod: KnownPod, container?: string): ProbeCommand {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'].map((name) => `/proc/net/${name}`)
   // Print the header line, and the sockets with remote port 0000 and state 0A (TCP listening) or 07 (unconnected UDP).
-  return exec(settings, pod, container, ['grep', '-sH', '-e', 'local_address', '-e', ':0000 0[A7] ', ...tables])
+  return kubectlExecCommand(settings, pod, container, [
+    'grep',
+    '-sH',
+    '-e',
+    'local_address',
+    '-e',
+    ':0000 0[A7] ',
+    ...tables,
+  ])
 }
 
 /** Returns the command that runs a check on this machine. */
@@ -100,9 +108,9 @@ export function localCommand(settings: ProbeSettings, check: ProbeCheck): ProbeC
  * Returns the command that runs a check through `kubectl port-forward`. It reaches the Pod's loopback address, and
  * needs no tools in the Pod's image.
  */
-export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: ProbeCheck): ProbeCommand {
+export function portForwardCommand(settings: ProbeSettings, pod: KnownPod, check: ProbeCheck): ProbeCommand {
   return {
-    kubectl: [
+    kubectlArgs: [
       ...commonFlags(settings, pod),
       'port-forward',
       '--address=127.0.0.1',
@@ -119,7 +127,7 @@ export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: Pr
  *
  * @param isRestricted - whether the Pod's namespace enforces the Pod Security level `restricted`
  */
-export function debugCommands(
+export function ephemeralContainerCommands(
   settings: ProbeSettings,
   pod: KnownPod,
   isRestricted: boolean,
@@ -134,31 +142,31 @@ export function debugCommands(
   return {
     container,
     add: {
-      kubectl: [...commonFlags(settings, pod), 'debug', `pod/${pod.name}`, ...flags, profile, '--', 'sleep', '60'],
+      kubectlArgs: [...commonFlags(settings, pod), 'debug', `pod/${pod.name}`, ...flags, profile, '--', 'sleep', '60'],
     },
-    wait: { kubectl: [...commonFlags(settings, pod), 'wait', `pod/${pod.name}`, running, '--timeout=15s'] },
+    wait: { kubectlArgs: [...commonFlags(settings, pod), 'wait', `pod/${pod.name}`, running, '--timeout=15s'] },
   }
 }
 
 /** Maps each script's text to the shell variable that replaces it in printed commands. */
-const variablesOf = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
+const scriptVariableNames = ({ scripts }: ProbeOptions): ReadonlyMap<string, string> =>
   new Map([
     [scripts.sh, 'sh_script'],
     [scripts.node, 'node_script'],
   ])
 
 /** Prints the shell assignments for the script variables that `printCommand` refers to. */
-export function printScripts(options: ProbeOptions): string {
-  return [...variablesOf(options)].map(([script, name]) => `${name}=${shellArg(script)}\n`).join('')
+export function printScriptVariables(options: ProbeOptions): string {
+  return [...scriptVariableNames(options)].map(([script, name]) => `${name}=${quoteShellArg(script)}\n`).join('')
 }
 
 /** Prints a command as a quoted shell line. A port-forward is put in the background with `&`, before Node.js. */
-export function printCommand(options: ProbeOptions, { kubectl: args, node }: ProbeCommand): string {
-  const variables = variablesOf(options)
+export function printCommand(options: ProbeOptions, { kubectlArgs: args, node }: ProbeCommand): string {
+  const variables = scriptVariableNames(options)
   const quote = (arg: string): string => {
     if (variables.has(arg)) return `"$${variables.get(arg)}"`
     // The headers are one argument with several lines. Each line is escaped alone, and a quoted newline joins them.
-    return arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
+    return arg.split('\n').map(escapeLine).map(quoteShellArg).join("'\n'")
   }
   const programs: (readonly string[])[] = []
   if (args) programs.push(['kubectl', ...args])
@@ -175,9 +183,9 @@ export function hostNameOf(host: string): string {
  * The names of service mesh sidecars. Connections made from a sidecar bypass the mesh, so checks avoid these
  * containers.
  */
-export const meshContainers: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
+export const meshSidecarNames: readonly string[] = ['istio-proxy', 'linkerd-proxy', 'kuma-sidecar', 'consul-dataplane']
 
-function exec(
+function kubectlExecCommand(
   settings: ProbeSettings,
   pod: KnownPod,
   container: string | undefined,
@@ -186,9 +194,9 @@ function exec(
   const names = (pod.spec.containers ?? []).map(({ name = '' }) => name)
   const preferred = pod.object.metadata?.annotations?.['kubectl.kubernetes.io/default-container']
   const defaultContainer =
-    names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
+    names.find((name) => name === preferred) ?? names.find((name) => !meshSidecarNames.includes(name))
   const targetArgs = [`pod/${pod.name}`, `--container=${container ?? defaultContainer ?? ''}`]
-  return { kubectl: [...commonFlags(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
+  return { kubectlArgs: [...commonFlags(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
 }
 
 /**
@@ -219,12 +227,12 @@ function isUserAgent(line: string): boolean {
  * Returns the six script arguments of a check: kind, address, port, Host header, request path and TLS server name. The
  * host and path may come from an annotation or a redirect, so they are sanitized to prevent request injection.
  */
-function checkArgs({ kind, address, port, host, path, serverName }: ScriptCheck): readonly string[] {
+function checkArgs({ kind, address, port, hostHeader, path, tlsServerName }: ScriptCheck): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
-  const isValidHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)
+  const isValidHost = hostHeader === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(hostHeader)
   // Ensures a leading slash, and percent-encodes `#` and everything but visible ASCII.
   const target = path.replace(/^\/?/, '/').replaceAll(/[^!-~]+|#/g, encode)
-  const header = isValidHost ? host : 'invalid'
-  return [kind, address, String(port), header, target, serverName ?? hostNameOf(header)]
+  const safeHostHeader = isValidHost ? hostHeader : 'invalid'
+  return [kind, address, String(port), safeHostHeader, target, tlsServerName ?? hostNameOf(safeHostHeader)]
 }

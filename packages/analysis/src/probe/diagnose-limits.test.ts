@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { diagnoseLimits } from './diagnose-limits.ts'
+import { diagnoseResponseLimits } from './diagnose-limits.ts'
 
 const answer = (status, headerBytes = 100) => ({ outcome: 'answered', status, headerBytes })
 const usual = { headerBytes: 4096, readSeconds: 60 }
@@ -16,6 +16,6 @@ it.each([
   ['504 under a timeout as long as the probe waits', answer(504), answer(200), { ...usual, readSeconds: 6 }, undefined],
   ['403 under a short timeout', answer(403), answer(200), short, undefined],
 ])('the limit behind %s', (_, seen, reply, limits, annotation) => {
-  const hop = diagnoseLimits('the controller', { kind: 'Ingress', name: 'shop' }, seen, { reply, limits })
+  const hop = diagnoseResponseLimits('the controller', { kind: 'Ingress', name: 'shop' }, seen, { reply, limits })
   expect(hop?.cause.field).toEqual(annotation && expect.stringContaining(annotation))
 })

@@ -3,10 +3,10 @@
 // `proxy-buffer-size` or `proxy-read-timeout` is the cause.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { fails, type Hop } from '../engine/hop.ts'
-import { nginxPrefix } from '../engine/ingress-rules.ts'
+import { failingHop, type Hop } from '../engine/hop.ts'
+import { nginxAnnotationPrefix } from '../engine/ingress-rules.ts'
 import type { ResponseLimits } from '../engine/plan.ts'
-import { checkSeconds } from './commands.ts'
+import { checkTimeoutSeconds } from './commands.ts'
 import type { ProbeReply } from './read-output.ts'
 
 /** A backend's reply to a direct request, and its controller's limits on responses. */
@@ -17,11 +17,11 @@ export interface BackendReply {
 
 /**
  * Returns a failing hop (one step of the explained connection) if one of the limits explains the controller's reply,
- * and undefined otherwise. `controller` names the controller in the message, and `route` is the object whose annotation
+ * and undefined otherwise. `controllerName` names the controller in the message, and `route` is the object whose annotation
  * should change. The third argument is the controller's reply, and the fourth has the backend's.
  */
-export function diagnoseLimits(
-  controller: string,
+export function diagnoseResponseLimits(
+  controllerName: string,
   route: ObjectRef | undefined,
   { status, outcome }: ProbeReply,
   { reply, limits }: BackendReply,
@@ -29,27 +29,27 @@ export function diagnoseLimits(
   // If the controller passed the backend's own status on, no limit was hit.
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
-  const exceeds = (annotation: string, why: string, suggestedValue: string): Hop =>
-    fails('route', {
-      what: `${controller} ${status ? `answers ${status}` : 'does not answer in time'}: ${why}`,
+  const limitExceededHop = (annotation: string, why: string, suggestedValue: string): Hop =>
+    failingHop('route', {
+      what: `${controllerName} ${status ? `answers ${status}` : 'does not answer in time'}: ${why}`,
       object: route,
-      field: `metadata.annotations["${nginxPrefix}${annotation}"]`,
+      field: `metadata.annotations["${nginxAnnotationPrefix}${annotation}"]`,
       fix: `set ${annotation} to ${suggestedValue}`,
     })
   if (status === 502 && headerBytes > limits.headerBytes)
-    return exceeds(
+    return limitExceededHop(
       'proxy-buffer-size',
       `the backend sends at least ${headerBytes} bytes of response headers, and proxy-buffer-size holds ${limits.headerBytes}`,
       // Round up to a power of two, in KiB.
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  // The backend answered within the `checkSeconds` that the probe waits, so only a shorter timeout can be the cause.
+  // The backend answered within the `checkTimeoutSeconds` that the probe waits, so only a shorter timeout can be the cause.
   // nginx retries after a timeout, so the probe may stop waiting before the 504 arrives (the outcome `silent`).
-  if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkSeconds)
-    return exceeds(
+  if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkTimeoutSeconds)
+    return limitExceededHop(
       'proxy-read-timeout',
-      `proxy-read-timeout is ${limits.readSeconds} s, and the backend answers ${reply.status} when it is given ${checkSeconds} s`,
-      `${checkSeconds} or more`,
+      `proxy-read-timeout is ${limits.readSeconds} s, and the backend answers ${reply.status} when it is given ${checkTimeoutSeconds} s`,
+      `${checkTimeoutSeconds} or more`,
     )
   return undefined
 }

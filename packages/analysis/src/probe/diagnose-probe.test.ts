@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { answer, pod, probeIn } from '../testing/fake-probe-cluster.ts'
-import { deployment, gateway, ingress, object, policy, route, service, to } from '../testing/objects.ts'
+import { httpResponseOutput, pod, probeFakeCluster } from '../testing/fake-probe-cluster.ts'
+import { deployment, gateway, ingress, object, policy, route, routeRuleTo, service } from '../testing/objects.ts'
 import { outcomeOf } from '../testing/outcome.ts'
-import { printProbed } from './diagnose-probe.ts'
+import { printProbeDiagnosis } from './diagnose-probe.ts'
 
 const refused = 'bash: connect: Connection refused'
 const dropped = 'timed out'
@@ -12,7 +12,7 @@ const noShell = 'exec: "sh": executable file not found in $PATH'
 const forwardRefused = 'an error occurred forwarding 1 -> 8080: dial tcp4 127.0.0.1:8080: connect: connection refused'
 /** The same output for every connection of the client. */
 const all = (output) => ({ 'client (tcp|http)': output })
-const redirect = (location) => answer(302, `Location: ${location}`)
+const redirect = (location) => httpResponseOutput(302, `Location: ${location}`)
 const cilium = object('cilium.io/v2 CiliumNetworkPolicy', 'strict', {
   endpointSelector: { matchLabels: { app: 'api' } },
   ingress: [{}],
@@ -44,10 +44,10 @@ const behindController = (outputs, errors) => ({
   errors,
 })
 const rewriting = {
-  ...to('api', { path: { type: 'PathPrefix', value: '/shop' } }),
+  ...routeRuleTo('api', { path: { type: 'PathPrefix', value: '/shop' } }),
   filters: [{ type: 'URLRewrite', urlRewrite: { path: { type: 'ReplacePrefixMatch', replacePrefixMatch: '/v2' } } }],
 }
-const fake = `curl: (60) self-signed\n* subject: Fake Certificate\n${answer(200)}`
+const fake = `curl: (60) self-signed\n* subject: Fake Certificate\n${httpResponseOutput(200)}`
 const secure = (...objects) => ({
   from: '',
   to: 'https://shop.test/',
@@ -58,7 +58,10 @@ const secure = (...objects) => ({
   ],
   outputs: { 'here https': fake },
 })
-const bigHeaders = { 'here http': answer(502), forward: answer(200, `Set-Cookie: ${'x'.repeat(6000)}`) }
+const bigHeaders = {
+  'here http': httpResponseOutput(502),
+  forward: httpResponseOutput(200, `Set-Cookie: ${'x'.repeat(6000)}`),
+}
 const silent = 'Connected\ntimed out'
 const slow = { ' http ': silent, ' https ': 'Connected\nwrong version number' }
 const annotation = (name) => `fails Ingress shop metadata.annotations["nginx.ingress.kubernetes.io/${name}"]`
@@ -114,7 +117,7 @@ it.each([
   ['plain HTTP to TLS', { outputs: { ' http ': closed } }, 'fails Pod api-1', 'speaks TLS'],
   [
     'plain HTTP to nginx with TLS',
-    { outputs: all(answer(400, '\nThe plain HTTP request was sent to HTTPS port')) },
+    { outputs: all(httpResponseOutput(400, '\nThe plain HTTP request was sent to HTTPS port')) },
     'fails Pod api-1',
     'speaks TLS',
   ],
@@ -127,7 +130,7 @@ it.each([
   ['gRPC', { outputs: { ...all(closed), forward: 'Connected\nHTTP/2 frame' } }, 'fails Pod api-1', 'only HTTP/2'],
   [
     'a backend that fails now and then',
-    { outputs: { '10.244.1.1': answer(500) } },
+    { outputs: { '10.244.1.1': httpResponseOutput(500) } },
     'partly Pod api-1',
     'one connection worked, but',
   ],
@@ -155,7 +158,7 @@ it.each([
   ],
   [
     'a controller that fails for a client without TLS tools',
-    behindController({ 'client https': 'no tool\nConnected', 'forward https': answer(502) }),
+    behindController({ 'client https': 'no tool\nConnected', 'forward https': httpResponseOutput(502) }),
     'fails Ingress shop',
     'answers 502',
   ],
@@ -166,12 +169,17 @@ it.each([
     'refuses connections to its port 8443',
   ],
   ['a database', { outputs: { ' https? ': closed } }, 'fails Pod api-1', 'without an HTTP response'],
-  ['a missing path', { to: 'http://api/cups', outputs: { '/cups': answer(404) } }, 'fails Pod api-1', '404 for /cups'],
-  ['a wrong Host', { outputs: all(answer(404)) }, 'fails Pod api-1', 'but 200 with Host localhost'],
-  ['credentials', { outputs: all(answer(401)) }, 'unknown Pod api-1', 'credentials decide'],
+  [
+    'a missing path',
+    { to: 'http://api/cups', outputs: { '/cups': httpResponseOutput(404) } },
+    'fails Pod api-1',
+    '404 for /cups',
+  ],
+  ['a wrong Host', { outputs: all(httpResponseOutput(404)) }, 'fails Pod api-1', 'but 200 with Host localhost'],
+  ['credentials', { outputs: all(httpResponseOutput(401)) }, 'unknown Pod api-1', 'credentials decide'],
   [
     'one bad replica that the request misses',
-    { replicas: 3, outputs: { '10.244.1.2': answer(500) } },
+    { replicas: 3, outputs: { '10.244.1.2': httpResponseOutput(500) } },
     'partly Pod api-2',
     'for 1 of 3 endpoints',
   ],
@@ -200,7 +208,7 @@ it.each([
   ['a Cilium policy that allows', { objects: [cilium] }, 'reaches api', 'gets 200'],
   [
     'a Cilium policy and one bad replica',
-    { objects: [cilium], replicas: 2, outputs: { '10.244.1.2': answer(500) } },
+    { objects: [cilium], replicas: 2, outputs: { '10.244.1.2': httpResponseOutput(500) } },
     'partly Pod api-2',
     '500',
   ],
@@ -253,7 +261,7 @@ it.each([
   ['a proxy with an exception', { outputs: { resolve: 'proxy except ,api' } }, 'reaches api', 'gets 200'],
   [
     'a redirect to a missing path',
-    { outputs: { ' /$': redirect('/new'), '/new': answer(404) } },
+    { outputs: { ' /$': redirect('/new'), '/new': httpResponseOutput(404) } },
     'fails Service api',
     '404 for /new',
   ],
@@ -261,19 +269,23 @@ it.each([
   ["a redirect to the Pod's port", { outputs: all(redirect('http://api:8080/')) }, 'unknown', 'another port'],
   [
     'an unknown CA',
-    { to: 'https://api:80', outputs: all(`verify error:num=18:self-signed\n${answer(200)}`) },
+    { to: 'https://api:80', outputs: all(`verify error:num=18:self-signed\n${httpResponseOutput(200)}`) },
     'unknown',
     'self-signed',
   ],
   [
     'an expired certificate',
-    { to: 'https://api:80', outputs: all(`verify error:num=10:has expired\n${answer(200)}`) },
+    { to: 'https://api:80', outputs: all(`verify error:num=10:has expired\n${httpResponseOutput(200)}`) },
     'fails',
     'expired',
   ],
   [
     '--insecure',
-    { to: 'https://api:80', isInsecure: true, outputs: all(`verify error:num=10:has expired\n${answer(200)}`) },
+    {
+      to: 'https://api:80',
+      isInsecure: true,
+      outputs: all(`verify error:num=10:has expired\n${httpResponseOutput(200)}`),
+    },
     'reaches api',
     'gets 200',
   ],
@@ -350,13 +362,13 @@ it.each([
   ],
   [
     'a backend that never answers in time',
-    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': answer(504), ...slow } }),
+    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': httpResponseOutput(504), ...slow } }),
     'fails Pod api-1',
     'waits 2 s',
   ],
   [
     'a backend that is slower than its controller',
-    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': answer(504) } }),
+    outside({ 'proxy-read-timeout': '2' }, { outputs: { 'here http': httpResponseOutput(504) } }),
     annotation('proxy-read-timeout'),
     'is 2 s, and the backend answers 200',
   ],
@@ -370,14 +382,22 @@ it.each([
     'a short timeout in front of a loopback address',
     outside(
       { 'proxy-read-timeout': '2' },
-      { outputs: { 'here http': answer(504), forward: answer(200) }, sockets: ['tcp 0100007F:1F90'] },
+      {
+        outputs: { 'here http': httpResponseOutput(504), forward: httpResponseOutput(200) },
+        sockets: ['tcp 0100007F:1F90'],
+      },
     ),
     'fails Pod api-1',
     'listens on 127.0.0.1:8080 only',
   ],
   ['a controller that hangs', outside({}, { outputs: { 'here http': silent } }), 'fails Ingress shop', 'although the'],
   ['a readiness probe without an answer', unready({ httpGet }, silent), 'fails Pod api-1 status', 'limited to 100m'],
-  ['a readiness probe for a missing path', unready({ httpGet }, answer(404)), 'fails Pod api-1 status', 'gets 404'],
+  [
+    'a readiness probe for a missing path',
+    unready({ httpGet }, httpResponseOutput(404)),
+    'fails Pod api-1 status',
+    'gets 404',
+  ],
   [
     'a readiness probe for a closed port',
     unready({ tcpSocket: { port: 81 } }),
@@ -387,25 +407,28 @@ it.each([
   ['a healthy Ingress', outside(), 'reaches api', 'gets 200'],
   [
     'an Ingress to TLS',
-    outside({}, { outputs: { 'here http': answer(502), 'forward http ': closed } }),
+    outside({}, { outputs: { 'here http': httpResponseOutput(502), 'forward http ': closed } }),
     'fails Ingress shop',
     'annotation backend-protocol',
   ],
   [
     'an Ingress that expects TLS',
-    outside({ 'backend-protocol': 'HTTPS' }, { outputs: { 'here http': answer(502), 'forward https': closed } }),
+    outside(
+      { 'backend-protocol': 'HTTPS' },
+      { outputs: { 'here http': httpResponseOutput(502), 'forward https': closed } },
+    ),
     'fails Ingress shop',
     'does not speak TLS',
   ],
   [
     'a rewrite',
-    outside({ 'rewrite-target': '/v2' }, { outputs: { 'here http|/v2': answer(404) } }),
+    outside({ 'rewrite-target': '/v2' }, { outputs: { 'here http|/v2': httpResponseOutput(404) } }),
     'fails Ingress shop',
     '404 for /v2, to which Ingress default/shop rewrites /cups',
   ],
   [
     'a controller that answers by itself',
-    outside({}, { outputs: { 'here http': answer(404) } }),
+    outside({}, { outputs: { 'here http': httpResponseOutput(404) } }),
     'fails Ingress shop',
     'although the backend answers 200',
   ],
@@ -435,7 +458,7 @@ it.each([
   ],
   [
     'a backend that answers only its controller',
-    outside({}, { outputs: { forward: answer(403) } }),
+    outside({}, { outputs: { forward: httpResponseOutput(403) } }),
     'reaches api',
     'although when asked directly',
   ],
@@ -450,19 +473,19 @@ it.each([
         gateway('edge'),
         route('shop', [rewriting]),
       ],
-      outputs: { 'here http|/v2': answer(404) },
+      outputs: { 'here http|/v2': httpResponseOutput(404) },
     },
     'fails HTTPRoute shop',
     '404 for /v2/cups?a',
   ],
 ])('%s', async (_, world, outcome, text) => {
-  const { probed } = await probeIn(world)
-  expect(printProbed(probed)).toContain(text)
+  const { probed } = await probeFakeCluster(world)
+  expect(printProbeDiagnosis(probed)).toContain(text)
   expect(outcomeOf(probed)).toBe(outcome)
 })
 
 it('marks each hop as observed or predicted', async () => {
-  const { probed } = await probeIn({ errors: { 'exec pod/client': noShell } })
+  const { probed } = await probeFakeCluster({ errors: { 'exec pod/client': noShell } })
   expect(probed.hops.map(({ stage, basis }) => `${stage} ${basis}`)).toEqual([
     'dns predicted',
     'service predicted',
@@ -482,8 +505,16 @@ it.each([
   { name: 'a service mesh', world: { objects: [meshed] }, seed: 5 },
   { name: 'an external client', world: outside(), seed: 6 },
 ])('never says reaches for a connection that was seen to fail, with $name', async ({ world, seed }) => {
-  const failure = fc.constantFrom(refused, dropped, closed, 'bad address', answer(404), answer(401), answer(503))
-  const any = fc.oneof(failure, fc.constantFrom(answer(200), redirect('/'), '', 'no tool'))
+  const failure = fc.constantFrom(
+    refused,
+    dropped,
+    closed,
+    'bad address',
+    httpResponseOutput(404),
+    httpResponseOutput(401),
+    httpResponseOutput(503),
+  )
+  const any = fc.oneof(failure, fc.constantFrom(httpResponseOutput(200), redirect('/'), '', 'no tool'))
   const errors = fc.constantFrom(
     {},
     { 'exec pod/api': noShell },
@@ -506,7 +537,7 @@ it.each([
           ' tcp ': c,
           forward: d,
         }
-        expect((await probeIn({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
+        expect((await probeFakeCluster({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
       },
     ),
     { seed, numRuns: process.env.KUBEWIRE_THOROUGH ? 170 : 5 },

@@ -2,24 +2,24 @@
 // disagree, the observation wins.
 //
 // A diagnosis is a list of hops, the steps of the connection. Each has a stage, such as `dns`, `egress` or `backend`, a
-// description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`. An
-// `UntriedHop` also has `edits`: candidate fixes for the offline engine to simulate, which are not part of the result.
+// description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknownHop`. An
+// `HopWithCandidateFixes` also has `candidateFixes`: candidate fixes for the offline engine to simulate, which are not part of the result.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import {
-  combineShares,
+  combineTrafficShares,
   type Diagnosis,
   decidingHop,
   type Hop,
-  passes,
-  type UntriedHop,
-  unknown,
+  type HopWithCandidateFixes,
+  passingHop,
+  unknownHop,
   verdictOf,
 } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { CandidateCauses } from './diagnose-backend.ts'
 import { diagnosePath, printCheck } from './diagnose-path.ts'
-import type { Observations, PathObservations } from './observe.ts'
+import type { PathObservations, ProbeObservations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isSuccess, printReply } from './read-output.ts'
 import type { ProbeSession } from './session.ts'
@@ -28,7 +28,7 @@ import type { ProbeSession } from './session.ts'
 export type ProbedHop = Hop & { readonly basis: 'observed' | 'predicted' }
 
 /** The result of `explain --probe`. */
-export interface Probed extends Diagnosis {
+export interface ProbeDiagnosis extends Diagnosis {
   readonly hops: readonly ProbedHop[]
   readonly probe: {
     /** The verdict of the offline prediction. */
@@ -51,35 +51,37 @@ export interface Probed extends Diagnosis {
 export function diagnoseProbe(
   plan: ProbePlan,
   predicted: Diagnosis,
-  observations: Observations,
+  observations: ProbeObservations,
   session: Pick<ProbeSession, 'gaps' | 'changes'>,
-): Probed {
+): ProbeDiagnosis {
   const candidateCauses = candidateCausesOf(predicted)
-  const diagnoses = observations.clientPaths.map((pathObservations) =>
-    diagnosePath(plan, pathObservations, observations.backends, candidateCauses),
+  const diagnoses = observations.pathObservations.map((pathObservations) =>
+    diagnosePath(plan, pathObservations, observations.backendObservations, candidateCauses),
   )
-  const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
+  const worksEndToEnd = diagnoses.length > 0 && diagnoses.every((one) => one.worksEndToEnd)
   // Take the worst client's path. If only some clients fail, the verdict is normally `partly`.
-  const observed = combineShares(
+  const observedHops = combineTrafficShares(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
   // `unobserved` lists the notes about assumptions, each with its stage. Drop such a note once that stage is observed.
-  const isSettled = (note: string): boolean =>
-    (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
-  const revised = revisePrediction(predicted.hops, observed, observations, works)
+  const isObsoleteNote = (note: string): boolean =>
+    (predicted.unobserved ?? []).some(
+      (one) => one.note === note && observedHops.some(({ stage }) => stage === one.stage),
+    )
+  const revised = revisePrediction(predicted.hops, observedHops, observations, worksEndToEnd)
   const notes = [
-    ...predicted.notes.filter((note) => !isSettled(note)),
+    ...predicted.notes.filter((note) => !isObsoleteNote(note)),
     ...diagnoses.flatMap((one) => one.notes),
     ...revised.notes,
   ]
-  const merged = merge(revised.hops, observed)
-  const isUnconfirmed = !works && verdictOf(merged) === 'reaches'
+  const merged = mergeHops(revised.hops, observedHops)
+  const isUnconfirmed = !worksEndToEnd && verdictOf(merged) === 'reaches'
   const hops = isUnconfirmed ? [...merged, unconfirmedHop(session.gaps)] : merged
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
   // If every hop passes, none decides, and the summary describes the first client's last request instead.
-  const { check, reply } = observations.clientPaths[0]?.exchanges.at(-1) ?? {}
+  const { check, reply } = observations.pathObservations[0]?.exchanges.at(-1) ?? {}
   const lastExchangeText = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
   return {
@@ -95,7 +97,7 @@ export function diagnoseProbe(
     probe: {
       predicted: predicted.verdict,
       basis: deciding?.basis ?? 'observed',
-      connections: observations.clientPaths.flatMap(printExchanges),
+      connections: observations.pathObservations.flatMap(printExchanges),
       gaps: [...session.gaps].sort(),
       changes: session.changes,
     },
@@ -107,12 +109,12 @@ function printExchanges({ clientPath: { client }, exchanges }: PathObservations)
   const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
   return exchanges.map(
     ({ check, reply }) =>
-      `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`,
+      `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificateProblem ? ', if the certificate is not verified' : ''}`,
   )
 }
 
 /** Formats the result like `printDiagnosis`, and adds the basis of each hop and what the probe did. */
-export function printProbed(probed: Probed, options: { readonly isVerbose?: boolean } = {}): string {
+export function printProbeDiagnosis(probed: ProbeDiagnosis, options: { readonly isVerbose?: boolean } = {}): string {
   const { connections, gaps, changes } = probed.probe
   const hops = probed.hops.map((hop) => ({ ...hop, what: `${hop.basis.padEnd(10)}${hop.what}` }))
   const lines = [
@@ -127,10 +129,10 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
 }
 
 /**
- * Returns the `unknown` hop for a connection in which nothing failed, but which was not observed to work end to end.
+ * Returns the `unknownHop` hop for a connection in which nothing failed, but which was not observed to work end to end.
  */
 function unconfirmedHop(gaps: ReadonlySet<string>): ProbedHop {
-  const { edits: _, ...hop }: UntriedHop = unknown('client', {
+  const { candidateFixes: _, ...hop }: HopWithCandidateFixes = unknownHop('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
     fix:
       gaps.size > 0
@@ -145,35 +147,35 @@ function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
   const undecidedHops = hops.filter(({ verdict }) => verdict === 'unknown')
   const unevaluated = undecidedHops.flatMap(({ cause }) => cause?.object ?? [])
   return {
-    policy: unevaluated.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
+    unevaluatedPolicy: unevaluated.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
     route: hops.flatMap(({ objects }) => objects).findLast(({ kind }) => /^Ingress$|Route$/.test(kind)),
   }
 }
 
 /**
  * Returns the predicted hops that remain in the light of the observations. Two kinds of prediction become notes: a
- * failure that the probe refuted, and an `unknown` verdict that an observed failure made irrelevant.
+ * failure that the probe refuted, and an `unknownHop` verdict that an observed failure made irrelevant.
  *
  * @param works - whether the connection was observed to work end to end for every client
  */
 function revisePrediction(
   predicted: readonly Hop[],
-  observed: readonly UntriedHop[],
-  observations: Observations,
-  works: boolean,
+  observed: readonly HopWithCandidateFixes[],
+  observations: ProbeObservations,
+  worksEndToEnd: boolean,
 ): { readonly hops: readonly ProbedHop[]; readonly notes: readonly string[] } {
   const notes: string[] = []
   const hasObservedHop = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
-  const finalReplies = observations.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
+  const finalReplies = observations.pathObservations.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const hops = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
-    const wasSeenToPass = works || allClientsPassed(stage, observed, observations)
+    const wasSeenToPass = worksEndToEnd || allClientsPassed(stage, observed, observations)
     // An observed `dns` or `backend` hop replaces the predicted one of that stage.
     const isReplaced = (stage === 'dns' || stage === 'backend') && hasObservedHop(stage)
     if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: wasSeenToPass ? 'observed' : 'predicted' }]
-    // An `unknown` prediction is dropped if an observation replaces it, or names the same object as a cause.
+    // An `unknownHop` prediction is dropped if an observation replaces it, or names the same object as a cause.
     const hasObservedCause = cause?.object !== undefined && observedCauses.includes(printRef(cause.object))
     if (verdict === 'unknown' && (isReplaced || hasObservedCause)) return []
     // A hop that was seen to pass overrides the prediction, unless only some connections were predicted to fail
@@ -184,7 +186,7 @@ function revisePrediction(
         notes.push(
           `the prediction did not hold${isPolicy ? ', so the network plugin may not enforce NetworkPolicy' : ''}: ${what}`,
         )
-      return [{ ...passes(stage, `passed, although ${what}`, objects), basis: 'observed' }]
+      return [{ ...passingHop(stage, `passed, although ${what}`, objects), basis: 'observed' }]
     }
     if (verdict === 'unknown' && isFailureSeen) {
       notes.push(`not decided: ${what}`)
@@ -198,9 +200,12 @@ function revisePrediction(
 }
 
 /** Orders the remaining predicted hops and the observed ones into one path. */
-function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): readonly ProbedHop[] {
-  const observedHops = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
-  const predictedFailure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
+function mergeHops(
+  predictedHops: readonly ProbedHop[],
+  observed: readonly HopWithCandidateFixes[],
+): readonly ProbedHop[] {
+  const observedHops = observed.map(({ candidateFixes: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
+  const predictedFailure = predictedHops.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   // The observed DNS lookup goes first if it passed, or if it is the first observed hop and no failure was predicted.
   const isLeadingDnsHop = (hop: Hop): boolean => {
     if (hop.stage !== 'dns') return false
@@ -215,23 +220,27 @@ function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): rea
   const trailing = observedHops.filter((hop) => !isLeadingDnsHop(hop))
   return [
     ...observedHops.filter(isLeadingDnsHop),
-    ...kept,
+    ...predictedHops,
     ...(predictedFailure ? trailing.filter(isSeparateProblem) : trailing),
   ]
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
-function allClientsPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Observations): boolean {
+function allClientsPassed(
+  stage: Hop['stage'],
+  observed: readonly Hop[],
+  { pathObservations }: ProbeObservations,
+): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
   // Apart from DNS, only the NetworkPolicy stages can be confirmed on their own, by connections that were accepted.
   if (stage !== 'egress' && stage !== 'ingress') return false
   return (
-    clientPaths.length > 0 &&
-    clientPaths.every(({ clientPath, direct, exchanges }) => {
-      // `direct` has the results of connecting straight to each backend. If an ingress controller is on the path, it
+    pathObservations.length > 0 &&
+    pathObservations.every(({ clientPath, directReplyByBackend, exchanges }) => {
+      // `directReplyByBackend` has the results of connecting straight to each backend. If an ingress controller is on the path, it
       // makes those connections, so the client's first request, to the controller, must have connected too.
-      const replies = [...direct.values(), ...(clientPath.controller ? [exchanges[0]?.reply] : [])]
-      return direct.size > 0 && replies.every(isConnected)
+      const replies = [...directReplyByBackend.values(), ...(clientPath.controller ? [exchanges[0]?.reply] : [])]
+      return directReplyByBackend.size > 0 && replies.every(isConnected)
     })
   )
 }

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { diagnoseServerName } from './diagnose-tls.ts'
 
-const byName = { kind: 'https', address: '192.0.2.1', port: 443, host: 'shop.test', path: '/' }
-const byAddress = { ...byName, serverName: '192.0.2.1' }
+const byName = { kind: 'https', address: '192.0.2.1', port: 443, hostHeader: 'shop.test', path: '/' }
+const byAddress = { ...byName, tlsServerName: '192.0.2.1' }
 
 it.each([
   ['421', byAddress, { outcome: 'answered', status: 421 }, true],

@@ -1,15 +1,15 @@
 // What a probe may and may not do on a production cluster.
 import { describe, expect, it } from 'vitest'
-import { answer, pod, probeIn, scripts } from '../testing/fake-probe-cluster.ts'
+import { httpResponseOutput, pod, probeFakeCluster, scripts } from '../testing/fake-probe-cluster.ts'
 import { ingress, object } from '../testing/objects.ts'
 import { printCommand } from './commands.ts'
-import { printProbe } from './observe.ts'
-import { sessionOf } from './session.ts'
+import { printProbeScript } from './observe.ts'
+import { createProbeSession } from './session.ts'
 
 const noShell = 'exec: "sh": executable file not found in $PATH'
 const print = (command) => printCommand({ scripts }, command)
-const linesOf = async (world) => (await probeIn(world)).commands.map(print)
-const redirect = (location) => answer(302, `Location: ${location}`)
+const linesOf = async (world) => (await probeFakeCluster(world)).commands.map(print)
+const redirect = (location) => httpResponseOutput(302, `Location: ${location}`)
 
 it('takes one exec in the client and one in each backend if all is well', async () => {
   expect(await linesOf({ kubectlFlags: ['--context=prod'], objects: [pod('other', '10.244.2.1')] })).toEqual([
@@ -23,13 +23,15 @@ it('probes at most 3 clients and 8 endpoints, and says so', async () => {
   const objects = [1, 2, 3, 4, 5]
     .map((n) => pod(`agent-${n}`, `10.244.3.${n}`, { nodeName: `node-${n}` }))
     .map((one) => ({ ...one, metadata: { ...one.metadata, ...owner } }))
-  const { commands, probed } = await probeIn({
+  const { commands, probed } = await probeFakeCluster({
     from: 'ds/agent',
     objects,
     replicas: 40,
-    outputs: { ' https? ': answer(400) },
+    outputs: { ' https? ': httpResponseOutput(400) },
   })
-  expect(new Set(commands.flatMap(({ kubectl }) => kubectl.filter((word) => word.startsWith('pod/')))).size).toBe(3 + 8)
+  expect(
+    new Set(commands.flatMap(({ kubectlArgs }) => kubectlArgs.filter((word) => word.startsWith('pod/')))).size,
+  ).toBe(3 + 8)
   expect(commands.length).toBeLessThanOrEqual(3 + 8 * 4)
   expect(probed.probe.gaps).toEqual(['only 3 of 5 client Pods are probed', 'only 8 of 40 endpoints are probed'])
 })
@@ -47,7 +49,7 @@ it.each([
 
 it('follows four redirects at most', async () => {
   const outputs = Object.fromEntries(['', 1, 2, 3, 4, 5, 6].map((n) => [` /${n}$`, redirect(`/${Number(n) + 1}`)]))
-  const { probed } = await probeIn({ outputs })
+  const { probed } = await probeFakeCluster({ outputs })
   expect(probed.probe.connections).toHaveLength(5)
   expect(probed.verdict).toBe('unknown')
 })
@@ -60,16 +62,16 @@ it.each([
   { headers: ['Content-Length: 5'] },
   { to: '-e:80' },
 ])('rejects %j', async (world) => {
-  await expect(probeIn(world)).rejects.toMatchObject({ name: 'ArgumentError' })
+  await expect(probeFakeCluster(world)).rejects.toMatchObject({ name: 'ArgumentError' })
 })
 
 it('keeps text from the cluster out of shell code, flags and the request line', async () => {
-  const { commands } = await probeIn({
+  const { commands } = await probeFakeCluster({
     objects: [pod('client', '10.244.0.9', { containers: [{ name: '--as=admin; id' }] })],
     outputs: { 'http api 80 api /$': redirect('/$(id)\u00e9') },
   })
-  const { kubectl } = commands.at(-1)
-  expect(kubectl.slice(0, 8)).toEqual([
+  const { kubectlArgs } = commands.at(-1)
+  expect(kubectlArgs.slice(0, 8)).toEqual([
     '--namespace=default',
     'exec',
     'pod/client',
@@ -79,7 +81,7 @@ it('keeps text from the cluster out of shell code, flags and the request line', 
     '-c',
     scripts.sh,
   ])
-  expect(print({ kubectl })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9' api$/)
+  expect(print({ kubectlArgs })).toMatch(/ '--container=--as=admin; id' .* '\/\$\(id\)%C3%A9' api$/)
 })
 
 it.each([
@@ -113,20 +115,20 @@ it.each([
     'the output of a program in Pod default/client was not understood; --dry-run prints the command',
   ],
 ])('with %j, the verdict is unknown and nothing is changed', async (world, gap) => {
-  const { probed, commands } = await probeIn(world)
+  const { probed, commands } = await probeFakeCluster(world)
   expect(probed.verdict).toBe('unknown')
   expect(probed.probe).toMatchObject({ predicted: 'reaches', basis: 'predicted', gaps: [gap], changes: [] })
-  expect(commands.filter(({ kubectl }) => kubectl.includes('debug'))).toEqual([])
+  expect(commands.filter(({ kubectlArgs }) => kubectlArgs.includes('debug'))).toEqual([])
 })
 
 it('does not blame a Pod for a runtime that cannot forward ports', async () => {
-  const { plan } = await probeIn({})
+  const { plan } = await probeFakeCluster({})
   const [{ pod, check }] = plan.clientPaths[0].backends
-  const session = sessionOf(plan, async () => ({
+  const session = createProbeSession(plan, async () => ({
     stdout: 'Connected\n',
     stderr: 'error forwarding port 8080: socat not found',
   }))
-  expect(await session.forward(pod, check)).toBeUndefined()
+  expect(await session.checkViaPortForward(pod, check)).toBeUndefined()
   expect([...session.gaps]).toEqual([expect.stringContaining('socat not found')])
 })
 
@@ -139,7 +141,7 @@ describe('with an image', () => {
   })
 
   it('adds one to the client, and says that it stays', async () => {
-    const { probed } = await probeIn(distroless)
+    const { probed } = await probeFakeCluster(distroless)
     expect(probed.probe).toMatchObject({
       basis: 'observed',
       changes: [expect.stringMatching(/default\/client.*stays in the spec/)],
@@ -162,12 +164,12 @@ describe('with an image', () => {
 })
 
 it.each([
-  { outputs: { ' https? ': answer(400) } },
+  { outputs: { ' https? ': httpResponseOutput(400) } },
   { to: 'api:80', errors: { exec: noShell }, image: 'busybox' },
   { from: '', to: 'http://shop.test', objects: [ingress('shop', ['/ Prefix api'])] },
 ])('the dry run has every command that %j runs', async (world) => {
-  const { plan, commands } = await probeIn(world)
-  const printed = printProbe(plan).replaceAll(/^# /gm, '').split('\n')
+  const { plan, commands } = await probeFakeCluster(world)
+  const printed = printProbeScript(plan).replaceAll(/^# /gm, '').split('\n')
   const run = commands.map((command) => print(command).replace(/(exec \S+ --container=)\S+/, '$1main'))
   expect(printed).toEqual(expect.arrayContaining(run))
 })

@@ -8,15 +8,15 @@
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {
-  debugCommands,
+  ephemeralContainerCommands,
   execCommand,
-  forwardCommand,
+  listSocketsCommand,
   localCommand,
   type ProbeCheck,
   type ProbeCommand,
+  portForwardCommand,
   printCommand,
-  printScripts,
-  socketsCommand,
+  printScriptVariables,
 } from './commands.ts'
 import type { ClientPath, ProbeBackend, ProbePlan } from './plan-probe.ts'
 import {
@@ -27,8 +27,8 @@ import {
   parseLookup,
   parseReply,
 } from './read-output.ts'
-import { isSameRequest, redirectOf } from './redirects.ts'
-import { isRestricted, type ProbeSession } from './session.ts'
+import { classifyRedirect, isSameRequest } from './redirects.ts'
+import { hasRestrictedPodSecurity, type ProbeSession } from './session.ts'
 
 /** A request or connection attempt, with its result. */
 export interface ProbeExchange {
@@ -39,53 +39,55 @@ export interface ProbeExchange {
 /** The observations along one client's path. */
 export interface PathObservations {
   readonly clientPath: ClientPath
-  readonly lookup: ObservedLookup | undefined
+  readonly lookupResult: ObservedLookup | undefined
   /** The request to the destination, then one for each redirect that was followed. */
   readonly exchanges: readonly ProbeExchange[]
   /** The result of connecting to the Service's cluster IP, which needs no DNS lookup. */
-  readonly clusterIp: ProbeReply | undefined
+  readonly clusterIpReply: ProbeReply | undefined
   /**
    * The result of connecting directly to each backend, from the Pod that normally does so: the controller, or else the
    * client.
    */
-  readonly direct: ReadonlyMap<ProbeBackend, ProbeReply | undefined>
+  readonly directReplyByBackend: ReadonlyMap<ProbeBackend, ProbeReply | undefined>
   /** The controller's reply through a port-forward, tried if the client got no HTTP response. */
-  readonly controllerReply: ProbeReply | undefined
+  readonly controllerPortForwardReply: ProbeReply | undefined
 }
 
 /** The observations of one backend Pod. All replies here were obtained through a port-forward. */
 export interface BackendObservations {
   readonly sockets?: readonly ListeningSocket[] | undefined
-  readonly forwarded?: ProbeReply | undefined
+  readonly portForwardReply?: ProbeReply | undefined
   /** The reply to the same request with HTTP and HTTPS swapped. */
-  readonly otherScheme?: ProbeReply | undefined
+  readonly otherSchemeReply?: ProbeReply | undefined
   /** The reply to the same request with `Host: localhost`. */
-  readonly otherHost?: ProbeReply | undefined
+  readonly otherHostReply?: ProbeReply | undefined
   /** The reply to the request of the Pod's failing readiness probe. */
-  readonly readiness?: ProbeReply | undefined
+  readonly readinessReply?: ProbeReply | undefined
 }
 
 /** All observations of one probe. */
-export interface Observations {
-  readonly clientPaths: readonly PathObservations[]
-  readonly backends: ReadonlyMap<ProbeBackend, BackendObservations>
+export interface ProbeObservations {
+  readonly pathObservations: readonly PathObservations[]
+  readonly backendObservations: ReadonlyMap<ProbeBackend, BackendObservations>
 }
 
 const maxRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
-export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Observations> {
+export async function runProbeChecks({ clientPaths }: ProbePlan, session: ProbeSession): Promise<ProbeObservations> {
   const results = startChecks(clientPaths, session)
   const observeBackendEntry = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
-    const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
+    const callers = clientPaths
+      .filter(({ backends }) => backends.includes(backend))
+      .map(({ backendCallerPod }) => backendCallerPod)
     const direct = Promise.all(callers.map((caller) => results.reply(caller, backend.check)))
     return [backend, await observeBackend(session, backend, direct)]
   }
   const [observations, backends] = await Promise.all([
     Promise.all(clientPaths.map((clientPath) => observePath(session, results, clientPath))),
-    Promise.all(backendsOf(clientPaths).map(observeBackendEntry)),
+    Promise.all(distinctBackends(clientPaths).map(observeBackendEntry)),
   ])
-  return { clientPaths: observations, backends: new Map(backends) }
+  return { pathObservations: observations, backendObservations: new Map(backends) }
 }
 
 /** Waits for the result of one planned check. */
@@ -97,8 +99,8 @@ interface CheckResults {
 
 /** Starts all planned checks at once, in one batch for each origin. */
 function startChecks(clientPaths: readonly ClientPath[], session: ProbeSession): CheckResults {
-  const batches = batchesOf(clientPaths)
-  const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
+  const batches = groupChecksByOrigin(clientPaths)
+  const running = new Map([...batches].map(([origin, checks]) => [origin, session.runChecks(origin, checks)]))
   const output: CheckResults['output'] = async (origin, check) => {
     if (origin === undefined || check === undefined) return ''
     const outputs = await running.get(origin)
@@ -114,28 +116,29 @@ async function observePath(
   results: CheckResults,
   clientPath: ClientPath,
 ): Promise<PathObservations> {
-  const { client, caller, controller } = clientPath
-  const first = await results.reply(client, clientPath.destination)
-  const lookupOutput = await results.output(client, clientPath.lookup)
-  const direct = new Map<ProbeBackend, ProbeReply | undefined>()
-  for (const backend of clientPath.backends) direct.set(backend, await results.reply(caller, backend.check))
+  const { client, backendCallerPod, controller } = clientPath
+  const firstReply = await results.reply(client, clientPath.destinationCheck)
+  const lookupOutput = await results.output(client, clientPath.lookupCheck)
+  const directReplyByBackend = new Map<ProbeBackend, ProbeReply | undefined>()
+  for (const backend of clientPath.backends)
+    directReplyByBackend.set(backend, await results.reply(backendCallerPod, backend.check))
   return {
     clientPath,
-    lookup: lookupOutput === '' ? undefined : parseLookup(lookupOutput),
-    exchanges: await followRedirects(session, clientPath, first),
-    clusterIp: await results.reply(client, clientPath.clusterIp),
-    direct,
-    controllerReply: first?.status
+    lookupResult: lookupOutput === '' ? undefined : parseLookup(lookupOutput),
+    exchanges: await followRedirects(session, clientPath, firstReply),
+    clusterIpReply: await results.reply(client, clientPath.clusterIpCheck),
+    directReplyByBackend,
+    controllerPortForwardReply: firstReply?.status
       ? undefined
-      : await (controller?.pod && controller.check && session.forward(controller.pod, controller.check)),
+      : await (controller?.pod && controller.check && session.checkViaPortForward(controller.pod, controller.check)),
   }
 }
 
 /** Prints the commands of a plan as a shell script, for `--dry-run`. */
-export function printProbe(plan: ProbePlan): string {
+export function printProbeScript(plan: ProbePlan): string {
   const { settings, clientPaths } = plan
-  const batches = [...batchesOf(clientPaths)]
-  const backendPods = backendsOf(clientPaths).flatMap(({ pod }) => pod ?? [])
+  const batches = [...groupChecksByOrigin(clientPaths)]
+  const backendPods = distinctBackends(clientPaths).flatMap(({ pod }) => pod ?? [])
   const pods = new Set([...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)), ...backendPods])
   // `section` prints commands that always run. `conditional` prints commands that may run, commented out.
   const section = (title: string, commands: readonly ProbeCommand[]): string =>
@@ -145,7 +148,7 @@ export function printProbe(plan: ProbePlan): string {
   const conditional = (title: string, commands: readonly ProbeCommand[]): string =>
     section(title, commands).replaceAll(/^(?=[^#\n])/gm, '# ')
   return [
-    printScripts(settings),
+    printScriptVariables(settings),
     section(
       `The name and the connections. At most ${maxRedirects} redirects within the host are followed in the same way.`,
       batches.flatMap(([origin, checks]) =>
@@ -156,16 +159,16 @@ export function printProbe(plan: ProbePlan): string {
     ),
     section(
       'The listening sockets.',
-      backendPods.map((pod) => socketsCommand(settings, pod)),
+      backendPods.map((pod) => listSocketsCommand(settings, pod)),
     ),
     conditional(
       'Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.',
-      possibleForwards(plan),
+      possiblePortForwards(plan),
     ),
     conditional(
       'Only for at most two Pods that lack a program; their command is then repeated there. The container stays in the spec.',
       (settings.image ? [...pods] : []).flatMap((pod) => {
-        const { add, wait } = debugCommands(settings, pod, isRestricted(plan, pod))
+        const { add, wait } = ephemeralContainerCommands(settings, pod, hasRestrictedPodSecurity(plan, pod))
         return [add, wait]
       }),
     ),
@@ -173,17 +176,17 @@ export function printProbe(plan: ProbePlan): string {
 }
 
 /** Returns every port-forward that a probe may need: to controllers, for readiness probes, and then to backends. */
-function possibleForwards({ settings, clientPaths }: ProbePlan): readonly ProbeCommand[] {
+function possiblePortForwards({ settings, clientPaths }: ProbePlan): readonly ProbeCommand[] {
   const commands: ProbeCommand[] = []
   const add = (pod: KnownPod | undefined, check: ProbeCheck | undefined): void => {
-    if (pod && check) commands.push(forwardCommand(settings, pod, check))
+    if (pod && check) commands.push(portForwardCommand(settings, pod, check))
   }
-  const backends = backendsOf(clientPaths)
+  const backends = distinctBackends(clientPaths)
   for (const { controller } of clientPaths) add(controller?.pod, controller?.check)
-  for (const { pod, readiness } of backends) add(pod, readiness?.check)
+  for (const { pod, failingReadinessProbe } of backends) add(pod, failingReadinessProbe?.check)
   for (const { pod, check, skipsRequest } of backends) {
     if (skipsRequest) continue
-    const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]
+    const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withLocalhostHeader(check)]
     for (const variant of variants) add(pod, variant)
   }
   return commands
@@ -196,40 +199,42 @@ function possibleForwards({ settings, clientPaths }: ProbePlan): readonly ProbeC
  * A shell script runs a Pod's batch with the programs that the Pod has. To limit memory use, it falls back to Node.js
  * only for the first check, so the request to the destination comes first.
  */
-function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
+function groupChecksByOrigin(
+  clientPaths: readonly ClientPath[],
+): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
   const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
   const add = (origin: ClientPath['client'], checks: readonly (ProbeCheck | undefined)[]): void => {
     if (origin === undefined) return
     const all = new Set([...(batches.get(origin) ?? []), ...checks.filter((check) => check !== undefined)])
     if (all.size > 0) batches.set(origin, [...all])
   }
-  for (const { client, destination, lookup, clusterIp, caller, backends } of clientPaths) {
-    add(client, [destination, lookup, clusterIp])
+  for (const { client, destinationCheck, lookupCheck, clusterIpCheck, backendCallerPod, backends } of clientPaths) {
+    add(client, [destinationCheck, lookupCheck, clusterIpCheck])
     add(
-      caller,
+      backendCallerPod,
       backends.filter(({ skipsRequest }) => !skipsRequest).map(({ check }) => check),
     )
   }
   return batches
 }
 
-function backendsOf(clientPaths: readonly ClientPath[]): readonly ProbeBackend[] {
+function distinctBackends(clientPaths: readonly ClientPath[]): readonly ProbeBackend[] {
   return [...new Set(clientPaths.flatMap(({ backends }) => backends))]
 }
 
 async function followRedirects(
   session: ProbeSession,
   clientPath: ClientPath,
-  first: ProbeReply | undefined,
+  firstReply: ProbeReply | undefined,
 ): Promise<readonly ProbeExchange[]> {
-  const { client, destination } = clientPath
-  if (client === undefined || destination === undefined || first === undefined) return []
-  let last = { check: destination, reply: first }
+  const { client, destinationCheck } = clientPath
+  if (client === undefined || destinationCheck === undefined || firstReply === undefined) return []
+  let last = { check: destinationCheck, reply: firstReply }
   const exchanges = [last]
   while (last.reply.location !== undefined && exchanges.length <= maxRedirects) {
-    const redirect = redirectOf(last.check, last.reply.location)
+    const redirect = classifyRedirect(last.check, last.reply.location)
     if (redirect.kind !== 'follow' || exchanges.some(({ check }) => isSameRequest(check, redirect.check))) break
-    const [output = ''] = await session.check(client, [redirect.check])
+    const [output = ''] = await session.runChecks(client, [redirect.check])
     const reply = parseReply(output, redirect.check.kind)
     if (reply === undefined) break
     last = { check: redirect.check, reply }
@@ -245,20 +250,23 @@ async function followRedirects(
  */
 async function observeBackend(
   session: ProbeSession,
-  { pod, check, skipsRequest, readiness }: ProbeBackend,
+  { pod, check, skipsRequest, failingReadinessProbe }: ProbeBackend,
   directReplies: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
   // Listing the sockets may need an ephemeral container, which cannot be removed from the Pod. The first attempt adds
   // none. It is repeated with one only if it fails and the list turns out to be needed.
-  const listSockets = ({ mayAddContainer }: { mayAddContainer: boolean }) => session.sockets(pod, mayAddContainer)
+  const listSockets = ({ mayAddContainer }: { mayAddContainer: boolean }) => session.listSockets(pod, mayAddContainer)
   const [knownSockets, direct] = await Promise.all([listSockets({ mayAddContainer: false }), directReplies])
   if (skipsRequest) {
     const sockets = knownSockets ?? (await listSockets({ mayAddContainer: true }))
-    const mayListen = sockets?.some(({ port }) => port === readiness?.port) ?? true
+    const mayListen = sockets?.some(({ port }) => port === failingReadinessProbe?.port) ?? true
     return {
       sockets,
-      readiness: mayListen && readiness?.check ? await session.forward(pod, readiness.check) : undefined,
+      readinessReply:
+        mayListen && failingReadinessProbe?.check
+          ? await session.checkViaPortForward(pod, failingReadinessProbe.check)
+          : undefined,
     }
   }
   const isHttp = check.kind !== 'tcp'
@@ -269,25 +277,26 @@ async function observeBackend(
   if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }
   const failedHttpReply = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
   // An HTTP error from a direct connection already shows how the backend answers, so it is not repeated.
-  const forwarded = failedHttpReply ? undefined : await session.forward(pod, check)
-  const { outcome, status = 0, peerProtocol, rejectsHost } = failedHttpReply ?? forwarded ?? {}
+  const portForwardReply = failedHttpReply ? undefined : await session.checkViaPortForward(pod, check)
+  const { outcome, status = 0, peerProtocol, rejectsHost } = failedHttpReply ?? portForwardReply ?? {}
   // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause. No retry is needed
   // if the reply already shows the server's protocol, or that it rejects the host.
-  const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && peerProtocol === undefined
-  const mayBeHost = [400, 403, 404, 421].includes(status) && peerProtocol === undefined && !rejectsHost
-  const isRefused = [...direct, forwarded].some((reply) => reply?.outcome === 'refused')
-  const [otherScheme, otherHost, sockets] = await Promise.all([
-    mayBeScheme ? session.forward(pod, withOtherScheme(check)) : undefined,
-    mayBeHost ? session.forward(pod, withOtherHost(check)) : undefined,
+  const mayBeWrongScheme =
+    (outcome === 'closed' || outcome === 'silent' || status === 400) && peerProtocol === undefined
+  const mayBeWrongHost = [400, 403, 404, 421].includes(status) && peerProtocol === undefined && !rejectsHost
+  const isRefused = [...direct, portForwardReply].some((reply) => reply?.outcome === 'refused')
+  const [otherSchemeReply, otherHostReply, sockets] = await Promise.all([
+    mayBeWrongScheme ? session.checkViaPortForward(pod, withOtherScheme(check)) : undefined,
+    mayBeWrongHost ? session.checkViaPortForward(pod, withLocalhostHeader(check)) : undefined,
     knownSockets ?? (isRefused ? listSockets({ mayAddContainer: true }) : undefined),
   ])
-  return { sockets, forwarded, otherScheme, otherHost }
+  return { sockets, portForwardReply, otherSchemeReply, otherHostReply }
 }
 
 function withOtherScheme(check: ProbeCheck): ProbeCheck {
   return { ...check, kind: check.kind === 'http' ? 'https' : 'http' }
 }
 
-function withOtherHost(check: ProbeCheck): ProbeCheck {
-  return { ...check, host: 'localhost', serverName: undefined }
+function withLocalhostHeader(check: ProbeCheck): ProbeCheck {
+  return { ...check, hostHeader: 'localhost', tlsServerName: undefined }
 }

@@ -1,5 +1,5 @@
 // Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends behind it.
-// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step has its kind in `hop`,
+// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step has its kind in `stepName`,
 // and its arguments in `stepInput`. These kinds matter here:
 // - `name`, `address`, `namedService`: the client `from` connects to a DNS name, an IP address or `svc/NAME`.
 // - `service`: the connection passes a Service.
@@ -9,7 +9,7 @@
 // A "check" is one DNS lookup, TCP connection or HTTP request to attempt. A "call" is a connection to a Service.
 
 import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
-import { followQuestion } from '../engine/diagnosis.ts'
+import { followConnection } from '../engine/diagnosis.ts'
 import {
   createExplainContext,
   type ExplainContext,
@@ -17,17 +17,17 @@ import {
   externalAddresses,
 } from '../engine/explain-context.ts'
 import type { PendingStep, ResponseLimits, ServiceCall, StepInputs } from '../engine/plan.ts'
-import { beyondEndpoint, requestTo } from '../engine/proxy-service.ts'
-import { type ConnectionTarget, type Question, readTarget } from '../engine/read-question.ts'
-import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
-import { frontService } from '../engine/web-request.ts'
+import { buildWebRequest, planBeyondEndpoint } from '../engine/proxy-service.ts'
+import { type ConnectionTarget, parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service-endpoints.ts'
+import { findFrontingService } from '../engine/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import type { Peer } from '../policy/network-policy.ts'
-import { meshContainers, type ProbeCheck, type ProbeOptions, type ProbeSettings } from './commands.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { meshSidecarNames, type ProbeCheck, type ProbeOptions, type ProbeSettings } from './commands.ts'
 import { isLoopback } from './read-output.ts'
-import { type Readiness, readinessOf } from './readiness.ts'
+import { findFailingReadinessProbe, type ReadinessProbe } from './readiness.ts'
 
 /** An endpoint to probe, with the request that it should receive. */
 export interface ProbeBackend {
@@ -35,21 +35,21 @@ export interface ProbeBackend {
   readonly ip: Ip
   readonly protocol: string
   readonly check: ProbeCheck
-  readonly call: ServiceCall | undefined
+  readonly serviceCall: ServiceCall | undefined
   /**
    * True if the controller's handling of the request is not fully simulated, so that it may really send a different
    * path or protocol.
    */
-  readonly isGuess: boolean
+  readonly isRequestGuessed: boolean
   /**
    * True if the request is not sent to this endpoint: the protocol is not TCP, the Pod is not ready, or the address is
    * the client's own loopback.
    */
   readonly skipsRequest: boolean
   /** The controller's limits on responses, if the controller is simulated. */
-  readonly limits?: ResponseLimits | undefined
+  readonly responseLimits?: ResponseLimits | undefined
   /** The failing readiness probe, if the Pod is not ready. */
-  readonly readiness?: Readiness | undefined
+  readonly failingReadinessProbe?: ReadinessProbe | undefined
 }
 
 /** The ingress controller or Gateway on a client's path. */
@@ -58,30 +58,30 @@ export interface FrontController {
   readonly pod: KnownPod | undefined
   /** The client's request, addressed to the port of the controller's Pod. */
   readonly check: ProbeCheck | undefined
-  readonly addresses: readonly string[]
+  readonly publishedAddresses: readonly string[]
 }
 
 /** The checks planned for one client's path. */
 export interface ClientPath {
   /** Where the checks run: a Pod, or `here` for this machine. Undefined if no command can be run on the client. */
   readonly client: KnownPod | 'here' | undefined
-  readonly lookup: ProbeCheck | undefined
+  readonly lookupCheck: ProbeCheck | undefined
   /** The addresses that the name should resolve to. Empty if they are not known. */
-  readonly addresses: readonly string[]
-  readonly destination: ProbeCheck | undefined
+  readonly expectedAddresses: readonly string[]
+  readonly destinationCheck: ProbeCheck | undefined
   /** The first Service on the path. */
   readonly service: Service | undefined
   /** A connection to that Service's cluster IP, which distinguishes a DNS failure from a kube-proxy failure. */
-  readonly clusterIp: ProbeCheck | undefined
+  readonly clusterIpCheck: ProbeCheck | undefined
   readonly controller: FrontController | undefined
   /**
    * The Pod that connects to the backends: the controller, or else the client. Undefined if there are no
    * backends, if it is not a real Pod, or if it has a mesh sidecar, which connects on its behalf.
    */
-  readonly caller: KnownPod | undefined
+  readonly backendCallerPod: KnownPod | undefined
   readonly backends: readonly ProbeBackend[]
   /** The total number of backends, including those beyond the limit that are not probed. */
-  readonly backendCount: number
+  readonly totalBackendCount: number
 }
 
 /** The clients and backends that one probe may contact, with its settings. */
@@ -106,7 +106,7 @@ const maxBackends = 8
  *
  * @throws ArgumentError if the probe must not send this request
  */
-export function checkProbe(question: Question): void {
+export function assertSafeProbeRequest(question: Question): void {
   const { method = 'GET', headers = [] } = question
   if (!/^(?:GET|HEAD)$/i.test(method)) throw new ArgumentError(`a probe sends only GET or HEAD, found ${method}`)
   const unsafeHeader = headers.find(
@@ -116,7 +116,7 @@ export function checkProbe(question: Question): void {
     throw new ArgumentError(
       `a probe sends no body, and only headers of printable ASCII, found ${quoteFound(unsafeHeader)}`,
     )
-  const { host } = readTarget(question)
+  const { host } = parseConnectionTarget(question)
   // The host becomes an argument of a command, which would take a leading `-` for an option.
   if (host.startsWith('-')) throw new ArgumentError(`expected a host name, found ${quoteFound(host)}`)
 }
@@ -125,31 +125,31 @@ export function checkProbe(question: Question): void {
  * Follows the connection offline, and derives the checks from the steps that it takes. Plans at most 3 clients and 8
  * backends.
  *
- * @throws ArgumentError in the same cases as `explain` and `checkProbe`
+ * @throws ArgumentError in the same cases as `explain` and `assertSafeProbeRequest`
  */
 export async function planProbe(
   input: Input,
   question: Question,
   options: ExplainOptions & ProbeOptions,
 ): Promise<ProbePlan> {
-  checkProbe(question)
-  const target = readTarget(question)
+  assertSafeProbeRequest(question)
+  const target = parseConnectionTarget(question)
   const steps: AnyStep[] = []
   const context = createExplainContext(input, options)
-  await followQuestion(context, question, (step) => steps.push(step as AnyStep))
-  const clients = byClient(steps)
+  await followConnection(context, question, (step) => steps.push(step as AnyStep))
+  const clients = groupStepsByClient(steps)
   const gaps = new Set<string>()
   const backendsByCheck = new Map<string, ProbeBackend>()
   const clientPaths = [...clients].slice(0, maxClients).map(([from, clientSteps]) => {
-    const clientPath = clientPathOf(context, target, from, clientSteps)
+    const clientPath = planClientPath(context, target, from, clientSteps)
     // Clients share backend objects, so that each backend is examined once and the limit applies to the whole probe.
     const backends = clientPath.backends.flatMap((backend) => {
       const key = JSON.stringify(backend.check)
       if (!backendsByCheck.has(key) && backendsByCheck.size < maxBackends) backendsByCheck.set(key, backend)
       return backendsByCheck.get(key) ?? []
     })
-    if (backends.length < clientPath.backendCount)
-      gaps.add(`only ${backends.length} of ${clientPath.backendCount} endpoints are probed`)
+    if (backends.length < clientPath.totalBackendCount)
+      gaps.add(`only ${backends.length} of ${clientPath.totalBackendCount} endpoints are probed`)
     if (clientPath.client === undefined)
       gaps.add('nothing can be run on the client; name a running Pod, or omit --from to connect from this machine')
     if (clientPath.backends.some(({ protocol }) => protocol !== 'TCP')) gaps.add('only TCP connections are tried')
@@ -167,97 +167,102 @@ export async function planProbe(
 }
 
 /** Reports whether a Pod has a service mesh sidecar, which accepts its connections even if the destination is down. */
-export function isMeshed({ spec }: KnownPod): boolean {
+export function hasMeshSidecar({ spec }: KnownPod): boolean {
   const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])]
-  return containers.some(({ name = '' }) => meshContainers.includes(name))
+  return containers.some(({ name = '' }) => meshSidecarNames.includes(name))
 }
 
 /**
  * Returns the object and field that determine a backend's port: the Service and its `targetPort`, or else the Pod
  * without a field.
  */
-export function portField({ call, pod }: ProbeBackend): {
+export function backendPortSource({ serviceCall, pod }: ProbeBackend): {
   readonly object: ObjectRef | undefined
   readonly field: string
 } {
-  const ports = call?.service.spec?.ports ?? []
-  const index = ports.findIndex(({ port, protocol }) => port === call?.port && (protocol ?? 'TCP') === call?.protocol)
-  if (call === undefined || index < 0) return { object: pod?.ref, field: '' }
-  return { object: refOf(call.service, 'Service'), field: `spec.ports[${index}].targetPort` }
+  const ports = serviceCall?.service.spec?.ports ?? []
+  const index = ports.findIndex(
+    ({ port, protocol }) => port === serviceCall?.port && (protocol ?? 'TCP') === serviceCall?.protocol,
+  )
+  if (serviceCall === undefined || index < 0) return { object: pod?.ref, field: '' }
+  return { object: refOf(serviceCall.service, 'Service'), field: `spec.ports[${index}].targetPort` }
 }
 
 type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInputs]
 
 /** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
-function byClient(steps: readonly AnyStep[]): ReadonlyMap<Peer, readonly AnyStep[]> {
-  const clients = new Map<Peer, AnyStep[]>()
+function groupStepsByClient(steps: readonly AnyStep[]): ReadonlyMap<FlowEnd, readonly AnyStep[]> {
+  const clients = new Map<FlowEnd, AnyStep[]>()
   let clientSteps: AnyStep[] = []
   for (const step of steps) {
     // All steps up to the first step of the next client belong to this one.
-    const isDestinationStep = step.hop === 'name' || step.hop === 'address' || step.hop === 'namedService'
+    const isDestinationStep =
+      step.stepName === 'name' || step.stepName === 'address' || step.stepName === 'namedService'
     if (isDestinationStep && !clients.has(step.stepInput.from)) {
       clientSteps = []
       clients.set(step.stepInput.from, clientSteps)
     }
-    if (serviceCallOf(step)?.purpose?.kind !== 'dns') clientSteps.push(step)
+    if (serviceCallOf(step)?.endpointRole?.kind !== 'dns') clientSteps.push(step)
   }
   return clients
 }
 
 function serviceCallOf(step: AnyStep): ServiceCall | undefined {
-  if (step.hop === 'service') return step.stepInput
+  if (step.stepName === 'service') return step.stepInput
   return 'call' in step.stepInput ? step.stepInput.call : undefined
 }
 
 /** Plans the checks for one client from its steps. */
-function clientPathOf(
+function planClientPath(
   context: ExplainContext,
   target: ConnectionTarget,
-  from: Peer,
+  from: FlowEnd,
   steps: readonly AnyStep[],
 ): ClientPath {
   // An external client without an address means that `--from` was omitted.
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : realPod(from)
-  const routeIndex = steps.findIndex(({ hop }) => hop === 'route')
+  const routeIndex = steps.findIndex(({ stepName }) => stepName === 'route')
   const stepsBeforeRoute = routeIndex < 0 ? steps : steps.slice(0, routeIndex)
-  const call = stepsBeforeRoute.find((step) => step.hop === 'service')?.stepInput
-  const route = steps.find((step) => step.hop === 'route')?.stepInput
-  const port = target.isService ? (call?.port ?? 0) : Number(target.port)
+  const call = stepsBeforeRoute.find((step) => step.stepName === 'service')?.stepInput
+  const route = steps.find((step) => step.stepName === 'route')?.stepInput
+  const port = target.isServiceReference ? (call?.port ?? 0) : Number(target.port)
   const request: ProbeCheck = {
     kind: target.request?.scheme ?? 'tcp',
     address: target.host,
     port,
-    host: target.hostHeader ?? target.request?.host ?? '',
+    hostHeader: target.hostHeader ?? target.request?.host ?? '',
     path: target.request?.path ?? '/',
-    serverName: requestTo(from, target).serverName,
+    tlsServerName: buildWebRequest(from, target).serverName,
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
-  const isName = !target.isService && target.ip === undefined
+  const isName = !target.isServiceReference && target.ip === undefined
   const clusterHostPort = call?.via === 'clusterIP' && client !== 'here' ? clusterIpHostPort(call) : undefined
   // A `svc/…` destination is not an address. A Pod connects to the cluster IP instead, and this machine to the load
   // balancer or node port.
   const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterHostPort
   const serviceRequest = serviceHostPort && { ...request, ...serviceHostPort }
-  const destination = target.isService ? serviceRequest : request
-  const backends = backendsOf(context, request, steps)
+  const destination = target.isServiceReference ? serviceRequest : request
+  const backends = planBackends(context, request, steps)
   const caller = backends.length === 0 ? undefined : realPod(route ? route.controller : from)
-  const resolved = stepsBeforeRoute.flatMap((step) => (step.hop === 'address' ? step.stepInput.ip.text : []))
+  const expectedAddresses = stepsBeforeRoute.flatMap((step) =>
+    step.stepName === 'address' ? step.stepInput.ip.text : [],
+  )
   return {
     client,
-    lookup: isName ? { ...request, kind: 'resolve' } : undefined,
-    addresses: resolved,
-    destination: isTcp ? destination : undefined,
+    lookupCheck: isName ? { ...request, kind: 'resolve' } : undefined,
+    expectedAddresses,
+    destinationCheck: isTcp ? destination : undefined,
     service: call?.service,
-    clusterIp: isTcp && isName && clusterHostPort ? { ...request, ...clusterHostPort, kind: 'tcp' } : undefined,
-    controller: route && controllerOf(context, route, request, stepsBeforeRoute),
-    caller: caller && !isMeshed(caller) ? caller : undefined,
+    clusterIpCheck: isTcp && isName && clusterHostPort ? { ...request, ...clusterHostPort, kind: 'tcp' } : undefined,
+    controller: route && planFrontController(context, route, request, stepsBeforeRoute),
+    backendCallerPod: caller && !hasMeshSidecar(caller) ? caller : undefined,
     backends,
-    backendCount: backends.length,
+    totalBackendCount: backends.length,
   }
 }
 
 /** Returns the peer's Pod if it is a Pod object, in any phase, rather than one inferred from a workload. */
-function realPod(peer: Peer): KnownPod | undefined {
+function realPod(peer: FlowEnd): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
 
@@ -281,7 +286,7 @@ function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: 
 }
 
 /** Describes the controller that routes the request. Its Pod gets a check of its own only for an HTTP(S) request. */
-function controllerOf(
+function planFrontController(
   context: ExplainContext,
   route: StepInputs['route'],
   request: ProbeCheck,
@@ -289,18 +294,20 @@ function controllerOf(
 ): FrontController {
   const { entryPoint, controller } = route
   const pod = realPod(controller)
-  const service = pod && frontService(context, [pod], request.port)
+  const service = pod && findFrontingService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
   const port =
-    stepsBeforeRoute.findLast((step) => step.hop === 'endpoint')?.stepInput.flow.port ??
-    (service && servicePort && endpointsOf(context, slicesFor(context, service), servicePort)[0]?.port) ??
+    stepsBeforeRoute.findLast((step) => step.stepName === 'endpoint')?.stepInput.flow.port ??
+    (service &&
+      servicePort &&
+      findServiceEndpoints(context, knownOrInferredSlices(context, service), servicePort)[0]?.port) ??
     request.port
   return {
     name: entryPoint.name,
     pod,
     check: request.kind === 'tcp' ? undefined : { ...request, port },
-    addresses: entryPoint.addresses,
+    publishedAddresses: entryPoint.addresses,
   }
 }
 
@@ -308,67 +315,71 @@ function controllerOf(
  * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
  * plugin may not enforce it.
  */
-function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonly AnyStep[]): readonly ProbeBackend[] {
+function planBackends(
+  context: ExplainContext,
+  request: ProbeCheck,
+  steps: readonly AnyStep[],
+): readonly ProbeBackend[] {
   const backends = new Map<string, ProbeBackend>()
   // The controller that the path has passed so far, if any.
   let route: StepInputs['route'] | undefined
   // Set while the path leads from a Pod to its own loopback address.
   let loopback: Ip | undefined
   for (const step of steps) {
-    if (step.hop === 'route') route = step.stepInput
-    if (step.hop === 'address')
+    if (step.stepName === 'route') route = step.stepInput
+    if (step.stepName === 'address')
       loopback = isLoopback(step.stepInput.ip) && step.stepInput.from.kind === 'pod' ? step.stepInput.ip : undefined
     // Backends are taken from the NetworkPolicy steps. A step that checks only egress leads to a DNS Pod or a
     // controller, not to a backend.
-    if (step.hop !== 'policy' || step.stepInput.directions.join() === 'egress') continue
-    const { flow, call } = step.stepInput
+    if (step.stepName !== 'policy' || step.stepInput.directions.join() === 'egress') continue
+    const { flow, call: serviceCall } = step.stepInput
     const { to, port, protocol } = flow
     const pod = realPod(to)
-    const isPodOrEndpoint = pod !== undefined || call !== undefined
+    const isPodOrEndpoint = pod !== undefined || serviceCall !== undefined
     if (to.ip === undefined || !isPodOrEndpoint) continue
     // Skip an endpoint that is not the final destination, such as an ingress controller.
-    if (beyondEndpoint(context, pod, call?.purpose)) continue
+    if (planBeyondEndpoint(context, pod, serviceCall?.endpointRole)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
-    const { check, isGuess, limits } = forwardedRequest(request, route, call)
+    const { check, isRequestGuessed, responseLimits } = predictBackendRequest(request, route, serviceCall)
     backends.set(key, {
       pod,
       ip: loopback ?? to.ip,
       protocol,
       check: { ...check, address: to.ip.text, port },
-      call,
-      isGuess,
+      serviceCall,
+      isRequestGuessed,
       skipsRequest: protocol !== 'TCP' || loopback !== undefined,
-      limits,
+      responseLimits,
     })
   }
   // A path that ends at a Service without reaching an endpoint may have unready Pods to examine.
-  const lastCall = steps.findLast((step) => step.hop === 'service')?.stepInput
-  return backends.size === 0 && lastCall ? unreadyBackend(context, request, lastCall) : [...backends.values()]
+  const lastCall = steps.findLast((step) => step.stepName === 'service')?.stepInput
+  return backends.size === 0 && lastCall ? planUnreadyBackend(context, request, lastCall) : [...backends.values()]
 }
 
 /** Returns the client's request as a backend receives it, after the rewrites of the controller (`route`), if any. */
-function forwardedRequest(
+function predictBackendRequest(
   request: ProbeCheck,
   route: StepInputs['route'] | undefined,
   call: ServiceCall | undefined,
-): Pick<ProbeBackend, 'check' | 'isGuess' | 'limits'> {
-  if (route === undefined) return { check: request, isGuess: false }
+): Pick<ProbeBackend, 'check' | 'isRequestGuessed' | 'responseLimits'> {
+  if (route === undefined) return { check: request, isRequestGuessed: false }
   const { entryPoint } = route
   // The kind `requests` means that the controller routes HTTP requests, rather than forwarding whole connections.
   const terminatesHttp = entryPoint.trafficKind === 'requests'
   // A controller that terminates HTTP does not pass the client's TLS server name on.
-  const serverNameOverride = terminatesHttp && { serverName: undefined }
-  if (request.kind === 'tcp') return { check: { ...request, ...serverNameOverride }, isGuess: false }
-  // Simulate the routing again, to get the request that the controller `sends` to this Service.
+  const serverNameOverride = terminatesHttp && { tlsServerName: undefined }
+  if (request.kind === 'tcp') return { check: { ...request, ...serverNameOverride }, isRequestGuessed: false }
+  // Simulate the routing again, to get the request that the controller `backendRequestFor` to this Service.
   const routeResult = entryPoint.route(route.controller, route.request)
-  const sent = call && routeResult?.sends?.(call.service)
+  const sent = call && routeResult?.backendRequestFor?.(call.service)
   // If it is not known what the controller sends, guess plain HTTP.
   const guess = terminatesHttp ? { kind: 'http' as const } : {}
   return {
     check: { ...request, ...(sent ?? guess), ...serverNameOverride },
-    isGuess: sent === undefined || entryPoint.hasOtherController === true,
-    limits: routeResult?.limits,
+    isRequestGuessed: sent === undefined || entryPoint.hasOtherController === true,
+    responseLimits: routeResult?.responseLimits,
   }
 }
 
@@ -376,20 +387,37 @@ function forwardedRequest(
  * Picks one unready Pod of a Service that has no ready endpoint. Its sockets, or its reply to the readiness probe, show
  * why it is not ready.
  */
-function unreadyBackend(context: ExplainContext, request: ProbeCheck, call: ServiceCall): readonly ProbeBackend[] {
-  const { service, protocol } = call
-  const servicePort = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
+function planUnreadyBackend(
+  context: ExplainContext,
+  request: ProbeCheck,
+  serviceCall: ServiceCall,
+): readonly ProbeBackend[] {
+  const { service, protocol } = serviceCall
+  const servicePort = service.spec?.ports?.find(
+    (one) => one.port === serviceCall.port && (one.protocol ?? 'TCP') === protocol,
+  )
   if (servicePort === undefined) return []
-  // Mark every endpoint as ready, so that `endpointsOf` returns the unready ones too.
-  const slices = slicesFor(context, service).map((slice) => ({
+  // Mark every endpoint as ready, so that `findServiceEndpoints` returns the unready ones too.
+  const slices = knownOrInferredSlices(context, service).map((slice) => ({
     ...slice,
     endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),
   }))
-  for (const { peer, ip, port } of endpointsOf(context, slices, servicePort)) {
+  for (const { peer, ip, port } of findServiceEndpoints(context, slices, servicePort)) {
     const pod = realPod(peer)
     if (pod?.isReady !== false) continue
     const check = { ...request, address: ip.text, port }
-    return [{ pod, ip, protocol, check, call, isGuess: false, skipsRequest: true, readiness: readinessOf(pod, ip) }]
+    return [
+      {
+        pod,
+        ip,
+        protocol,
+        check,
+        serviceCall,
+        isRequestGuessed: false,
+        skipsRequest: true,
+        failingReadinessProbe: findFailingReadinessProbe(pod, ip),
+      },
+    ]
   }
   return []
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { outputOf, parseLookup, parseReply, parseSockets } from './read-output.ts'
+import { extractCheckOutput, parseLookup, parseReply, parseSockets } from './read-output.ts'
 
 it.each([
   ['* connect to 192.0.2.1 port 80 failed: Connection refused\ncurl: (7) Failed to connect', 'refused'],
@@ -40,7 +40,7 @@ it.each([
   [
     'a default certificate',
     'curl: (60) self-signed\n*  subject: CN=Kubernetes Ingress Controller Fake Certificate\n< HTTP/1.1 200 OK',
-    { status: 200, certificate: "it is the controller's default certificate" },
+    { status: 200, certificateProblem: "it is the controller's default certificate" },
   ],
 ])('reads %s', (_, output, reply) => {
   expect(parseReply(output, 'http')).toEqual({ outcome: 'answered', headerBytes: expect.any(Number), ...reply })
@@ -55,7 +55,7 @@ it.each([
 })
 
 it('separates the checks', () => {
-  expect(outputOf('1 a\n10 b\n0 1 c\n1 d', 1)).toBe('a\nd')
+  expect(extractCheckOutput('1 a\n10 b\n0 1 c\n1 d', 1)).toBe('a\nd')
 })
 
 it('reads a lookup', () => {
@@ -64,7 +64,7 @@ it('reads a lookup', () => {
       outcome: 'found',
       addresses: ['192.0.2.1'],
       nameservers: ['10.96.0.10'],
-      search: ['a.svc', 'b'],
+      searchDomains: ['a.svc', 'b'],
     },
   )
 })

@@ -24,7 +24,7 @@ export interface ProbeReply {
   /** The protocol that the peer turned out to speak. `mutual` is TLS that requires a client certificate. */
   readonly peerProtocol?: 'tls' | 'plain' | 'h2' | 'mutual'
   /** Why the default trust store rejects the certificate. */
-  readonly certificate?: string
+  readonly certificateProblem?: string
   /** True if the response says that the Host header is not allowed. */
   readonly rejectsHost?: boolean
 }
@@ -38,7 +38,7 @@ export interface ObservedLookup {
   readonly outcome?: 'found' | 'missing' | 'silent'
   readonly addresses: readonly string[]
   readonly nameservers: readonly string[]
-  readonly search: readonly string[]
+  readonly searchDomains: readonly string[]
   /** The entries of NO_PROXY. Present only if the container has an HTTP proxy configured. */
   readonly noProxy?: readonly string[]
 }
@@ -51,30 +51,31 @@ export interface ListeningSocket {
 }
 
 /** Extracts the output of one check. The shell script prefixes each line with the check's index. */
-export function outputOf(stdout: string, index: number): string {
+export function extractCheckOutput(stdout: string, index: number): string {
   const lines = stdout.split('\n').filter((line) => line.startsWith(`${index} `))
   return lines.map((line) => line.slice(`${index} `.length)).join('\n')
 }
 
 /** Matches the message with which each tool reports an established connection. */
-const connected = /^(?:\* )?(?:Connected|Established connection)|^Ncat: Connected|^SSL_connect:|succeeded!$|\) open$/m
-const timedOut = /timed out|Timeout was reached|Ncat: TIMEOUT|ETIMEDOUT/
+const connectedPattern =
+  /^(?:\* )?(?:Connected|Established connection)|^Ncat: Connected|^SSL_connect:|succeeded!$|\) open$/m
+const timeoutPattern = /timed out|Timeout was reached|Ncat: TIMEOUT|ETIMEDOUT/
 /** The error messages of all tools, by outcome. The first match wins, so the generic messages come last. */
-const failures = [
+const failurePatterns = [
   [
     'unresolved',
     /not resolve|Resolving timed out|bad address|not known|name resolution|No address associated|host lookup failed|ENOTFOUND|EAI_AGAIN/,
   ],
   ['refused', /Connection refused|ECONNREFUSED/],
   ['unreachable', /No route to host|is unreachable|not permitted|Permission denied|E(?:HOST|NET)UNREACH|EPERM|EACCES/],
-  ['dropped', timedOut],
+  ['dropped', timeoutPattern],
   ['unreachable', /^curl: \(7\)|^nc: can't connect|: connect: /m],
 ] as const
-const needsClientCertificate = /alert certificate required|alert bad certificate|No required SSL certificate/
+const clientCertificatePattern = /alert certificate required|alert bad certificate|No required SSL certificate/
 
 /** The messages that reveal which protocol the peer speaks; see `ProbeReply.peerProtocol`. The first match wins. */
-const protocolMessages = [
-  ['mutual', needsClientCertificate],
+const protocolPatterns = [
+  ['mutual', clientCertificatePattern],
   ['plain', /wrong version number|packet length too long|unknown protocol/],
   ['h2', /^HTTP\/2 frame$/m],
   [
@@ -83,10 +84,11 @@ const protocolMessages = [
   ],
 ] as const
 /** Matches the 400 response that nginx, Go, Tomcat and Apache send for plain HTTP on a TLS port. */
-const plainToTls =
+const httpOnTlsPortPattern =
   /plain HTTP request was sent to HTTPS|HTTP request to an HTTPS server|requires TLS|plain HTTP to an SSL/
 /** Matches the errors with which webpack, Django, Rails, Vite, ASP.NET and Starlette reject a Host header. */
-const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is not allowed|Invalid Hostname/i
+const rejectedHostPattern =
+  /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is not allowed|Invalid Hostname/i
 
 /**
  * Parses the output of a connection check whose `kind` is `tcp`, `http` or `https`. Returns undefined if it shows
@@ -97,7 +99,7 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
   // Find the final status line, skipping interim 1xx responses. curl prefixes received header lines with `< `.
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
   const beforeResponse = text.slice(0, response?.index)
-  const certificate = certificateError(beforeResponse)
+  const certificateProblem = certificateError(beforeResponse)
   if (response !== null) {
     const status = Number(response[1])
     const rest = text.slice(response.index)
@@ -111,27 +113,27 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
       headerBytes: bytesOfHead(head),
       ...(location && status >= 300 && status < 400 && { location }),
       ...(peerProtocol && { peerProtocol }),
-      ...(certificate && { certificate }),
-      ...(status >= 400 && badHost.test(rest) && { rejectsHost: true }),
+      ...(certificateProblem && { certificateProblem }),
+      ...(status >= 400 && rejectedHostPattern.test(rest) && { rejectsHost: true }),
     }
   }
   // BusyBox's minimal `nc` prints nothing on success, and prefixes each error with `nc:`. The script prints `errors
   // only` when it uses that `nc`.
   const isSilentSuccess = /^errors only$/m.test(text) && /^(?:exit \d+|timed out)$/m.test(text) && !/^nc: /m.test(text)
-  if (!isSilentSuccess && !connected.test(text)) {
-    const [outcome] = failures.find(([, pattern]) => pattern.test(text)) ?? []
+  if (!isSilentSuccess && !connectedPattern.test(text)) {
+    const [outcome] = failurePatterns.find(([, pattern]) => pattern.test(text)) ?? []
     return outcome && { outcome }
   }
   // The script only opens a connection for a TCP check, or if the container has no tool that can send the request.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
-  const [peerProtocol] = protocolMessages.find(([, pattern]) => pattern.test(text)) ?? []
-  return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }
+  const [peerProtocol] = protocolPatterns.find(([, pattern]) => pattern.test(text)) ?? []
+  return { outcome: timeoutPattern.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }
 }
 
 /** A 400 response may say that the port needs TLS or a client certificate. */
 function protocolOfBadRequest(response: string): ProbeReply['peerProtocol'] {
-  if (plainToTls.test(response)) return 'tls'
-  return needsClientCertificate.test(response) ? 'mutual' : undefined
+  if (httpOnTlsPortPattern.test(response)) return 'tls'
+  return clientCertificatePattern.test(response) ? 'mutual' : undefined
 }
 
 /** Reports whether the script found no program in the container to run a check. */
@@ -181,7 +183,7 @@ export function parseLookup(text: string): ObservedLookup {
     ...(outcome && { outcome }),
     addresses,
     nameservers: captures(/^nameserver\s+(\S+)/gm),
-    search:
+    searchDomains:
       captures(/^search\s+(.*\S)/gm)
         .at(-1)
         ?.split(/\s+/) ?? [],

@@ -1,6 +1,6 @@
 import { parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { diagnoseReadiness, readinessOf } from './readiness.ts'
+import { diagnoseReadiness, findFailingReadinessProbe } from './readiness.ts'
 
 const running = { ready: false, started: true, state: { running: {} } }
 
@@ -28,17 +28,17 @@ function podWith(readinessProbe, status = running) {
   }
 }
 
-const of = (probe, status = running) => readinessOf(podWith(probe, status), parseIp('10.1.0.5'))
+const of = (probe, status = running) => findFailingReadinessProbe(podWith(probe, status), parseIp('10.1.0.5'))
 const get = (more = {}) => ({ httpGet: { port: 8080, path: '/ready', ...more } })
 
 describe('the request of a readiness probe', () => {
   it.each([
-    [{}, { kind: 'http', address: '10.1.0.5', port: 8080, host: '10.1.0.5:8080', path: '/ready' }],
+    [{}, { kind: 'http', address: '10.1.0.5', port: 8080, hostHeader: '10.1.0.5:8080', path: '/ready' }],
     [{ port: 'http' }, { port: 8080 }],
     [{ scheme: 'HTTPS' }, { kind: 'https' }],
-    [{ httpHeaders: [{ name: 'Host', value: 'shop.test' }] }, { host: 'shop.test' }],
+    [{ httpHeaders: [{ name: 'Host', value: 'shop.test' }] }, { hostHeader: 'shop.test' }],
   ])('is repeated for a GET with %j', (more, check) => {
-    expect(of(get(more))).toMatchObject({ field: 'spec.containers[1].readinessProbe', check })
+    expect(of(get(more))).toMatchObject({ fieldPath: 'spec.containers[1].readinessProbe', check })
   })
 
   it.each([

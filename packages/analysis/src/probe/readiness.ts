@@ -2,15 +2,15 @@
 // interpreting the reply.
 
 import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
-import { fails, type Hop, unknown } from '../engine/hop.ts'
+import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
-import { checkSeconds, type ProbeCheck } from './commands.ts'
+import { checkTimeoutSeconds, type ProbeCheck } from './commands.ts'
 import { isSuccess, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 
 /** The readiness probe of a container that is running but not ready. */
-export interface Readiness {
+export interface ReadinessProbe {
   /** The probe's path in the Pod, such as `spec.containers[0].readinessProbe`. */
-  readonly field: string
+  readonly fieldPath: string
   readonly port: number
   /** The request to repeat. Defined only for an `httpGet` probe that sets no header other than Host. */
   readonly check: ProbeCheck | undefined
@@ -51,7 +51,7 @@ interface PodStatus {
  * Returns the readiness probe of the Pod's first running but unready container. Returns undefined if there is no such
  * probe, or if the probe does not connect to the Pod's own address.
  */
-export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
+export function findFailingReadinessProbe(pod: KnownPod, ip: Ip): ReadinessProbe | undefined {
   const { containerStatuses = [] } = (pod.object as { readonly status?: PodStatus }).status ?? {}
   // Skip containers that have not started, because their startup probe applies instead.
   const unready = containerStatuses.find(({ ready, started, state }) => !ready && started !== false && state?.running)
@@ -68,9 +68,9 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   const kind = scheme === 'HTTPS' ? 'https' : 'http'
   const hostHeader = httpHeaders[0]?.value ?? joinHostPort(ip.text, port)
   return {
-    field: `spec.containers[${index}].readinessProbe`,
+    fieldPath: `spec.containers[${index}].readinessProbe`,
     port,
-    check: isPlainGet ? { kind, address: ip.text, port, host: hostHeader, path } : undefined,
+    check: isPlainGet ? { kind, address: ip.text, port, hostHeader, path } : undefined,
     timeoutSeconds,
     cpuLimit: resources?.limits?.cpu,
   }
@@ -83,14 +83,14 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
  */
 export function diagnoseReadiness(
   pod: KnownPod,
-  { field, port, check, timeoutSeconds, cpuLimit }: Readiness,
+  { fieldPath, port, check, timeoutSeconds, cpuLimit }: ReadinessProbe,
   sockets: readonly ListeningSocket[] | undefined,
   reply: ProbeReply | undefined,
 ): Hop | undefined {
-  const probeLocation = { object: pod.ref, field }
+  const probeLocation = { object: pod.ref, field: fieldPath }
   const name = printRef(pod.ref)
   if (sockets?.every((one) => one.port !== port || one.protocol !== 'TCP'))
-    return fails('backend', {
+    return failingHop('backend', {
       what: `${name} does not listen on port ${port}, which its readiness probe uses`,
       ...probeLocation,
       fix: "correct the probe's port",
@@ -98,21 +98,21 @@ export function diagnoseReadiness(
   if (check === undefined || reply === undefined) return undefined
   const request = `the request of its readiness probe, GET ${check.path} on port ${port}`
   const slownessFix = `see its logs and its CPU use${cpuLimit ? `, which is limited to ${cpuLimit}` : ''}; if it is only slow, raise timeoutSeconds`
-  // `silent` means that the connection succeeded, but no response came within `checkSeconds`.
+  // `silent` means that the connection succeeded, but no response came within `checkTimeoutSeconds`.
   if (reply.outcome === 'silent')
-    return fails('backend', {
-      what: `${name} does not answer ${request}, within ${checkSeconds} s; the kubelet waits ${timeoutSeconds} s`,
+    return failingHop('backend', {
+      what: `${name} does not answer ${request}, within ${checkTimeoutSeconds} s; the kubelet waits ${timeoutSeconds} s`,
       ...probeLocation,
       fix: slownessFix,
     })
   // Success is not conclusive: a port-forward connects over loopback, and the kubelet may allow less time.
   if (isSuccess(reply))
-    return unknown('backend', {
+    return unknownHop('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
       ...probeLocation,
       fix: slownessFix,
     })
-  return fails('backend', {
+  return failingHop('backend', {
     what: `in ${name}, ${request}, ${printReply(reply)}`,
     ...probeLocation,
     fix: "correct the probe's path, port or scheme, or see the logs for why it is not served",

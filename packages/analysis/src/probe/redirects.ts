@@ -17,24 +17,24 @@ export type ProbeRedirect =
   | { readonly kind: 'away' | 'port' | 'unmapped' }
 
 /** Classifies the `Location` of a response to `check`. */
-export function redirectOf(check: ProbeCheck, location: string): ProbeRedirect {
-  const base = `${check.kind}://${check.host}${check.path}`
+export function classifyRedirect(check: ProbeCheck, location: string): ProbeRedirect {
+  const base = `${check.kind}://${check.hostHeader}${check.path}`
   if (!URL.canParse(base) || !URL.canParse(location, base)) return { kind: 'away' }
   const [from, to] = [new URL(base), new URL(location, base)]
   if (to.hostname !== from.hostname || !/^https?:$/.test(to.protocol)) return { kind: 'away' }
   const path = `${to.pathname}${to.search}`
-  // `serverName` is a TLS server name that differs from the Host header. A relative redirect keeps it. An absolute one
+  // `tlsServerName` is a TLS server name that differs from the Host header. A relative redirect keeps it. An absolute one
   // names the host itself, so it is dropped.
-  const followed = { ...check, path, serverName: URL.canParse(location) ? undefined : check.serverName }
+  const followed = { ...check, path, tlsServerName: URL.canParse(location) ? undefined : check.tlsServerName }
   if (to.origin === from.origin) return { kind: 'follow', check: followed }
   if (to.port !== '') return { kind: 'port' }
   // `to` uses a default port, which is known to be reachable only if the current request used a default port too.
   if (check.port !== (check.kind === 'https' ? 443 : 80)) return { kind: 'unmapped' }
   const kind = to.protocol === 'https:' ? 'https' : 'http'
-  return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, host: to.host } }
+  return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, hostHeader: to.host } }
 }
 
 /** Reports whether two checks of the same host send the same request, which indicates a redirect loop. */
 export function isSameRequest(a: ProbeCheck, b: ProbeCheck): boolean {
-  return a.kind === b.kind && a.port === b.port && a.path === b.path && a.serverName === b.serverName
+  return a.kind === b.kind && a.port === b.port && a.path === b.path && a.tlsServerName === b.tlsServerName
 }

@@ -5,17 +5,24 @@
 import { printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import {
-  debugCommands,
+  ephemeralContainerCommands,
   execCommand,
-  forwardCommand,
+  listSocketsCommand,
   localCommand,
   type ProbeCheck,
   type ProbeCommand,
   type ProbeCommandResult,
-  socketsCommand,
+  portForwardCommand,
 } from './commands.ts'
 import type { ProbePlan } from './plan-probe.ts'
-import { type ListeningSocket, lacksTool, outputOf, type ProbeReply, parseReply, parseSockets } from './read-output.ts'
+import {
+  extractCheckOutput,
+  type ListeningSocket,
+  lacksTool,
+  type ProbeReply,
+  parseReply,
+  parseSockets,
+} from './read-output.ts'
 
 /** Runs a command. The promise must never reject, and must resolve by the probe's deadline. */
 export type RunProbeCommand = (command: ProbeCommand) => Promise<ProbeCommandResult>
@@ -26,38 +33,38 @@ export type RunProbeCommand = (command: ProbeCommand) => Promise<ProbeCommandRes
  */
 export interface ProbeSession {
   /** Runs checks in a Pod or on this machine (`here`), and returns the output of each. */
-  check(origin: KnownPod | 'here', checks: readonly ProbeCheck[]): Promise<readonly string[]>
+  runChecks(origin: KnownPod | 'here', checks: readonly ProbeCheck[]): Promise<readonly string[]>
   /** Lists a Pod's listening sockets. `mayAddContainer` allows an ephemeral container if the Pod lacks grep. */
-  sockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly ListeningSocket[] | undefined>
+  listSockets(pod: KnownPod, mayAddContainer: boolean): Promise<readonly ListeningSocket[] | undefined>
   /** Runs a check against a Pod through `kubectl port-forward`. */
-  forward(pod: KnownPod, check: ProbeCheck): Promise<ProbeReply | undefined>
+  checkViaPortForward(pod: KnownPod, runChecks: ProbeCheck): Promise<ProbeReply | undefined>
   readonly gaps: ReadonlySet<string>
   /** The changes that the probe made to the cluster. */
   readonly changes: readonly string[]
 }
 
 /** The maximum number of Pods that get an ephemeral container. */
-const maxContainers = 2
+const maxEphemeralContainers = 2
 const missingProgramError = /executable file .*not found|exec: .*no such file or directory/i
 
 /** Reports whether the Pod's namespace enforces the Pod Security level `restricted`. */
-export function isRestricted({ context }: ProbePlan, { namespace }: KnownPod): boolean {
+export function hasRestrictedPodSecurity({ context }: ProbePlan, { namespace }: KnownPod): boolean {
   const { labels } = context.snapshot.namespaces.get(namespace)?.metadata ?? {}
   return labels?.['pod-security.kubernetes.io/enforce'] === 'restricted'
 }
 
 /** Creates the session for a plan. Its `gaps` start with those of the plan. */
-export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
+export function createProbeSession(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   const { settings } = plan
   const gaps = new Set(plan.gaps)
   const changes: string[] = []
   // The name of the ephemeral container of each Pod that was given one, or undefined if adding it failed.
-  const containers = new Map<KnownPod, Promise<string | undefined>>()
+  const ephemeralContainers = new Map<KnownPod, Promise<string | undefined>>()
   const missingToolMessage = (pod: KnownPod, tools: string): string =>
     `${printRef(pod.ref)} has no ${tools}${settings.image ? '' : '; --probe-image IMAGE adds an ephemeral container'}`
 
   async function addContainer(pod: KnownPod): Promise<string | undefined> {
-    const { container, add, wait } = debugCommands(settings, pod, isRestricted(plan, pod))
+    const { container, add, wait } = ephemeralContainerCommands(settings, pod, hasRestrictedPodSecurity(plan, pod))
     const added = await run(add)
     if (added.failure === undefined || added.failure === 'deadline')
       changes.push(
@@ -82,23 +89,25 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     command: (container?: string) => ProbeCommand,
     mayAddContainer: boolean,
   ): Promise<ProbeCommandResult> {
-    const existing = await containers.get(pod)
+    const existing = await ephemeralContainers.get(pod)
     const result = await run(command(existing))
     // Either the container runtime could not start the program, or the shell script that runs the checks found no tool,
-    // such as curl, for the first one. `outputOf` extracts the output of one check by its index.
+    // such as curl, for the first one. `extractCheckOutput` extracts the output of one check by its index.
     const lacksProgram =
-      missingProgramError.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
+      missingProgramError.test(result.stderr + result.stdout.slice(0, 300)) ||
+      lacksTool(extractCheckOutput(result.stdout, 0))
     const canAddContainer = mayAddContainer && settings.image && !existing
     if (!lacksProgram || !canAddContainer) return result
-    if (!containers.has(pod) && containers.size < maxContainers) containers.set(pod, addContainer(pod))
-    const container = await containers.get(pod)
+    if (!ephemeralContainers.has(pod) && ephemeralContainers.size < maxEphemeralContainers)
+      ephemeralContainers.set(pod, addContainer(pod))
+    const container = await ephemeralContainers.get(pod)
     return container === undefined ? result : run(command(container))
   }
 
   return {
     gaps,
     changes,
-    async check(origin, checks) {
+    async runChecks(origin, checks) {
       if (origin === 'here') {
         const results = await Promise.all(checks.map((one) => run(localCommand(settings, one))))
         for (const { failure } of results)
@@ -113,32 +122,32 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
         gaps.add(hasNoShell ? missingToolMessage(origin, 'shell') : describeFailure(result, origin, 'create pods/exec'))
         return []
       }
-      const outputs = checks.map((_, index) => outputOf(result.stdout, index))
+      const outputs = checks.map((_, index) => extractCheckOutput(result.stdout, index))
       if (lacksTool(outputs[0] ?? ''))
         gaps.add(missingToolMessage(origin, checks[0]?.kind === 'https' ? 'curl, openssl or node' : 'curl, bash or nc'))
       else if (checks.some(({ kind }, index) => kind !== 'resolve' && !parseReply(outputs[index] ?? '', kind)))
         gaps.add(`the output of a program in ${printRef(origin.ref)} was not understood; --dry-run prints the command`)
       return outputs
     },
-    async sockets(pod, mayAddContainer) {
-      const result = await exec(pod, (container) => socketsCommand(settings, pod, container), mayAddContainer)
+    async listSockets(pod, mayAddContainer) {
+      const result = await exec(pod, (container) => listSocketsCommand(settings, pod, container), mayAddContainer)
       // The command greps the socket tables in /proc/net. grep exits with 2 if the IPv6 tables are missing, as on a
       // kernel without IPv6, but the IPv4 sockets are still listed.
       const isComplete = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isComplete ? parseSockets(result.stdout) : undefined
-      const noGrep = missingToolMessage(pod, 'grep to list its sockets')
-      // An earlier attempt without an ephemeral container may have added `noGrep` to `gaps`.
-      if (sockets !== undefined) gaps.delete(noGrep)
+      const missingGrepMessage = missingToolMessage(pod, 'grep to list its sockets')
+      // An earlier attempt without an ephemeral container may have added `missingGrepMessage` to `gaps`.
+      if (sockets !== undefined) gaps.delete(missingGrepMessage)
       else
         gaps.add(
           missingProgramError.test(result.stderr + result.stdout)
-            ? noGrep
+            ? missingGrepMessage
             : describeFailure(result, pod, 'create pods/exec'),
         )
       return sockets
     },
-    async forward(pod, check) {
-      const result = await run(forwardCommand(settings, pod, check))
+    async checkViaPortForward(pod, check) {
+      const result = await run(portForwardCommand(settings, pod, check))
       // kubectl accepts the local connection before it connects to the Pod, so a refusal shows only on its stderr.
       if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
       const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)

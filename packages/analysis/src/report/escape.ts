@@ -8,7 +8,7 @@ import { escapeLine } from '@kubewire/kube-model'
  * `##[` of CI log commands are escaped.
  */
 export function printJson(value: unknown): string {
-  const json = JSON.stringify(value, jsonValue, 2)
+  const json = JSON.stringify(value, jsonReplacer, 2)
   // `JSON.stringify` leaves DEL, the C1 controls, the Unicode line separators and the bidirectional controls as they
   // are. `escapeLine` turns each unsafe character into `\uXXXX`. It gets only the text beyond printable ASCII, because
   // its other escapes are not valid JSON.
@@ -17,7 +17,7 @@ export function printJson(value: unknown): string {
 }
 
 /** A replacer for `JSON.stringify` that converts a Map or Set to an array, and a bigint to a string. */
-export function jsonValue(_key: string, value: unknown): unknown {
+export function jsonReplacer(_key: string, value: unknown): unknown {
   if (value instanceof Map || value instanceof Set) return [...value]
   return typeof value === 'bigint' ? String(value) : value
 }
@@ -62,6 +62,6 @@ export function markdownList(title: string, items: readonly string[]): string {
 }
 
 /** Quotes an argument for a POSIX shell, if necessary. */
-export function shellArg(arg: string): string {
+export function quoteShellArg(arg: string): string {
   return /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`
 }

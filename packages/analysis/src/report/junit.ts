@@ -19,16 +19,20 @@ export interface JunitSuite {
 
 /** Returns a complete XML document with the given suites. */
 export function printJunitXml(name: string, suites: readonly JunitSuite[]): string {
-  const head = `<testsuites name="${escapeXml(name)}" ${counts(suites.flatMap(({ cases }) => cases))}>`
+  const head = `<testsuites name="${escapeXml(name)}" ${countAttributes(suites.flatMap(({ cases }) => cases))}>`
   return ['<?xml version="1.0" encoding="UTF-8"?>', head, ...suites.flatMap(suiteLines), '</testsuites>', ''].join('\n')
 }
 
 function suiteLines({ name, cases, durationMs }: JunitSuite): readonly string[] {
   const time = durationMs === undefined ? '' : ` time="${(durationMs / 1000).toFixed(3)}"`
-  return [`<testsuite name="${escapeXml(name)}" ${counts(cases)}${time}>`, ...cases.map(caseLine), '</testsuite>']
+  return [
+    `<testsuite name="${escapeXml(name)}" ${countAttributes(cases)}${time}>`,
+    ...cases.map(caseLine),
+    '</testsuite>',
+  ]
 }
 
-function counts(cases: readonly JunitCase[]): string {
+function countAttributes(cases: readonly JunitCase[]): string {
   const count = (wanted: JunitCase['outcome']): number => cases.filter(({ outcome }) => outcome === wanted).length
   return `tests="${cases.length}" failures="${count('failed')}" errors="0" skipped="${count('skipped')}"`
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { type CaseResult, printCases } from './print-cases.ts'
+import { printScenarioResults, type ScenarioFileResult } from './print-cases.ts'
 
-const results: readonly CaseResult[] = [
+const results: readonly ScenarioFileResult[] = [
   {
     path: 'tests/tea.yaml',
     about: 'tea is\nreached',
@@ -15,7 +15,7 @@ const results: readonly CaseResult[] = [
 ]
 
 it('TAP numbers every probe, escapes names and gives the reason of a failure as YAML', () => {
-  expect(printCases(results, 'tap')).toBe(`TAP version 14
+  expect(printScenarioResults(results, 'tap')).toBe(`TAP version 14
 1..3
 # tests/tea.yaml: tea is reached
 ok 1 - tests/tea.yaml: queries[0] tea A
@@ -31,7 +31,7 @@ ok 3 - tests/tea.yaml: requests[0] \\#1 # SKIP needs nginx
 })
 
 it('JUnit has a suite for each file and escapes what XML does not take', () => {
-  expect(printCases(results, 'junit')).toBe(`<?xml version="1.0" encoding="UTF-8"?>
+  expect(printScenarioResults(results, 'junit')).toBe(`<?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="kubewire test" tests="3" failures="1" errors="0" skipped="1">
 <testsuite name="tests/tea.yaml" tests="3" failures="1" errors="0" skipped="1" time="0.012">
 <testcase classname="tests/tea.yaml" name="queries[0] tea A"/>
@@ -45,7 +45,7 @@ nginx"/></testcase>
 })
 
 it('JSON holds the results and their sums', () => {
-  expect(JSON.parse(printCases(results, 'json'))).toEqual({
+  expect(JSON.parse(printScenarioResults(results, 'json'))).toEqual({
     files: results,
     total: { passed: 1, failed: 1, skipped: 1 },
   })

@@ -7,7 +7,7 @@ import { printJson } from './escape.ts'
 import { printJunitXml } from './junit.ts'
 
 /** The results of one scenario file. A file that could not be read has one failed probe. */
-export interface CaseResult {
+export interface ScenarioFileResult {
   readonly path: string
   /** The scenario's description. */
   readonly about?: string
@@ -16,31 +16,33 @@ export interface CaseResult {
 }
 
 /** An output format of `kubewire test -o`. */
-export type CasesFormat = 'tap' | 'junit' | 'json'
+export type ScenarioReportFormat = 'tap' | 'junit' | 'json'
 
-const printers: { readonly [format in CasesFormat]: (results: readonly CaseResult[]) => string } = {
+const printers: { readonly [format in ScenarioReportFormat]: (results: readonly ScenarioFileResult[]) => string } = {
   tap: printTap,
-  junit: printCasesJunit,
+  junit: printJunit,
   json: (results) => printJson({ files: results, total: countProbes(results) }),
 }
 
-export function isCasesFormat(value: string): value is CasesFormat {
+export function isScenarioReportFormat(value: string): value is ScenarioReportFormat {
   return Object.hasOwn(printers, value)
 }
 
 /** Formats the results of all files as one document. */
-export function printCases(results: readonly CaseResult[], format: CasesFormat): string {
+export function printScenarioResults(results: readonly ScenarioFileResult[], format: ScenarioReportFormat): string {
   return printers[format](results)
 }
 
 /** Counts the passed, failed and skipped probes of all files. */
-export function countProbes(results: readonly CaseResult[]): { readonly [outcome in ProbeResult['outcome']]: number } {
+export function countProbes(results: readonly ScenarioFileResult[]): {
+  readonly [outcome in ProbeResult['outcome']]: number
+} {
   const sums = { passed: 0, failed: 0, skipped: 0 }
   for (const { probes } of results) for (const { outcome } of probes) sums[outcome] += 1
   return sums
 }
 
-function printTap(results: readonly CaseResult[]): string {
+function printTap(results: readonly ScenarioFileResult[]): string {
   const lines: string[] = []
   let count = 0
   for (const { path, about, probes } of results) {
@@ -73,7 +75,7 @@ function oneLine(text: string): string {
   return text.trim().replaceAll(/\s+/g, ' ')
 }
 
-function printCasesJunit(results: readonly CaseResult[]): string {
+function printJunit(results: readonly ScenarioFileResult[]): string {
   const suites = results.map(({ path, probes, durationMs }) => ({
     name: path,
     durationMs,

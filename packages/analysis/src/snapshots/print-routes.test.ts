@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../input/to-input.ts'
-import { app, gateway, ingress, route, to } from '../testing/objects.ts'
+import { app, gateway, ingress, route, routeRuleTo } from '../testing/objects.ts'
 import { printRoutes } from './print-routes.ts'
 
 const since = (year, one) => ({ ...one, metadata: { ...one.metadata, creationTimestamp: `${year}-01-01T00:00:00Z` } })
 const older = since(2000, ingress('older', ['/old Prefix a', '/too Prefix a']))
 const fallback = { host: 'own.test', defaultBackend: { service: { name: 'b', port: { number: 80 } } } }
 const unsupported = {
-  ...to('b'),
+  ...routeRuleTo('b'),
   filters: [{ type: 'ExtensionRef', extensionRef: { group: 'x.test', kind: 'A', name: 'a' } }],
 }
 const routesOf = (objects, options) => printRoutes(toInput([...app('a'), ...app('b'), older, ...objects]), options)

@@ -19,24 +19,24 @@ import {
 import { type GatewayRoute, type GatewaySnapshot, parentKey, type RouteRule } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
-import { type IngressPathRule, rulesIn } from '../engine/ingress-rules.ts'
+import { type IngressPathRule, listIngressPathRules } from '../engine/ingress-rules.ts'
 import { sampleUrl } from '../engine/publications.ts'
-import { type ServedPath, servedPaths } from '../engine/served-paths.ts'
-import { nameOfObject } from '../input/environments.ts'
-import { controllerConfigMaps, controllersOf, type InferredController } from '../input/find-controller.ts'
-import { routesOf } from '../input/gateway-input.ts'
-import { hostPortsOf } from '../input/host-ports.ts'
+import { createServedPathLister, type ServedPath } from '../engine/served-paths.ts'
+import { printObjectRef } from '../input/environments.ts'
+import { controllerConfigMaps, type InferredController, inferControllers } from '../input/find-controller.ts'
+import { gatewayRoutesOf } from '../input/gateway-input.ts'
+import { describeHostPorts } from '../input/host-ports.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { mayHideObjects } from '../input/input.ts'
 import { podIndex } from '../input/pod-index.ts'
-import { placeholder } from '../input/repository-files.ts'
-import { resolveOtherGateways, specErrors } from '../input/spec-gateways.ts'
+import { placeholderPattern } from '../input/repository-files.ts'
+import { resolveOtherGateways, specMandatedErrors } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
-import { requestOf } from '../layers/http-request.ts'
+import { parseRequestArguments } from '../layers/http-request.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
 
@@ -47,46 +47,54 @@ type Section = readonly [title: string, lines: readonly string[]]
 export function printRoutes(input: Input, options: IngressOptions = {}): string {
   const { objects, skipped = [] } = input
   const snapshot: GatewaySnapshot = input.snapshot
-  const controllers = controllersOf(input, options)
+  const controllers = inferControllers(input, options)
   const { value: model } = controllers[0].translation
   // The errors that ingress-ts (Kubewire's ingress controller) reports for its own Gateways and, for the Gateways of
   // other controllers, those that every conformant implementation would report.
   const routeErrors = [
     ...gatewayFaults(model),
-    ...(routesOf(snapshot).length === 0 ? [] : specErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
+    ...(gatewayRoutesOf(snapshot).length === 0
+      ? []
+      : specMandatedErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
   ]
   const errorsOf = (object: KubeObject): readonly string[] => [
     ...new Set(
       routeErrors
         // Omit missing backends, which may be defined in other files.
-        .filter((error) => printRef(error.object) === nameOfObject(object) && error.reason !== 'BackendNotFound')
+        .filter((error) => printRef(error.object) === printObjectRef(object) && error.reason !== 'BackendNotFound')
         .map(({ reason, path = 'spec' }) => `${reason}: ${path}`),
     ),
   ]
-  const pathsOf = servedPaths(input, options)
-  const rejected = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
+  const servedPathsOf = createServedPathLister(input, options)
+  const rejectedIngresses = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
   // Prints an object's spec or data as declared.
   const declaredSection = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
-    return [nameOfObject(object), [...fieldLines(spec ?? data ?? {}), ...printAnnotations(object), ...errorsOf(object)]]
+    return [
+      printObjectRef(object),
+      [...fieldLines(spec ?? data ?? {}), ...printAnnotations(object), ...errorsOf(object)],
+    ]
   }
-  // `rejected`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests.
+  // `rejectedIngresses`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests.
   const refusalOf = (ingress: Ingress): 'rejected' | 'denied' | undefined => {
-    if (rejected.has(nameOfObject(ingress))) return 'rejected'
-    return controllers.some((controller) => isDenied(controller, pathsOf(ingress))) ? 'denied' : undefined
+    if (rejectedIngresses.has(printObjectRef(ingress))) return 'rejected'
+    return controllers.some((controller) => isDenied(controller, servedPathsOf(ingress))) ? 'denied' : undefined
   }
   const configMaps = new Set([
     ...controllerConfigMaps(snapshot),
     ...parameterConfigMaps(snapshot),
     ...extensionConfigMaps(snapshot),
   ])
-  const services = new Map(objects.filter(({ kind }) => kind === 'Service').map((one) => [nameOfObject(one), one]))
+  const services = new Map(objects.filter(({ kind }) => kind === 'Service').map((one) => [printObjectRef(one), one]))
   const sections: readonly Section[] = [
     ...sortedObjects(snapshot.ingresses).map((ingress) =>
-      ingressSection(ingress, pathsOf(ingress), refusalOf(ingress)),
+      ingressSection(ingress, servedPathsOf(ingress), refusalOf(ingress)),
     ),
-    ...routesOf(snapshot).map(
-      (route): Section => [nameOfObject(route), [...routeLines(route), ...printAnnotations(route), ...errorsOf(route)]],
+    ...gatewayRoutesOf(snapshot).map(
+      (route): Section => [
+        printObjectRef(route),
+        [...routeLines(route), ...printAnnotations(route), ...errorsOf(route)],
+      ],
     ),
     ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(declaredSection),
     ...[...configMaps].map(declaredSection),
@@ -121,7 +129,7 @@ function parameterConfigMaps({ gateways, gatewayClasses, configMaps }: GatewaySn
 
 /** Returns the ConfigMaps that routes name in ExtensionRef filters. */
 function extensionConfigMaps(snapshot: GatewaySnapshot): readonly KubeObject[] {
-  return routesOf(snapshot).flatMap(({ metadata, spec }) => {
+  return gatewayRoutesOf(snapshot).flatMap(({ metadata, spec }) => {
     const rulesAndBackends = (spec?.rules ?? []).flatMap((rule) => [rule, ...(rule.backendRefs ?? [])])
     return rulesAndBackends
       .flatMap(({ filters = [] }) => filters)
@@ -141,16 +149,17 @@ function isDenied(
   { translation: { value: model, problems } }: InferredController,
   [first]: readonly ServedPath[],
 ): boolean {
-  // `placeholder` matches a variable that has not been substituted, such as `${NAME}`.
-  if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
+  // `placeholderPattern` matches a variable that has not been substituted, such as `${NAME}`.
+  if (first === undefined || placeholderPattern.test(JSON.stringify(first.ingress.metadata?.annotations ?? {})))
+    return false
   const denyingProblems = problems.filter(
     ({ code, effect, object }) =>
-      code === 'NGX_ANNOTATION_VALUE' && effect === 'denies' && printRef(object) === nameOfObject(first.ingress),
+      code === 'NGX_ANNOTATION_VALUE' && effect === 'denies' && printRef(object) === printObjectRef(first.ingress),
   )
   if (denyingProblems.length === 0) return false
   // The client address is an arbitrary external one.
-  const request = requestOf([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
-  return simulateIngresses(model, request, denyingProblems).decision.kind === 'denied'
+  const request = parseRequestArguments([sampleUrl('https', first.host, first.path)], [], '192.0.2.99')
+  return simulateIngressesOnly(model, request, denyingProblems).decision.kind === 'denied'
 }
 
 /** Prints one line for each field that is set. A list of objects gets one line for each item. */
@@ -169,12 +178,12 @@ function printAnnotations(object: KubeObject): readonly string[] {
 
 function ingressSection(
   ingress: Ingress,
-  served: readonly ServedPath[],
+  servedIngressPaths: readonly ServedPath[],
   refusal: 'rejected' | 'denied' | undefined,
 ): Section {
   const hostPathOf = ({ host, path }: Pick<IngressPathRule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
-  const byField = groupBy(served, ({ field }) => field)
-  const paths = rulesIn([ingress]).map((rule) => {
+  const byField = groupBy(servedIngressPaths, ({ field }) => field)
+  const paths = listIngressPathRules([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule
     // The line says where the rule is served only if that differs from its declared host and path.
     const hostPaths = (byField.get(field) ?? []).map(hostPathOf).sort().join(', ')
@@ -237,14 +246,14 @@ function serviceSections(service: Service): readonly Section[] {
     ({ port, protocol = 'TCP', targetPort = port, nodePort }) =>
       `${protocol} ${port}${nodePort ? `, node port ${nodePort}` : ''} → ${targetPort}`,
   )
-  return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fieldLines(spec), ...annotationLines]]]
+  return [[`${printObjectRef(service)}, ${type}`, [...lines, ...fieldLines(spec), ...annotationLines]]]
 }
 
 /** Returns a section for each workload that uses the host network or host ports. */
 function hostPortSections(objects: readonly KubeObject[]): readonly Section[] {
   const workloads = new Map(podIndex(objects).all.map(({ ref, spec }) => [printRef(ref), spec]))
   return [...workloads].flatMap(([name, spec]): readonly Section[] => {
-    const lines = spec.hostNetwork ? ['hostNetwork'] : hostPortsOf(spec)
+    const lines = spec.hostNetwork ? ['hostNetwork'] : describeHostPorts(spec)
     return lines.length > 0 ? [[name, lines]] : []
   })
 }

@@ -6,7 +6,7 @@ import type { Question } from '../engine/read-question.ts'
 import { explain } from '../explain/explain.ts'
 import type { Input } from '../input/input.ts'
 import { hostNameOf, type ProbeCommand, type ProbeCommandResult, type ProbeOptions } from '../probe/commands.ts'
-import type { Probed } from '../probe/diagnose-probe.ts'
+import type { ProbeDiagnosis } from '../probe/diagnose-probe.ts'
 import { type ProbePlan, planProbe } from '../probe/plan-probe.ts'
 import { probe } from '../probe/probe.ts'
 import { object, service } from './objects.ts'
@@ -47,47 +47,47 @@ export function pod(name: string, address: string, spec: object = {}, isReady = 
 }
 
 /** Returns the output of a check that receives an HTTP response. */
-export function answer(status: number, rest = ''): string {
+export function httpResponseOutput(status: number, rest = ''): string {
   return `Connected\nHTTP/1.1 ${status} Text\n${rest}`
 }
 
 /** Plans and runs a probe against the fake cluster, and returns the commands that it ran. */
-export async function probeIn(
+export async function probeFakeCluster(
   fixture: ProbeFixture,
-): Promise<{ probed: Probed; plan: ProbePlan; commands: readonly ProbeCommand[] }> {
+): Promise<{ probed: ProbeDiagnosis; plan: ProbePlan; commands: readonly ProbeCommand[] }> {
   const { objects = [], replicas = 1 } = fixture
-  const usual = [
+  const defaultObjects = [
     pod('client', '10.244.0.9'),
     ...Array.from({ length: replicas }, (_, index) => pod(`api-${index + 1}`, `10.244.1.${index + 1}`)),
     service('api', { clusterIP: '10.96.0.80' }),
   ]
   // An object of the fixture replaces the usual one of the same kind and name.
-  const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
+  const byName = new Map([...defaultObjects, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
   const input = { ...runningCluster([...byName.values()]), ...(fixture.partial && { partial: fixture.partial }) }
   const question = { from: 'pod/client', to: 'http://api', ...fixture }
   const plan = await planProbe(input, question, { scripts, ...fixture })
   const commands: ProbeCommand[] = []
   const probed = await probe(plan, await explain(input, question), async (command) => {
     commands.push(command)
-    return resultOf(fixture, command)
+    return fakeCommandResult(fixture, command)
   })
   return { probed, plan, commands }
 }
 
 /** Fakes the result of one command. A check without a scripted output succeeds. */
-function resultOf(fixture: ProbeFixture, { kubectl = [], node }: ProbeCommand): ProbeCommandResult {
-  const stderr = firstMatch(fixture.errors, kubectl.slice(0, 6).join(' '))
+function fakeCommandResult(fixture: ProbeFixture, { kubectlArgs = [], node }: ProbeCommand): ProbeCommandResult {
+  const stderr = firstMatch(fixture.errors, kubectlArgs.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
   // A command with `node` runs the Node.js script on this machine, through a port-forward if it also has `kubectl`.
   if (node) {
-    const origin = kubectl.length > 0 ? 'forward' : 'here'
+    const origin = kubectlArgs.length > 0 ? 'forward' : 'here'
     const anyLocalPort = '1'
     const [_flag, _script, _dashes, _method, _headers, ...checkArgs] = node(anyLocalPort)
-    return { stdout: checkOutput(fixture, origin, checkArgs), stderr: '' }
+    return { stdout: fakeCheckOutput(fixture, origin, checkArgs), stderr: '' }
   }
-  if (kubectl.includes('grep')) return { stdout: socketsOutput(fixture), stderr: '' }
-  if (kubectl.includes('exec')) return { stdout: shellScriptOutput(fixture, kubectl), stderr: '' }
+  if (kubectlArgs.includes('grep')) return { stdout: socketsOutput(fixture), stderr: '' }
+  if (kubectlArgs.includes('exec')) return { stdout: shellScriptOutput(fixture, kubectlArgs), stderr: '' }
   return { stdout: '', stderr: '' }
 }
 
@@ -107,16 +107,16 @@ function shellScriptOutput(fixture: ProbeFixture, kubectl: readonly string[]): s
   const argsPerCheck = 6
   const outputs = Array.from({ length: args.length / argsPerCheck }, (_, index) => {
     const checkArgs = args.slice(index * argsPerCheck, (index + 1) * argsPerCheck)
-    return checkOutput(fixture, podName, checkArgs).replaceAll(/^/gm, `${index} `)
+    return fakeCheckOutput(fixture, podName, checkArgs).replaceAll(/^/gm, `${index} `)
   })
   return outputs.join('\n')
 }
 
-function checkOutput({ outputs }: ProbeFixture, origin: string, checkArgs: readonly string[]): string {
+function fakeCheckOutput({ outputs }: ProbeFixture, origin: string, checkArgs: readonly string[]): string {
   const [kind = '', address, port, host = '', path, serverName = ''] = checkArgs
   const suffix = serverName === hostNameOf(host) ? [] : ['as', serverName]
   const scripted = firstMatch(outputs, [origin, kind, address, port, host, path, ...suffix].join(' '))
-  return scripted ?? { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[kind] ?? answer(200)
+  return scripted ?? { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[kind] ?? httpResponseOutput(200)
 }
 
 /** Returns the value of the first key that, as a regular expression, matches the line. */

@@ -1,7 +1,7 @@
 // Runs table-driven tests of `explain`. Each row has objects, a connection and the expected result.
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
-import { accountForUnreadInput, diagnosisOf, followQuestion } from '../engine/diagnosis.ts'
+import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'
 import { createExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop } from '../engine/hop.ts'
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
@@ -16,11 +16,11 @@ interface CaseSettings extends Partial<Question>, ExplainOptions, Pick<Input, 's
   /** Treats the objects as a live cluster, with addresses and endpoints filled in, rather than as manifests. */
   readonly isCluster?: boolean
   /** Treats the objects as a live cluster in which RBAC hides these kinds. */
-  readonly hidden?: readonly string[]
+  readonly hiddenKinds?: readonly string[]
 }
 
 /** Further expectations of a test case. */
-interface Details {
+interface CaseExpectations {
   /** Matches the text of the hop (one reported step) that decides the verdict, followed by the message of its cause. */
   readonly says?: RegExp
   /** Matches the fix that `explain` offers after simulating it. */
@@ -44,7 +44,7 @@ type Case = readonly [
   objects: readonly KubeObject[],
   overrides: string | CaseSettings,
   outcome: string,
-  details?: Details,
+  details?: CaseExpectations,
 ]
 
 /** Defines one test for each case. `common` and `base` are the objects and settings that all cases share. */
@@ -62,7 +62,7 @@ export function itAnswers(common: readonly KubeObject[], base: CaseSettings, cas
       const patterns = Object.entries({ says, fix, shows, notes }).flatMap(([key, pattern]) =>
         pattern ? [[key, expect.stringMatching(pattern)]] : [],
       )
-      expect({ ...answerOf(diagnosis), shows: text }, text).toMatchObject({
+      expect({ ...summarizeDiagnosis(diagnosis), shows: text }, text).toMatchObject({
         outcome,
         flaws: [],
         ...exact,
@@ -71,22 +71,22 @@ export function itAnswers(common: readonly KubeObject[], base: CaseSettings, cas
     })
 }
 
-function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }: CaseSettings): Input {
-  if (hidden === undefined)
+function inputOf(objects: readonly KubeObject[], { isCluster, hiddenKinds, skipped }: CaseSettings): Input {
+  if (hiddenKinds === undefined)
     return isCluster ? runningCluster(objects) : { ...toInput(objects), ...(skipped && { skipped }) }
-  const visible = runningCluster(objects).objects.filter(({ kind = '' }) => !hidden.includes(kind))
+  const visible = runningCluster(objects).objects.filter(({ kind = '' }) => !hiddenKinds.includes(kind))
   // `partial` maps each hidden kind to the namespaces in which it could be listed: none.
-  return { ...clusterInput(visible), partial: Object.fromEntries(hidden.map((kind) => [kind, []])) }
+  return { ...clusterInput(visible), partial: Object.fromEntries(hiddenKinds.map((kind) => [kind, []])) }
 }
 
 /** Runs `explain` without simulating fixes and without lint, which take most of its time. */
 async function explainWithoutFixes(input: Input, question: Question, options: ExplainOptions): Promise<Diagnosis> {
   const context = createExplainContext(input, options)
-  return diagnosisOf(context, question.to, accountForUnreadInput(input, await followQuestion(context, question)))
+  return buildDiagnosis(context, question.to, accountForUnreadInput(input, await followConnection(context, question)))
 }
 
-/** Summarizes a diagnosis under the keys of `Details`, plus `outcome` and the malformed texts (`flaws`). */
-function answerOf(diagnosis: Diagnosis): object {
+/** Summarizes a diagnosis under the keys of `CaseExpectations`, plus `outcome` and the malformed texts (`flaws`). */
+function summarizeDiagnosis(diagnosis: Diagnosis): object {
   const { verdict, hops, cause, fix, notes, backends = [] } = diagnosis
   const deciding = decidingHop(hops)
   const brief = (ref: ObjectRef): string => printRef(ref).replace('default/', '')

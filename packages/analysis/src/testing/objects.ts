@@ -113,13 +113,13 @@ export function route(key: string, rules: readonly object[], spec: object = {}, 
 }
 
 /** Builds a route rule that forwards to port 80 of a Service. */
-export const to = (name: string, ...matches: readonly object[]): object => ({
+export const routeRuleTo = (name: string, ...matches: readonly object[]): object => ({
   ...(matches.length > 0 && { matches }),
   backendRefs: [{ name, port: 80 }],
 })
 
 /** Serializes objects as a multi-document manifest file. */
-export const textOf = (objects: readonly unknown[]): string =>
+export const manifestText = (objects: readonly unknown[]): string =>
   objects.map((one) => `---\n${JSON.stringify(one)}\n`).join('')
 
 /** Builds a running, ready Pod with container port 8080. Its `app` label is its name without a numeric suffix. */
@@ -144,7 +144,7 @@ export function node(name: string, address: string, spec?: object): KubeObject {
 }
 
 /** Builds the EndpointSlice of a Service, for port 8080. Each endpoint is an address or a complete entry. */
-export function slice(key: string, endpoints: readonly (string | object)[], rest: object = {}): KubeObject {
+export function endpointSlice(key: string, endpoints: readonly (string | object)[], rest: object = {}): KubeObject {
   return object(
     'discovery.k8s.io/v1 EndpointSlice',
     key,
@@ -161,8 +161,8 @@ export function slice(key: string, endpoints: readonly (string | object)[], rest
 
 export const configMap = (key: string, data: object): KubeObject => object('v1 ConfigMap', key, undefined, {}, { data })
 
-export const ingressClass = (name: string, controller = 'k8s.io/ingress-nginx'): KubeObject =>
-  object('networking.k8s.io/v1 IngressClass', name, { controller })
+export const ingressClass = (name: string, controllerDeployment = 'k8s.io/ingress-nginx'): KubeObject =>
+  object('networking.k8s.io/v1 IngressClass', name, { controller: controllerDeployment })
 
 export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObject =>
   object('gateway.networking.k8s.io/v1 GatewayClass', name, { controllerName })
@@ -172,18 +172,18 @@ export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObj
  * name.
  */
 export function streamRoute(kind: string, name: string, spec: object = {}, metadata: object = {}): KubeObject {
-  const fullSpec = { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec }
+  const fullSpec = { parentRefs: [{ name: 'edge' }], rules: [routeRuleTo(name)], ...spec }
   return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, fullSpec, metadata)
 }
 
 /** Builds an ingress controller's Deployment `edge/NAME`, with its Helm chart's label and no declared port. */
-export function controller(name: string, container: object = {}, spec: object = {}): KubeObject {
+export function controllerDeployment(name: string, container: object = {}, spec: object = {}): KubeObject {
   const labels = { 'app.kubernetes.io/name': name }
   return deployment(`edge/${name}`, { labels, container: { ports: [], ...container }, spec })
 }
 
 /** Builds the controller's LoadBalancer Service `edge/NAME`, for ports 80 and 443. */
-export function front(name: string, spec: object = {}): KubeObject {
+export function controllerService(name: string, spec: object = {}): KubeObject {
   const ports = [80, 443].map((port) => ({ name: `p${port}`, port }))
   return service(`edge/${name}`, { type: 'LoadBalancer', selector: { 'app.kubernetes.io/name': name }, ports, ...spec })
 }

@@ -22,10 +22,10 @@ export function outcomeOf({ verdict, cause, backends = [] }: Diagnosis): string 
  * addresses, endpoints and IngressClasses. The inferred IngressClasses are dropped, because a cluster creates none.
  */
 export function runningCluster(objects: readonly KubeObject[]): Input {
-  const written = new Set(objects.map(({ kind, metadata }) => `${kind} ${metadata?.name}`))
+  const declaredObjects = new Set(objects.map(({ kind, metadata }) => `${kind} ${metadata?.name}`))
   return clusterInput(
     manifestObjects(objects).filter(
-      ({ kind, metadata }) => kind !== 'IngressClass' || written.has(`${kind} ${metadata?.name}`),
+      ({ kind, metadata }) => kind !== 'IngressClass' || declaredObjects.has(`${kind} ${metadata?.name}`),
     ),
   )
 }

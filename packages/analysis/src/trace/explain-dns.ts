@@ -3,14 +3,14 @@
 
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 import { createExplainContext } from '../engine/explain-context.ts'
-import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
+import { type Corefile, corefileOf, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'
 import { serverBlockHints } from './hints/block-hints.ts'
-import { aliasHints, nameHints } from './hints/name-hints.ts'
+import { externalCnameHints, unresolvedNameHints } from './hints/name-hints.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
-import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
+import { explainLookupResult, simulateLookup } from './simulate-lookup.ts'
 
 /** The DNS lookup that `explainDns` traces. */
 export interface DnsLookup {
@@ -35,27 +35,27 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
   const { name, type = 'A' } = lookup
   // `client` becomes a full name, such as `pod/shop/tea-0`. The snapshot may gain a Pod to represent a workload.
   const {
-    text: client,
+    expandedText: client,
     snapshot,
     notes,
   } = resolveClientOrDestination(lookup.client ?? '', input, lookup.namespace || input.namespace)
-  const { server, problems } = startClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
+  const { server, problems } = createClusterDns(snapshot, lookup.corefile ?? corefileOf(snapshot))
   try {
-    const listener = plainListener(server)
-    const answer = await simulateLookup(listener, snapshot, { name, type, client })
-    const explanation = explainNameAnswer(answer)
+    const listener = plainDnsListener(server)
+    const lookupResult = await simulateLookup(listener, snapshot, { name, type, client })
+    const explanation = explainLookupResult(lookupResult)
     // The client's search list can turn one name into several queries. The hints are about the last one.
-    const lastAttempt = answer.tried.at(-1)
+    const lastAttempt = lookupResult.attempts.at(-1)
     const hints: Explanation[] = []
     if (lastAttempt !== undefined) {
-      hints.push(...aliasHints(lastAttempt.explanation))
+      hints.push(...externalCnameHints(lastAttempt.explanation))
       hints.push(...(await serverBlockHints(listener, snapshot, lastAttempt.query, lastAttempt.explanation)))
       const context = createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile })
-      hints.push(...(await nameHints(context, name, lastAttempt.explanation)))
+      hints.push(...(await unresolvedNameHints(context, name, lastAttempt.explanation)))
     }
     const isNotFound = lastAttempt?.explanation.outcome === 'failure'
     // Manifest files, unlike a live cluster, may lack a Service that exists.
-    const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(answer.tried, snapshot)
+    const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(lookupResult.attempts, snapshot)
     const caveat = isServiceMissing ? ', unless the Service is defined outside these files' : ''
     return {
       explanation: { ...explanation, what: explanation.what + caveat, steps: [...(explanation.steps ?? []), ...hints] },

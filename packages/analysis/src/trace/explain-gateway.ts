@@ -26,9 +26,9 @@ import {
   type MatchEntry,
   whyNoGateways,
 } from '@kubewire/nginx-gen/gateway'
-import { isPassedThrough } from '@kubewire/nginx-gen/internal'
+import { isTakenByTlsPassthrough } from '@kubewire/nginx-gen/internal'
 import { unhandledParents } from '../input/gateway-input.ts'
-import { explainAnswer } from '../layers/http-request.ts'
+import { explainHttpOutcome } from '../layers/http-request.ts'
 
 /**
  * Describes the listener, the matching rules, and the outcome for each weighted backend. `port` is the Gateway's port
@@ -105,18 +105,18 @@ function outcomeSteps(
 
 /** Prints the conditions of a route match on one line, such as `PathPrefix /api, method GET`. */
 export function printMatch({ exact, prefix, pattern, suffix, method, headers = [], query = [] }: MatchEntry): string {
-  const values = (label: string, list: typeof headers): readonly string[] =>
+  const printConditions = (label: string, list: typeof headers): readonly string[] =>
     list.map((one) => `${label} ${one.name} ${one.pattern === undefined ? `= ${one.value}` : `~ ${one.pattern}`}`)
   let path = `PathPrefix ${prefix || '/'}`
   if (exact !== undefined) path = `Exact ${exact}`
   else if (pattern !== undefined) path = `RegularExpression ${pattern}`
   // `suffix` is `/Method` for a gRPC match on a method of any service.
-  const verb = method ?? suffix?.slice(1)
+  const methodName = method ?? suffix?.slice(1)
   return [
     path,
-    ...(verb === undefined ? [] : [`method ${verb}`]),
-    ...values('header', headers),
-    ...values('query', query),
+    ...(methodName === undefined ? [] : [`method ${methodName}`]),
+    ...printConditions('header', headers),
+    ...printConditions('query', query),
   ].join(', ')
 }
 
@@ -146,7 +146,7 @@ function branchSteps(
   // that jump as `enters-class`. Skip the steps up to it, because `explainGateway` shows the matched rule instead.
   const laterSteps = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
   // The scheme `http` suppresses the step for the certificate, which `explainGateway` has already shown.
-  const { steps = [] } = explainAnswer(
+  const { steps = [] } = explainHttpOutcome(
     { ...request, scheme: 'http' },
     { ...trace, steps: laterSteps.filter(({ phase }) => phase !== 'content') },
     model,
@@ -211,7 +211,7 @@ export function routeHints(
     const fitsRequest = object.port === port && object.protocol.toLowerCase() === scheme
     if (gatewayTrace !== undefined || !fitsRequest)
       return `is attached to ${listener} (${object.protocol}, port ${object.port}), which does not get this request`
-    if (model.gateway?.ports.some((one) => one.port === port && isPassedThrough(model, one, host)))
+    if (model.gateway?.ports.some((one) => one.port === port && isTakenByTlsPassthrough(model, one, host)))
       return `is attached to ${listener}, but a TLS listener on that port passes ${host} through`
     const obstacle = whyNoGateways(model)
     return obstacle === undefined

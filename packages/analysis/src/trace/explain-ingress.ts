@@ -7,16 +7,16 @@ import { simulateController } from '@kubewire/nginx-gen/internal'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { explainOtherController } from '../engine/other-controller.ts'
 import { ArgumentError } from '../errors.ts'
-import { findController } from '../input/find-controller.ts'
+import { inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
-import { explainAnswer, requestOf } from '../layers/http-request.ts'
+import { explainHttpOutcome, parseRequestArguments } from '../layers/http-request.ts'
 import { explainGateway, routeHints } from './explain-gateway.ts'
 import type { Explained } from './explained.ts'
-import { noEndpointReason } from './hints/no-endpoint-reason.ts'
+import { explainServiceUnavailable } from './hints/no-endpoint-reason.ts'
 import { runtimeWarnings } from './hints/runtime-warnings.ts'
-import { unservedHost } from './hints/unserved-host.ts'
+import { unservedHostHints } from './hints/unserved-host.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 
 /** The HTTP request that `explainIngress` traces. */
@@ -52,16 +52,16 @@ export function explainIngress(
     input,
     httpRequest.namespace || input.namespace,
   )
-  const request = requestOf(
+  const request = parseRequestArguments(
     [httpRequest.method ?? 'GET', httpRequest.url],
     httpRequest.headers ?? [],
-    parseConnectionEnd(client.text, client.snapshot).ip.text,
+    parseConnectionEnd(client.expandedText, client.snapshot).ip.text,
   )
-  const { snapshot, translation } = findController(input, options)
+  const { snapshot, translation } = inferMainController(input, options)
   // The translation has the controller's model of the nginx configuration, and the problems found while building it.
   const { value: model, problems } = translation
   // There is one branch for each weighted backend. `gatewayTrace` is set only if a Gateway got the request.
-  const { gateway: gatewayTrace, branches } = simulateController(model, request, httpRequest.gateway || undefined)
+  const { gatewayTrace, branches } = simulateController(model, request, httpRequest.gateway || undefined)
   if (httpRequest.gateway && gatewayTrace === undefined)
     throw new ArgumentError(
       `no handled Gateway ${httpRequest.gateway} (namespace/name) has a valid listener for ${httpRequest.url}`,
@@ -69,7 +69,9 @@ export function explainIngress(
   // `trace` records how nginx processed the request, and `decision` is the outcome, with the chosen backends.
   const [{ trace, decision }] = branches
   const explanation =
-    gatewayTrace === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, gatewayTrace)
+    gatewayTrace === undefined
+      ? explainHttpOutcome(request, trace, model)
+      : explainGateway(model, request, gatewayTrace)
   // If the simulated controller does not serve the host, another Ingress class or Gateway may.
   const otherDiagnosis = gatewayTrace === undefined ? explainOtherController(input, model, request, options) : undefined
   if (otherDiagnosis !== undefined) {
@@ -82,16 +84,16 @@ export function explainIngress(
       notes: [...client.notes, ...otherDiagnosis.notes],
     }
   }
-  const [target] = decision.targets
+  const [target] = decision.ruleBackends
   // Unlike a cluster, a set of files may be incomplete, so a Service that is missing from it may still exist.
   const lacksService = target !== undefined && target.backend.service === undefined
   const isServiceMissing = !input.isCluster && decision.kind === 'no-endpoints' && lacksService
   const caveat = isServiceMissing ? ', unless its Service, which is not in the files, is defined elsewhere' : ''
   const steps = [
     ...(explanation.steps ?? []),
-    ...noEndpointReason(createExplainContext({ ...input, snapshot }, {}), decision),
+    ...explainServiceUnavailable(createExplainContext({ ...input, snapshot }, {}), decision),
     ...runtimeWarnings(snapshot, model, trace, gatewayTrace),
-    ...unservedHost(snapshot, translation, request.host),
+    ...unservedHostHints(snapshot, translation, request.host),
     ...routeHints(snapshot, model, request, gatewayTrace),
   ]
   return {

@@ -4,16 +4,16 @@
 import { buildNftTable, buildRuleset, isNftRuleset, type Packet, type Trace } from '@kubewire/iptables-gen'
 import { readInstalledRules } from '../input/installed-rules.ts'
 import { nftOptionsOf, readInstalledTable, usesNftables } from '../input/nft-input.ts'
-import { checkNode, nodeOf, type ProxySettings, withAssumedPod } from '../input/proxy-input.ts'
+import { checkNodeName, type ProxySettings, selectedNodeOf, withAssumedPodAddress } from '../input/proxy-input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote, firstPortNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'
 import { packetHints } from './hints/packet-hints.ts'
-import { policyHints } from './hints/policy-hints.ts'
-import { nodeForPacket, packetOf } from './packet-of.ts'
+import { networkPolicyHints } from './hints/policy-hints.ts'
+import { buildPacket, nodeForPacket } from './packet-of.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 import { traceNftOnNode } from './trace-nft-on-node.ts'
-import { type NodeDetails, traceOnNode } from './trace-on-node.ts'
+import { type NodeDetails, traceIptablesOnNode } from './trace-on-node.ts'
 
 /** The connection that `explainProxy` traces, and the node whose rules apply to it. */
 export interface Connection extends ProxySettings, NodeDetails {
@@ -36,21 +36,21 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   // `rules`, if given, holds the iptables or nftables rules saved from a node.
   const { protocol = '', rules } = connection
   const namespace = connection.namespace || input.namespace
-  // Each end is normalized to a `text` that `packetOf` can parse; a workload, for example, becomes one of its Pods. If
+  // Each end is normalized to a `text` that `buildPacket` can parse; a workload, for example, becomes one of its Pods. If
   // that Pod had to be inferred, it is added to the returned `snapshot`, and `notes` says so.
   const from = resolveClientOrDestination(connection.from, input, namespace)
   const to = resolveClientOrDestination(connection.to, { ...input, snapshot: from.snapshot }, namespace)
   const { snapshot } = to
   const inputWithEnds = { ...input, snapshot }
-  const ends = { from: from.text, to: to.text, protocol }
-  checkNode([snapshot], connection)
-  const withNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
-  const node = nodeOf(snapshot, withNode)
-  const packet = packetOf(ends, snapshot, node)
+  const ends = { from: from.expandedText, to: to.expandedText, protocol }
+  checkNodeName([snapshot], connection)
+  const connectionOnNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
+  const node = selectedNodeOf(snapshot, connectionOnNode)
+  const packet = buildPacket(ends, snapshot, node)
   // Manifests rarely give a Pod's address, so one may have been assumed, which a note then reports. In that case, make
   // kube-proxy treat the source address as part of the Pod network.
-  const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
-  const settings = isSourceAssumed ? withAssumedPod(withNode, node, packet.source) : withNode
+  const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.expandedText, snapshot).length > 0
+  const settings = isSourceAssumed ? withAssumedPodAddress(connectionOnNode, node, packet.source) : connectionOnNode
   const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
@@ -59,7 +59,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const failureHints = alwaysReachesEndpoint || rules !== undefined ? [] : packetHints(inputWithEnds, settings, packet)
   // If a NetworkPolicy denies, or may deny, the packets that kube-proxy accepts, this is one step that says so. Its
   // text then starts the summary (`what`).
-  const policySteps = policyHints(
+  const policySteps = networkPolicyHints(
     input,
     packet,
     accepted.map((one) => one.packet),
@@ -68,7 +68,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   // If the user named no node, a note says which one was used. `settings.node` is then the node of the packet's source
   // or destination. If it is empty, the first Node is used, which needs a note only if there are several.
   const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
-  const isNodeChosen = !connection.node && hadChoice
+  const isNodeAutoSelected = !connection.node && hadChoice
   return {
     trace,
     explanation: {
@@ -81,9 +81,9 @@ export function explainProxy(source: Source, connection: Connection): Explained 
     },
     problems: [...input.problems, ...problems],
     notes: [
-      ...(isNodeChosen ? [`using the rules of node ${node?.metadata?.name} (--node selects another)`] : []),
-      ...[from, to].flatMap(({ text, notes }) => [...notes, ...assumedAddressNote(text, snapshot)]),
-      ...firstPortNote(to.text, snapshot),
+      ...(isNodeAutoSelected ? [`using the rules of node ${node?.metadata?.name} (--node selects another)`] : []),
+      ...[from, to].flatMap(({ expandedText, notes }) => [...notes, ...assumedAddressNote(expandedText, snapshot)]),
+      ...firstPortNote(to.expandedText, snapshot),
     ],
   }
 }
@@ -98,7 +98,7 @@ function traceRules(
 ): Omit<Explained, 'notes'> & { readonly trace: Trace } {
   const { rules } = connection
   const { family } = packet.destination
-  const node = nodeOf(input.snapshot, connection)
+  const node = selectedNodeOf(input.snapshot, connection)
   if (rules !== undefined && isNftRuleset(rules.text))
     return {
       ...traceNftOnNode(readInstalledTable(rules.text, family, rules.fileName), packet, node, connection),
@@ -106,12 +106,12 @@ function traceRules(
     }
   if (rules !== undefined) {
     const installed = readInstalledRules(rules.text, family, rules.fileName)
-    return { ...traceOnNode(installed, packet, node, connection), problems: installed.problems }
+    return { ...traceIptablesOnNode(installed, packet, node, connection), problems: installed.problems }
   }
   const options = nftOptionsOf(input, connection, family)
   const { ruleset, ports, problems } = buildRuleset(input.snapshot, options)
   const traced = usesNftables(connection)
     ? traceNftOnNode({ table: buildNftTable(ports, options), assumptions: [] }, packet, node, connection)
-    : traceOnNode({ value: ruleset, problems }, packet, node, connection)
+    : traceIptablesOnNode({ value: ruleset, problems }, packet, node, connection)
   return { ...traced, problems }
 }

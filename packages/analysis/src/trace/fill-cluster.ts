@@ -14,7 +14,7 @@ import { parseConnectionEnd } from '../layers/connection-end.ts'
  *
  * @throws ArgumentError if an address placeholder names an object that does not exist
  */
-export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
+export function buildScenarioCluster(data: CaseFile['data'], manifests: readonly KubeObject[]): CaseFile['data'] {
   const scenarioObjects = (data['cluster'] ?? []) as readonly KubeObject[]
   const replaced = new Set(scenarioObjects.map((object) => printRef(refOf(object))))
   const combined = [...manifests.filter((object) => !replaced.has(printRef(refOf(object)))), ...scenarioObjects]
@@ -43,10 +43,17 @@ function fillPlaceholders(value: unknown, snapshot: ClusterSnapshot): unknown {
 // Expands one list element. An `{{endpoints/…}}` placeholder becomes an `ADDRESS:PORT` per ready endpoint and port.
 function fillElement(item: unknown, snapshot: ClusterSnapshot): readonly unknown[] {
   const [, namespace, name = '', port] = (typeof item === 'string' ? endpointsPlaceholder.exec(item) : null) ?? []
-  return namespace === undefined ? [fillPlaceholders(item, snapshot)] : endpointsOf(snapshot, namespace, name, port)
+  return namespace === undefined
+    ? [fillPlaceholders(item, snapshot)]
+    : readyEndpointAddresses(snapshot, namespace, name, port)
 }
 
-function endpointsOf(snapshot: ClusterSnapshot, namespace: string, service: string, wantedPort?: string): string[] {
+function readyEndpointAddresses(
+  snapshot: ClusterSnapshot,
+  namespace: string,
+  service: string,
+  wantedPort?: string,
+): string[] {
   return [...snapshot.endpointSlices]
     .filter(
       ({ metadata }) =>

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { node } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { nodeForPacket, packetOf } from './packet-of.ts'
+import { buildPacket, nodeForPacket } from './packet-of.ts'
 
 const snapshot = snapshotOf([
   node('node-1', ['192.0.2.11']),
@@ -39,5 +39,5 @@ test.each([
     /tcp, udp or sctp, found "icmp"/,
   ],
 ])('%s', (_, question, message) => {
-  expect(() => packetOf(question, snapshot, undefined)).toThrow(message)
+  expect(() => buildPacket(question, snapshot, undefined)).toThrow(message)
 })

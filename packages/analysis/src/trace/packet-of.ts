@@ -4,7 +4,7 @@
 import type { Packet } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains, type Ip, type Node, parseCidr, sortedObjects } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
-import { localAddresses, nodeNetworks } from '../input/proxy-input.ts'
+import { localAddresses, nodeAddressCidrs } from '../input/proxy-input.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /** The source and destination of a packet, each an address or a reference such as `pod/shop/tea`. */
@@ -22,7 +22,7 @@ export interface PacketEnds {
  * @throws ArgumentError if the source, destination or protocol is invalid, or the two addresses are of different IP
  * families
  */
-export function packetOf(ends: PacketEnds, snapshot: ClusterSnapshot, node: Node | undefined): Packet {
+export function buildPacket(ends: PacketEnds, snapshot: ClusterSnapshot, node: Node | undefined): Packet {
   if (ends.from.startsWith('service/')) {
     throw new ArgumentError(
       'expected --from with an address, pod/NAMESPACE/NAME or node/NAME, found a Service, which cannot be a packet source',
@@ -69,5 +69,5 @@ export function nodeForPacket({ from, to }: PacketEnds, snapshot: ClusterSnapsho
 function isOnNode(ip: Ip, node: Node): boolean {
   const { podCIDR, podCIDRs = podCIDR === undefined ? [] : [podCIDR] } = node.spec ?? {}
   const networks = podCIDRs.map(parseCidr).filter((cidr) => cidr !== undefined)
-  return [...nodeNetworks(node), ...networks].some((cidr) => contains(cidr, ip))
+  return [...nodeAddressCidrs(node), ...networks].some((cidr) => contains(cidr, ip))
 }

@@ -2,9 +2,9 @@
 // explain` and `ingress explain`.
 
 import { type ResolvedConnectionEnd, resolveConnectionEnd as resolve } from '@kubewire/kube-model/internal'
-import { isReadKind } from '../input/api-versions.ts'
+import { isAnalysedKind } from '../input/api-versions.ts'
 import type { Input } from '../input/input.ts'
-import { asArgument } from '../layers/connection-end.ts'
+import { rethrowAsArgumentError } from '../layers/connection-end.ts'
 
 /**
  * Resolves the source or destination of a connection. `defaultNamespace` is the namespace for a name that has none.
@@ -16,5 +16,7 @@ export function resolveClientOrDestination(
   { objects, snapshot }: Pick<Input, 'objects' | 'snapshot'>,
   defaultNamespace?: string,
 ): ResolvedConnectionEnd {
-  return asArgument(() => resolve(text, { objects: objects.filter(isReadKind), snapshot }, defaultNamespace))
+  return rethrowAsArgumentError(() =>
+    resolve(text, { objects: objects.filter(isAnalysedKind), snapshot }, defaultNamespace),
+  )
 }

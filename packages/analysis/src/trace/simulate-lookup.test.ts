@@ -1,14 +1,14 @@
 import { emptySnapshot, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, namespace, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
-import { aliasHints } from './hints/name-hints.ts'
-import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
+import { corefileOf, createClusterDns, plainDnsListener } from '../input/cluster-dns.ts'
+import { externalCnameHints } from './hints/name-hints.ts'
+import { explainLookupResult, simulateLookup } from './simulate-lookup.ts'
 
 async function what(name: string, corefile = corefileOf(emptySnapshot).text): Promise<string> {
-  const { server } = startClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
+  const { server } = createClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
   const question = { name, type: 'A', client: '' }
-  const answer = explainNameAnswer(await simulateLookup(plainListener(server), emptySnapshot, question))
+  const answer = explainLookupResult(await simulateLookup(plainDnsListener(server), emptySnapshot, question))
   server.close()
   return answer.what
 }
@@ -29,27 +29,27 @@ test.each([
 test('an alias of a name of elsewhere says where its chain ends', async () => {
   const away = service('shop/away', { type: 'ExternalName', externalName: 'api.example.com' })
   const snapshot = snapshotOf([away, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } }])
-  const { server } = startClusterDns(snapshot, corefileOf(snapshot))
+  const { server } = createClusterDns(snapshot, corefileOf(snapshot))
   const question = { name: 'away.shop.svc.cluster.local', type: 'A', client: '' }
-  const { tried } = await simulateLookup(plainListener(server), snapshot, question)
+  const { attempts } = await simulateLookup(plainDnsListener(server), snapshot, question)
   server.close()
-  expect(tried.map(({ explanation }) => [explanation.outcome, explanation.openAlias])).toEqual([
+  expect(attempts.map(({ explanation }) => [explanation.outcome, explanation.openAlias])).toEqual([
     ['records', 'api.example.com.'],
   ])
-  expect(aliasHints(tried[0]?.explanation)[0]?.what).toContain('api.example.com.')
+  expect(externalCnameHints(attempts[0]?.explanation)[0]?.what).toContain('api.example.com.')
 })
 
 test('the zone names its own servers by the Service of the cluster', async () => {
   const dns = service('kube-system/kube-dns', { clusterIP: '10.96.0.10', clusterIPs: ['10.96.0.10'] })
   const snapshot = snapshotOf([namespace('kube-system'), dns, endpointSlice('kube-system/kube-dns', ['10.244.1.53'])])
-  const { server } = startClusterDns(snapshot, corefileOf(snapshot))
-  const { tried } = await simulateLookup(plainListener(server), snapshot, {
+  const { server } = createClusterDns(snapshot, corefileOf(snapshot))
+  const { attempts } = await simulateLookup(plainDnsListener(server), snapshot, {
     name: 'cluster.local',
     type: 'NS',
     client: '',
   })
   server.close()
-  expect(tried[0]?.explanation.what).toContain('IN NS kube-dns.kube-system.svc.cluster.local.')
+  expect(attempts[0]?.explanation.what).toContain('IN NS kube-dns.kube-system.svc.cluster.local.')
 })
 
 test.each([

@@ -5,8 +5,8 @@ import { explainQuery, type Listener, type Query, type QueryExplanation, queryOf
 import type { ClusterSnapshot, Explanation, KubeObject } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
-import { podResolver, podSpecOf, usesClusterDns } from '../layers/pod-resolver.ts'
-import { searchNames } from '../layers/search-list.ts'
+import { buildPodResolverConfig, findPodSpec, usesClusterDns } from '../layers/pod-resolver.ts'
+import { expandSearchList } from '../layers/search-list.ts'
 
 /** The name, record type and client of a lookup. */
 export interface NameLookup {
@@ -23,14 +23,14 @@ export interface NameLookupResult {
    * True if the search list gave several names to query in turn, even if the first one was answered. Always false if
    * the Pod bypasses cluster DNS.
    */
-  readonly isWalk: boolean
-  readonly tried: readonly TriedName[]
+  readonly usesSearchList: boolean
+  readonly attempts: readonly DnsQueryAttempt[]
   /** Notes on the client Pod's non-default resolver settings and, if it bypasses cluster DNS, the names it queries. */
   readonly notes: readonly string[]
 }
 
 /** One query of a lookup, with its explanation. */
-export interface TriedName {
+export interface DnsQueryAttempt {
   readonly name: string
   readonly query: Query
   readonly explanation: QueryExplanation
@@ -54,27 +54,31 @@ export async function simulateLookup(
   if (type === undefined)
     throw new ArgumentError(`expected a record type such as A or SRV, found ${JSON.stringify(lookup.type)}`)
   checkName(lookup.name)
-  const { address, pod } = clientOf(lookup.client, snapshot)
+  const { address, pod } = parseClient(lookup.client, snapshot)
   // The client's port is arbitrary.
   const queryOptions = address === undefined ? {} : { client: { address, port: 53_000 } }
-  const podSpec = pod === undefined ? {} : podSpecOf(objects, pod.namespace, pod.name)
-  const resolver = pod && podResolver(podSpec, pod.namespace)
-  const names = resolver === undefined ? [absolute(lookup.name)] : searchNames(lookup.name, resolver)
+  const podSpec = pod === undefined ? {} : findPodSpec(objects, pod.namespace, pod.name)
+  const resolver = pod && buildPodResolverConfig(podSpec, pod.namespace)
+  const names = resolver === undefined ? [withTrailingDot(lookup.name)] : expandSearchList(lookup.name, resolver)
   if (!usesClusterDns(podSpec, snapshot))
-    return { isWalk: false, tried: [], notes: [...(resolver?.notes ?? []), `it queries ${names.join(', then ')}`] }
-  const tried: TriedName[] = []
+    return {
+      usesSearchList: false,
+      attempts: [],
+      notes: [...(resolver?.notes ?? []), `it queries ${names.join(', then ')}`],
+    }
+  const attempts: DnsQueryAttempt[] = []
   for (const name of names) {
     const query = queryOf(name, type, queryOptions)
     const explanation = await explainQuery(listener, query)
-    tried.push({ name, query, explanation })
+    attempts.push({ name, query, explanation })
     if (explanation.outcome === 'records') break
   }
-  return { isWalk: names.length > 1, tried, notes: resolver?.notes ?? [] }
+  return { usesSearchList: names.length > 1, attempts, notes: resolver?.notes ?? [] }
 }
 
-/** Returns the lookup as one explanation tree. If `isWalk` is set, each query is a step under a common root. */
-export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): Explanation {
-  const steps = tried.map(({ explanation }) => explanation)
+/** Returns the lookup as one explanation tree. If `usesSearchList` is set, each query is a step under a common root. */
+export function explainLookupResult({ usesSearchList, attempts, notes }: NameLookupResult): Explanation {
+  const steps = attempts.map(({ explanation }) => explanation)
   const resolverSteps = notes.map((what): Explanation => ({ where: 'resolver', what }))
   const [first] = steps
   if (first === undefined)
@@ -83,7 +87,7 @@ export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): E
       what: 'the answer is not known: this Pod does not use the cluster DNS',
       steps: resolverSteps,
     }
-  if (!isWalk) {
+  if (!usesSearchList) {
     return resolverSteps.length === 0 ? first : { ...first, steps: [...resolverSteps, ...(first.steps ?? [])] }
   }
   const last = steps.at(-1)?.what ?? ''
@@ -91,7 +95,7 @@ export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): E
   return { where: 'search list', what, steps: [...resolverSteps, ...steps] }
 }
 
-function clientOf(
+function parseClient(
   text: string,
   snapshot: ClusterSnapshot,
 ): { readonly address?: string; readonly pod?: { readonly namespace: string; readonly name: string } } {
@@ -116,6 +120,6 @@ function checkName(name: string): void {
 }
 
 // Adds the trailing dot if it is missing.
-function absolute(name: string): string {
+function withTrailingDot(name: string): string {
   return name.endsWith('.') ? name : `${name}.`
 }

@@ -2,7 +2,7 @@
 
 import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
 import type { Node } from '@kubewire/kube-model'
-import { hostPrefix, packetOnNode } from '../layers/packet-on-node.ts'
+import { parseNodeAddress, preparePacketOnNode } from '../layers/packet-on-node.ts'
 import type { NodeDetails } from './trace-on-node.ts'
 
 /**
@@ -11,11 +11,11 @@ import type { NodeDetails } from './trace-on-node.ts'
  */
 export function traceNftOnNode(
   { table, assumptions }: ParsedNftRuleset,
-  sent: Packet,
+  sentPacket: Packet,
   node: Node | undefined,
   details: NodeDetails,
 ): NftTrace {
-  const { packet, localAddresses } = packetOnNode(sent, node, details)
+  const { packet, localAddresses } = preparePacketOnNode(sentPacket, node, details)
   const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
   const parts = [explanation.what]
   const { text } = packet.destination
@@ -24,7 +24,7 @@ export function traceNftOnNode(
   const mayBeLocal = details.rules !== undefined && node === undefined && !details.nodeAddresses?.length
   if (mayBeLocal && !table.sets.get('cluster-ips')?.elements.includes(text)) {
     const { what } = traceNftPacket(table, packet, {
-      localAddresses: [...localAddresses, hostPrefix(text)],
+      localAddresses: [...localAddresses, parseNodeAddress(text)],
     }).explanation
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }

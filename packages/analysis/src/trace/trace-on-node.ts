@@ -13,7 +13,7 @@ import {
   type Trace,
 } from '@kubewire/iptables-gen'
 import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
-import { hostPrefix, packetOnNode } from '../layers/packet-on-node.ts'
+import { parseNodeAddress, preparePacketOnNode } from '../layers/packet-on-node.ts'
 
 /** Details of a node that manifests do not contain. */
 export interface NodeDetails {
@@ -31,18 +31,18 @@ export interface NodeDetails {
 }
 
 /**
- * Traces the packet `sent` through the ruleset, and explains the result. If the rules were saved from a node
+ * Traces the packet `sentPacket` through the ruleset, and explains the result. If the rules were saved from a node
  * (`details.rules`), the explanation's summary line (`what`) also lists the assumptions. `problems` are the lines of
  * those rules that could not be read.
  */
-export function traceOnNode(
+export function traceIptablesOnNode(
   { value: ruleset, problems }: WithProblems<Ruleset>,
-  sent: Packet,
+  sentPacket: Packet,
   node: Node | undefined,
   details: NodeDetails,
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
-  const { packet, localAddresses: nodeCidrs } = packetOnNode(sent, node, details)
+  const { packet, localAddresses: nodeCidrs } = preparePacketOnNode(sentPacket, node, details)
   // Saved rules may test conditions that the packet does not determine, such as a rate limit. `presumptions` maps the
   // name of each such condition to a description of its usual case. The simulator assumes those listed in `presumes`.
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
@@ -55,7 +55,7 @@ export function traceOnNode(
   if (node === undefined && nodeAddresses.length === 0) {
     const { text } = packet.destination
     const { what } = explainPacket(
-      simulatePacket(ruleset, packet, { ...machine, localAddresses: [...nodeCidrs, hostPrefix(text)] }),
+      simulatePacket(ruleset, packet, { ...machine, localAddresses: [...nodeCidrs, parseNodeAddress(text)] }),
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }

@@ -6,17 +6,17 @@
 import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { strictPathError } from '@kubewire/nginx-gen/internal'
-import { configMapNamed, findController, type InferredController } from '../input/find-controller.ts'
+import { configMapNamed, type InferredController, inferMainController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { applicableChanges, type RunningVersion } from './running-version.ts'
+import { applicableVersionChanges, type RunningVersion } from './running-version.ts'
 import type { VersionChange } from './version-changes.ts'
 
 /**
  * Returns the relevant changes, each with the Ingresses that need its setting. The list is empty if that cannot be
  * tested. Skips a change whose setting no Ingress needs, or is already set, whatever the value.
  */
-export function ingressChanges(
+export function findIngressVersionChanges(
   input: Input,
   controller: InferredController,
   version: RunningVersion,
@@ -32,18 +32,20 @@ export function ingressChanges(
   const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
-  const isSet = (change: VersionChange): boolean => {
+  const isConfigured = (change: VersionChange): boolean => {
     const isKeySet = Object.hasOwn(data, change.setting?.[0] ?? '')
     // A flag shows as a controller option.
-    return isKeySet || Object.keys(flagsOf([change])).some((name) => name in options)
+    return isKeySet || Object.keys(flagOptionsOf([change])).some((name) => name in options)
   }
-  const unset = applicableChanges('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
+  const unconfiguredChanges = applicableVersionChanges('ingress-nginx', version, lines.join('\n')).filter(
+    (change) => !isConfigured(change),
+  )
   // A setting that makes the controller accept what it would otherwise reject can be tested by a translation. The other
   // settings change the output, and their changes have `symptoms`, a pattern for those differences.
-  const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
-  const ingressesNeeding = settingTester(input, controller, ingresses, testable)
+  const testable = unconfiguredChanges.filter(({ setting, symptoms }) => setting && !symptoms)
+  const ingressesNeeding = createSettingTester(input, controller, ingresses, testable)
   const relevant = new Map<VersionChange, readonly string[]>()
-  for (const change of unset) {
+  for (const change of unconfiguredChanges) {
     if (!testable.includes(change)) {
       relevant.set(change, [])
       continue
@@ -59,7 +61,7 @@ export function ingressChanges(
  *
  * @param ingresses - The controller's Ingresses, by `printRef`.
  */
-function settingTester(
+function createSettingTester(
   input: Input,
   controller: InferredController,
   ingresses: ReadonlyMap<string, Ingress>,
@@ -69,7 +71,7 @@ function settingTester(
   // translations are skipped.
   const hasEffects = controller.translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
-    hasEffects ? withSettings(input, controller, applied).translation.problems : []
+    hasEffects ? controllerWithSettings(input, controller, applied).translation.problems : []
   const problemKey = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
@@ -90,7 +92,7 @@ function settingTester(
  * Returns the controller as it would be with the settings of these changes. Keys and flags that are already set keep
  * their values.
  */
-export function withSettings(
+export function controllerWithSettings(
   input: Input,
   { options }: InferredController,
   changes: readonly VersionChange[],
@@ -102,13 +104,13 @@ export function withSettings(
   const data = { ...Object.fromEntries(configMapEntries), ...configMapNamed(input.snapshot, configMap)?.data }
   const extendedConfigMap: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
   const { configMaps } = snapshotOf([...input.snapshot.configMaps, extendedConfigMap])
-  return findController(
+  return inferMainController(
     { ...input, snapshot: { ...input.snapshot, configMaps } },
-    { ...flagsOf(changes), ...options, configMap },
+    { ...flagOptionsOf(changes), ...options, configMap },
   )
 }
 
 /** Returns the controller options for the settings that are flags. The parser ignores the ConfigMap keys among them. */
-function flagsOf(changes: readonly VersionChange[]): IngressOptions {
+function flagOptionsOf(changes: readonly VersionChange[]): IngressOptions {
   return controllerOptionsOfArgs(changes.map(({ setting = [] }) => setting.join('=')))
 }

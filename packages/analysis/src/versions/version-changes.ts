@@ -4,7 +4,7 @@
 // Source: the defaults, flags, templates, metrics and release notes at each project's release tags.
 
 /** A program that Kubewire replaces. */
-export type Program = 'ingress-nginx' | 'CoreDNS' | 'kube-proxy'
+export type ReplacedProgram = 'ingress-nginx' | 'CoreDNS' | 'kube-proxy'
 
 /** A behaviour in which a range of upstream versions differs from Kubewire. */
 export interface VersionChange {
@@ -34,7 +34,7 @@ export interface VersionChange {
 
 /** The changes of each program, oldest first. */
 // biome-ignore format: a table
-export const versionChanges: { readonly [P in Program]: readonly VersionChange[] } = {
+export const versionChanges: { readonly [P in ReplacedProgram]: readonly VersionChange[] } = {
   'ingress-nginx': [
     { until: '1.9', was: 'snippet annotations are applied', setting: ['allow-snippet-annotations', 'true'],
       risk: 'whoever can write an Ingress can add nginx directives' },

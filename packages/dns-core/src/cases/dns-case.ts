@@ -67,7 +67,7 @@ export interface DnsCase {
 }
 
 /** The keys allowed in a query's `expect`. */
-export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
+export const expectedReplyKeys: Readonly<Record<string, CaseKeys>> = anyOf(
   'rcode aa tc answer authority additional ordered answerCount serial',
 )
 
@@ -75,7 +75,7 @@ export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf(
 const queryKeys: CaseKeys = {
   ...anyOf('q transport client unsure note'),
   edns: anyOf('udpSize do version'),
-  expect: expectKeys,
+  expect: expectedReplyKeys,
 }
 
 /**

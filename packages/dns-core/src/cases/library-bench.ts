@@ -14,7 +14,7 @@ import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { Query } from '../message/query.ts'
 import { serverPlans } from '../plan/server-plans.ts'
 import { type Answer, createDnsServer, type DnsServer, type Listener } from '../server/dns-server.ts'
-import { applyToSink, fillSink, isOfResource } from '../server/plain-objects.ts'
+import { isOfResource, simulateInitialList, simulateWatchEvent } from '../server/plain-objects.ts'
 import { applyObject, isWatched, plainPorts, watchedObjects } from '../server/plain-ports.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
@@ -29,7 +29,7 @@ const listenerPorts = { port: 53, port2: 5353 }
 
 /** Creates a bench whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
-  return { start: async (dnsCase) => startLibrary(dnsCase), close: async () => {} }
+  return { start: async (dnsCase) => startInProcessServer(dnsCase), close: async () => {} }
 }
 
 /** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
@@ -38,12 +38,12 @@ interface IndexWatch {
   readonly index: ZoneIndex
 }
 
-function startLibrary(dnsCase: DnsCase): CaseServer {
+function startInProcessServer(dnsCase: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(dnsCase.cluster.map((object) => [idOf(object), object]))
   // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
   // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
-  const watches: IndexWatch[] = []
-  const sinks = new Map<ObjectSink, WatchedResource>()
+  const indexWatches: IndexWatch[] = []
+  const resourceBySink = new Map<ObjectSink, WatchedResource>()
   // The simulated clock starts at an arbitrary time, and advances only when a step changes the objects.
   const clock = { nowMs: 1_700_000_000_000 }
   const corefile = fillCorefile(dnsCase.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
@@ -67,13 +67,13 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
     }),
     nowMs: () => clock.nowMs,
     watchCluster: (request, index) => {
-      watches.push({ request, index })
+      indexWatches.push({ request, index })
       if (!dnsCase.noApiServer) fillIndex(request, index, objects.values(), clock.nowMs)
       return { close: () => {} }
     },
     watchObjects(resource, sink) {
-      sinks.set(sink, resource)
-      if (!dnsCase.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
+      resourceBySink.set(sink, resource)
+      if (!dnsCase.noApiServer) simulateInitialList(resource, sink, snapshotOf(objects.values()), objects.values())
       return { close: () => {} }
     },
     exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
@@ -84,9 +84,9 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
-      for (const change of changesOf(step, objects)) {
-        updateSinks(sinks, change)
-        updateIndexes(watches, change, clock.nowMs)
+      for (const change of applyStepToObjects(step, objects)) {
+        updateSinks(resourceBySink, change)
+        updateIndexes(indexWatches, change, clock.nowMs)
       }
     },
     close: async () => server?.close(),
@@ -110,7 +110,7 @@ interface ObjectChange {
 }
 
 /** Applies a step to `objects`, and yields each change. */
-function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
+function* applyStepToObjects(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
     objects.delete(`${kind} ${objectKey(namespace, name)}`)
     yield { kind, namespace, name }
@@ -125,7 +125,8 @@ function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterab
 function updateSinks(sinks: ReadonlyMap<ObjectSink, WatchedResource>, change: ObjectChange): void {
   const { kind, namespace, name, object } = change
   for (const [sink, resource] of sinks) {
-    if (isOfResource(resource, object ?? { kind })) applyToSink(resource, sink, objectKey(namespace, name), object)
+    if (isOfResource(resource, object ?? { kind }))
+      simulateWatchEvent(resource, sink, objectKey(namespace, name), object)
   }
 }
 
@@ -173,8 +174,8 @@ async function queryListener(
   const out = new Uint8Array(65_535)
   const family = client.address.includes(':') ? 6 : 4
   // The number of bytes written to `out`, if the fast path has a response.
-  const length = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
-  if (length > 0) return readReply([out.subarray(0, length)])
+  const fastPathLength = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
+  if (fastPathLength > 0) return readReply([out.subarray(0, fastPathLength)])
   return messages.length === 0 ? undefined : readReply(messages)
 }
 

@@ -4,7 +4,7 @@
 // A plugin can pass a query on in two ways. It returns the outcome `next` if it has nothing more to do, or it calls
 // `context.next` to get the outcome of the later plugins, which it may then edit.
 
-import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
+import { type Eventually, failOutcome, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import type { Context, Plugin } from './plugin.ts'
@@ -35,12 +35,12 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
   const runFrom = (index: number, query: Query, context: ChainContext): Eventually<Outcome> => {
     const handler = handlers[index]
     if (handler === undefined)
-      return failed(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
+      return failOutcome(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
     context.observe?.enter(handler.name, query)
     // Implements `context.next`. Later plugins may return "encoded" records, which are still in DNS wire format, only
     // if this plugin can handle them.
     const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
-      runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : withoutEncoded(context))
+      runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : requiringDecodedRecords(context))
     const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
     const pluginContext: Context = {
       next: callLaterPlugins,
@@ -52,16 +52,21 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
       metadata,
       answeredBy,
     }
-    const outcome = handler.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
-    if (!(outcome instanceof Promise)) return afterPlugin(index, query, context, outcome)
-    // A plugin with `isWrapper` always calls `context.next` and returns that outcome, possibly edited. `afterPlugin`
+    const outcome = handler.plugin.handle?.(query, pluginContext) ?? failOutcome(rcode.SERVFAIL)
+    if (!(outcome instanceof Promise)) return handlePluginOutcome(index, query, context, outcome)
+    // A plugin with `isWrapper` always calls `context.next` and returns that outcome, possibly edited. `handlePluginOutcome`
     // has then already run for the plugin that answered, and only an observer needs it to run again. Omitting the
     // `then` saves memory while a forwarded query waits.
     if (handler.plugin.isWrapper && context.observe === undefined) return outcome
-    return outcome.then((value) => afterPlugin(index, query, context, value))
+    return outcome.then((value) => handlePluginOutcome(index, query, context, value))
   }
   // Handles the outcome of a plugin. The outcome `next` continues with the following plugin.
-  const afterPlugin = (index: number, query: Query, context: ChainContext, outcome: Outcome): Eventually<Outcome> => {
+  const handlePluginOutcome = (
+    index: number,
+    query: Query,
+    context: ChainContext,
+    outcome: Outcome,
+  ): Eventually<Outcome> => {
     const { name } = handlers[index] as NamedPlugin
     context.observe?.leave(name, outcome)
     if (outcome.kind === 'next') return runFrom(index + 1, query, context)
@@ -73,7 +78,7 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
 }
 
 /** Returns a context in which plugins must return decoded records. */
-function withoutEncoded(context: ChainContext): ChainContext {
+function requiringDecodedRecords(context: ChainContext): ChainContext {
   return context.acceptsEncoded ? { ...context, acceptsEncoded: false } : context
 }
 

@@ -5,23 +5,23 @@
 import type { DirectiveToken } from './directive.ts'
 
 /** A token, and whether it is the first on its line. */
-export interface Token extends DirectiveToken {
+export interface CorefileToken extends DirectiveToken {
   readonly startsLine: boolean
 }
 
 /** Splits a text into tokens. It never fails: an unclosed quote extends to the end of the text. */
-export function lexCorefile(text: string, file: string): Token[] {
-  const tokens: Token[] = []
-  let value = ''
+export function lexCorefile(text: string, file: string): CorefileToken[] {
+  const tokens: CorefileToken[] = []
+  let tokenText = ''
   let state: 'space' | 'word' | 'quoted' | 'comment' = 'space'
   let line = 1
   let tokenLine = 1
   // A token starts a line unless the previous token ended on that line. A quoted token can end below its first line.
   let previousTokenEndLine = 0
   const endToken = (): void => {
-    tokens.push({ text: value, file, line: tokenLine, startsLine: tokenLine !== previousTokenEndLine })
+    tokens.push({ text: tokenText, file, line: tokenLine, startsLine: tokenLine !== previousTokenEndLine })
     previousTokenEndLine = line
-    value = ''
+    tokenText = ''
     state = 'space'
   }
   const byteOrderMark = /^\ufeff/
@@ -29,9 +29,9 @@ export function lexCorefile(text: string, file: string): Token[] {
   for (let i = 0; i < characters.length; i++) {
     const c = characters[i] ?? ''
     if (state === 'quoted') {
-      if (c === '\\' && characters[i + 1] === '"') value += characters[++i]
+      if (c === '\\' && characters[i + 1] === '"') tokenText += characters[++i]
       else if (c === '"') endToken()
-      else value += c
+      else tokenText += c
       if (c === '\n') line++
       continue
     }
@@ -39,21 +39,21 @@ export function lexCorefile(text: string, file: string): Token[] {
       // Whitespace ends the current token. Without a token, a newline ends the comment, if there is one.
       // COMPAT: a # inside a token drops the rest of that token, not the rest of the line, so `a#b c` gives `a` and `c`
       // (caddyfile lexer).
-      if (value !== '') endToken()
+      if (tokenText !== '') endToken()
       else if (c === '\n') state = 'space'
       if (c === '\n') line++
       continue
     }
     if (c === '#') state = 'comment'
     if (state === 'comment') continue
-    if (value === '' && state === 'space') {
+    if (tokenText === '' && state === 'space') {
       tokenLine = line
       state = c === '"' ? 'quoted' : 'word'
       if (c === '"') continue
     }
-    value += c
+    tokenText += c
   }
-  if (value !== '' || state === 'quoted') endToken()
+  if (tokenText !== '' || state === 'quoted') endToken()
   return tokens
 }
 

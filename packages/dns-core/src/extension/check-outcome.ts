@@ -3,7 +3,7 @@
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName } from '../message/name.ts'
-import { drop, next, type Outcome, replied } from '../message/outcome.ts'
+import { drop, next, type Outcome, replyOutcome } from '../message/outcome.ts'
 import { queryOf } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { rcode, rrType, typeName } from '../message/record-types.ts'
@@ -12,23 +12,23 @@ import { toDnsRecord } from '../packet/packet-record.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { encodeReply } from '../wire/writer.ts'
 
-const knownCodes: readonly unknown[] = Object.values(rcode)
+const knownRcodes: readonly unknown[] = Object.values(rcode)
 
 /**
  * Validates a plugin's result. A reply is returned as a deep copy, so the plugin cannot change it afterwards.
- * `relayedCodes` lists the response codes that the plugin received from later plugins, which it may pass on even if
- * they are not in `knownCodes`.
+ * `relayedRcodes` lists the response codes that the plugin received from later plugins, which it may pass on even if
+ * they are not in `knownRcodes`.
  *
  * @throws Error if the result is invalid
  */
-export function checkOutcome(outcome: Outcome, relayedCodes: readonly number[]): Outcome {
+export function checkAndCopyOutcome(outcome: Outcome, relayedRcodes: readonly number[]): Outcome {
   const checkCode = (code: number): void =>
-    check(knownCodes.includes(code) || relayedCodes.includes(code), 'a response code such as rcode.REFUSED', code)
-  const checkReply = (reply: Reply): Reply => {
+    check(knownRcodes.includes(code) || relayedRcodes.includes(code), 'a response code such as rcode.REFUSED', code)
+  const checkAndCopyReply = (reply: Reply): Reply => {
     checkCode(reply?.rcode)
     for (const section of ['answer', 'authority', 'additional'] as const)
       check(Array.isArray(reply[section]), `a list of records as ${section}`, reply[section])
-    return mapRecords(reply, checkRecord)
+    return mapRecords(reply, checkAndCopyRecord)
   }
   switch (outcome?.kind) {
     case 'next':
@@ -39,9 +39,9 @@ export function checkOutcome(outcome: Outcome, relayedCodes: readonly number[]):
       checkCode(outcome.rcode)
       return { ...outcome }
     case 'reply':
-      return replied(checkReply(outcome.reply))
+      return replyOutcome(checkAndCopyReply(outcome.reply))
     case 'stream':
-      return { kind: 'stream', replies: outcome.replies.map(checkReply) }
+      return { kind: 'stream', replies: outcome.replies.map(checkAndCopyReply) }
     default:
       throw new Error('expected handle to return reply(), fail(), next, drop or the result of context.next()')
   }
@@ -57,7 +57,7 @@ function copyData(data: RecordData): RecordData {
   return data.kind === 'text' ? { ...data, strings: [...data.strings] } : { ...data }
 }
 
-function checkRecord(pluginRecord: DnsRecord): DnsRecord {
+function checkAndCopyRecord(pluginRecord: DnsRecord): DnsRecord {
   // A plugin may also write records as the `dns-packet` library does. `toDnsRecord` converts those.
   const record = toDnsRecord(pluginRecord)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
@@ -118,7 +118,7 @@ function isAddressOfType(address: unknown, type: number): boolean {
 }
 
 /** The record types that normally use each kind of data. */
-const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } = {
+const usualTypesByDataKind: { readonly [kind in RecordData['kind']]: readonly number[] } = {
   address: [rrType.A, rrType.AAAA],
   name: [rrType.CNAME, rrType.PTR, rrType.NS, rrType.DNAME],
   text: [rrType.TXT, rrType.SPF, rrType.HINFO],
@@ -130,11 +130,11 @@ const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } =
 }
 
 /**
- * Checks a record whose type is not among the `usualTypes` of its data, by encoding it in a dummy response and decoding
+ * Checks a record whose type is not among the `usualTypesByDataKind` of its data, by encoding it in a dummy response and decoding
  * that. Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
  */
 function checkEncodable(record: DnsRecord): void {
-  if (usualTypes[record.data.kind].includes(record.type)) return
+  if (usualTypesByDataKind[record.data.kind].includes(record.type)) return
   const bytes = encodeReply(
     queryOf('.', record.type, { transport: 'tcp' }),
     authoritativeReply([{ ...record, name: '.' }]),
@@ -146,9 +146,9 @@ function checkName(name: unknown): void {
   check(typeof name === 'string' && isValidName(name) && !/[^ -~]/.test(name), 'a DNS name in ASCII', name)
 }
 
-/** Checks that each value is in the range of an unsigned field of `bits` bits. `what` names them in the error. */
-function checkNumbers(bits: number, what: string, ...values: readonly unknown[]): void {
-  for (const value of values) check(typeof value === 'number' && value >= 0 && value < 2 ** bits, what, value)
+/** Checks that each value is in the range of an unsigned field of `bits` bits. `fieldNames` names them in the error. */
+function checkNumbers(bits: number, fieldNames: string, ...values: readonly unknown[]): void {
+  for (const value of values) check(typeof value === 'number' && value >= 0 && value < 2 ** bits, fieldNames, value)
 }
 
 function checkStrings(strings: readonly unknown[]): void {

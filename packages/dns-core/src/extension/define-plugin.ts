@@ -6,13 +6,13 @@ import type { Arity, ConfigureInput, PluginDefinition, PropertySpec } from '../c
 import type { Ports } from '../chain/ports.ts'
 import type { BlockFacts } from '../corefile/directive.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
-import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
+import { type Eventually, failOutcome, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
 import { guardHandle } from './guard-handle.ts'
-import { createOwnTimers } from './own-timers.ts'
-import { createClusterReader, NotSyncedError, type PluginCluster } from './plugin-cluster.ts'
-import { type PluginWatch, resourcesOf, unknownWatchKeys } from './watched-kinds.ts'
+import { createPluginTimers } from './own-timers.ts'
+import { createPluginObjectStore, NotSyncedError, type PluginCluster } from './plugin-cluster.ts'
+import { type PluginWatch, resolveWatchedResources, unknownWatchKeys } from './watched-kinds.ts'
 
 /** A plugin as its author writes it. `C` is what `configure` returns and `create` receives. */
 export interface PluginSpec<C> {
@@ -130,59 +130,62 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
 const anyArity: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
 
 function watchedResources<C>(spec: PluginSpec<C>, config: C): readonly WatchedResource[] {
-  return resourcesOf(watchOption(spec, config))
+  return resolveWatchedResources(resolveWatchOption(spec, config))
 }
 
-function watchOption<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
+function resolveWatchOption<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
   return typeof watch === 'function' ? watch(config) : watch
 }
 
 /** Creates the plugin for one server block, with its own timers and watches. An exception becomes its `startError`. */
 function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: BlockFacts): Plugin {
   const { name } = spec
-  const timers = createOwnTimers(ports, (cause) =>
+  const timers = createPluginTimers(ports, (cause) =>
     ports.log('error', `plugin/${name}: a timer failed: ${messageOf(cause)}`),
   )
   const resources = watchedResources(spec, config)
-  for (const key of unknownWatchKeys(watchOption(spec, config)))
+  for (const key of unknownWatchKeys(resolveWatchOption(spec, config)))
     ports.log(
       'warning',
       `plugin/${name}: ignoring the unknown key ${key} in watch; it takes namespace and labelSelector`,
     )
-  // `reader` stores the watched objects, and `reader.cluster` is the plugin's view of them.
-  const reader = createClusterReader(resources, (where, cause) =>
-    ports.log('error', `plugin/${name}: failed to index ${where}, ignoring it: ${messageOf(cause)}`),
+  // `objectStore` stores the watched objects, and `objectStore.cluster` is the plugin's view of them.
+  const objectStore = createPluginObjectStore(resources, (objectLabel, cause) =>
+    ports.log('error', `plugin/${name}: failed to index ${objectLabel}, ignoring it: ${messageOf(cause)}`),
   )
   let plugin: Plugin | undefined
   const close = (): void => {
     plugin?.close?.()
     timers.close()
-    reader.close()
+    objectStore.close()
   }
   try {
-    const pluginPorts = { ...ports, schedule: timers.schedule, cluster: reader.cluster }
-    plugin = guardHandler(name, spec.create(config, pluginPorts, block), ports)
-    reader.start((resource, sink) => {
+    const pluginPorts = { ...ports, schedule: timers.schedule, cluster: objectStore.cluster }
+    plugin = guardPluginMethods(name, spec.create(config, pluginPorts, block), ports)
+    objectStore.start((resource, sink) => {
       if (ports.watchObjects === undefined) throw new Error('this server cannot watch objects for plugins')
       return ports.watchObjects(resource, sink, { name, block })
     })
     if (resources.length === 0) return { ...plugin, close }
-    const isReady = (): boolean => reader.hasSynced() && (plugin?.isReady?.() ?? true)
+    const isReady = (): boolean => objectStore.hasSynced() && (plugin?.isReady?.() ?? true)
     // `inputs` notifies the server when the objects change, which may outdate the plugin's earlier answers.
-    return { ...plugin, inputs: reader, isReady, close }
+    return { ...plugin, inputs: objectStore, isReady, close }
   } catch (cause) {
     close()
-    return { startError: messageOf(cause), handle: () => failed(rcode.SERVFAIL, `plugin/${name}: ${messageOf(cause)}`) }
+    return {
+      startError: messageOf(cause),
+      handle: () => failOutcome(rcode.SERVFAIL, `plugin/${name}: ${messageOf(cause)}`),
+    }
   }
 }
 
 /** Wraps the methods of a handler, so that their exceptions and invalid results are attributed to the plugin. */
-function guardHandler(name: string, handler: PluginHandler, ports: Ports): Plugin {
+function guardPluginMethods(name: string, handler: PluginHandler, ports: Ports): Plugin {
   if (typeof handler?.handle !== 'function')
     throw new Error('expected create to return an object with a handle function')
   const onError = (cause: unknown): Outcome => {
     // Reading objects before their initial list has arrived is expected at startup, and only fails the query.
-    if (cause instanceof NotSyncedError) return failed(rcode.SERVFAIL, `plugin/${name}: ${cause.message}`)
+    if (cause instanceof NotSyncedError) return failOutcome(rcode.SERVFAIL, `plugin/${name}: ${cause.message}`)
     throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
   }
   const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)

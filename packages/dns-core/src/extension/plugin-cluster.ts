@@ -34,7 +34,7 @@ export class NotSyncedError extends Error {}
 type StartWatch = (resource: WatchedResource, sink: ObjectSink) => { close(): void }
 
 /** The `PluginCluster` that a plugin sees, and the methods with which the server controls it. */
-export interface PluginClusterReader extends ClusterInputs {
+export interface PluginObjectStore extends ClusterInputs {
   readonly cluster: PluginCluster
   /** Starts the watches. Until then, indexes can be declared but nothing can be read. */
   start(watch: StartWatch): void
@@ -47,7 +47,7 @@ interface KindStore {
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
   /** For a kind that is watched on demand: the IDs of the other kind's objects that satisfy `onlyFor.when`. */
-  readonly neededBy: Set<string>
+  readonly requiringObjectIds: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
   /** Whether the server stays unready until the initial list of this kind has arrived. */
@@ -68,16 +68,16 @@ interface ObjectIndex {
  * Creates the store for one plugin. `onError` receives the exceptions of index functions, and the object is then
  * omitted from that index.
  */
-export function createClusterReader(
+export function createPluginObjectStore(
   resources: readonly WatchedResource[],
-  onError: (where: string, cause: unknown) => void,
-): PluginClusterReader {
+  onError: (objectLabel: string, cause: unknown) => void,
+): PluginObjectStore {
   const stores = resources.map(
     (resource): KindStore => ({
       resource,
       objects: new Map(),
       indexes: [],
-      neededBy: new Set(),
+      requiringObjectIds: new Set(),
       hasSynced: false,
       blocksReadiness: !resource.onlyFor,
       wasRead: false,
@@ -104,31 +104,31 @@ export function createClusterReader(
   }
   // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
   const updateOnDemandWatch = (store: KindStore): void => {
-    const isNeeded = store.neededBy.size > 0
+    const isNeeded = store.requiringObjectIds.size > 0
     const isWatching = store.watch !== undefined
     if (isNeeded === isWatching) return
     store.watch?.close()
     // Delete the objects through the sink, so that the indexes and listeners follow.
-    for (const id of store.objects.keys()) sinkOf(store).apply(id, undefined)
+    for (const id of store.objects.keys()) createSink(store).apply(id, undefined)
     // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
     store.blocksReadiness = isNeeded && !isReady()
     store.hasSynced = false
-    store.watch = isNeeded ? startWatch?.(store.resource, sinkOf(store)) : undefined
+    store.watch = isNeeded ? startWatch?.(store.resource, createSink(store)) : undefined
   }
   // Returns the callbacks through which a watch updates a store. `apply` without an object is a deletion.
-  const sinkOf = (store: KindStore): ObjectSink => ({
+  const createSink = (store: KindStore): ObjectSink => ({
     apply(id, object) {
       if (object === undefined) store.objects.delete(id)
       else store.objects.set(id, deepFreeze(object))
-      const report = (cause: unknown): void => onError(`${store.resource.kind} ${id}`, cause)
-      const affectedIndexes = store.indexes.filter((index) => updateIndex(index, id, object, report))
+      const reportError = (cause: unknown): void => onError(`${store.resource.kind} ${id}`, cause)
+      const affectedIndexes = store.indexes.filter((index) => updateIndex(index, id, object, reportError))
       if (store.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
       // This object may start or stop requiring a kind that is watched on demand.
-      for (const dependent of stores) {
-        if (dependent.resource.onlyFor?.kind !== store.resource.kind) continue
-        if (isNeededBy(dependent, object, report)) dependent.neededBy.add(id)
-        else dependent.neededBy.delete(id)
-        updateOnDemandWatch(dependent)
+      for (const onDemandStore of stores) {
+        if (onDemandStore.resource.onlyFor?.kind !== store.resource.kind) continue
+        if (isRequiredByObject(onDemandStore, object, reportError)) onDemandStore.requiringObjectIds.add(id)
+        else onDemandStore.requiringObjectIds.delete(id)
+        updateOnDemandWatch(onDemandStore)
       }
     },
     // An on-demand kind that cannot be listed does not keep the server unready.
@@ -159,7 +159,7 @@ export function createClusterReader(
     },
     start(watch) {
       startWatch = watch
-      for (const store of stores) if (!store.resource.onlyFor) store.watch = watch(store.resource, sinkOf(store))
+      for (const store of stores) if (!store.resource.onlyFor) store.watch = watch(store.resource, createSink(store))
     },
     hasSynced: isReady,
     onChange: (listener) => void listeners.push(listener),
@@ -170,15 +170,15 @@ export function createClusterReader(
 }
 
 /** Reports whether `object` requires the on-demand kind of this store. An exception is reported, and counts as no. */
-function isNeededBy(
+function isRequiredByObject(
   { resource }: KindStore,
   object: KubeObject | undefined,
-  report: (cause: unknown) => void,
+  reportError: (cause: unknown) => void,
 ): boolean {
   try {
     return object !== undefined && resource.onlyFor?.when(object) === true
   } catch (cause) {
-    report(cause)
+    reportError(cause)
     return false
   }
 }
@@ -188,7 +188,7 @@ function updateIndex(
   index: ObjectIndex,
   id: string,
   object: KubeObject | undefined,
-  report: (cause: unknown) => void,
+  reportError: (cause: unknown) => void,
 ): boolean {
   const { keysByObject, objectsByKey } = index
   for (const key of keysByObject.get(id) ?? []) {
@@ -207,7 +207,7 @@ function updateIndex(
       objectsByKey.set(key, objects)
     }
   } catch (cause) {
-    report(cause)
+    reportError(cause)
   }
   return wasIndexed || keysByObject.has(id)
 }

@@ -16,7 +16,7 @@ import { headerBytes, recordFieldsBytes, typeAndClassBytes } from '../wire/layou
 import { readUint16, skipName } from '../wire/reader.ts'
 import { borrowEncodedReply } from '../wire/writer.ts'
 import { hashOfQuestion } from './raw-question.ts'
-import { anyDnssecBits, flagsAndCountsBytes, type ResponseEntry, type Rotation } from './response-entry.ts'
+import { type AddressRotation, anyDnssecBits, flagsAndCountsBytes, type ResponseEntry } from './response-entry.ts'
 import type { ResponseTable } from './response-table.ts'
 
 /**
@@ -52,9 +52,9 @@ export function createResponseEntry(
 ): ResponseEntry {
   const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
   const resendPermit = typeof evictionKey === 'string' ? undefined : evictionKey
-  const isCached = resendPermit !== undefined
+  const isFromCachePlugin = resendPermit !== undefined
   // The encoder reuses its buffer for the next reply, so these bytes are copied into `table` below.
-  const bytes = isCached ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
+  const bytes = isFromCachePlugin ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   const questionLength = questionEnd - headerBytes
   const recordsLength = bytes.length - questionEnd
@@ -63,7 +63,7 @@ export function createResponseEntry(
   memory.set(bytes.subarray(headerBytes, questionEnd), at)
   writeFlagsAndCounts(bytes, memory, at + questionLength)
   memory.set(bytes.subarray(questionEnd), at + questionLength + flagsAndCountsBytes)
-  const isValidInAnyCase = isCached || !dependsOnLetterCase(query, reply)
+  const isValidInAnyLetterCase = isFromCachePlugin || !dependsOnLetterCase(query, reply)
   const recordOffsets = readRecordOffsets(bytes, questionEnd)
   return {
     hash: hashOfQuestion(bytes, headerBytes, questionEnd),
@@ -78,10 +78,10 @@ export function createResponseEntry(
     questionLength,
     recordsLength,
     // If set, only a lower-case question matches, like the stored one. Otherwise a question matches in any letter case.
-    isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
+    isExactCase: coversSubtree || condition !== undefined || !isValidInAnyLetterCase,
     // A cached reply matches only queries with the same DO, AD and CD bits.
-    dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
-    rotation: isShuffled ? rotationOf(reply, recordOffsets, questionEnd) : undefined,
+    dnssecBits: isFromCachePlugin ? dnssecBitsOf(query) : anyDnssecBits,
+    rotation: isShuffled ? findAddressRotation(reply, recordOffsets, questionEnd) : undefined,
     sentCount: 0,
     maxUdpBytes,
     cluster,
@@ -91,7 +91,7 @@ export function createResponseEntry(
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     resendPermit,
     // Where to write the remaining TTL of a cached reply, relative to the first record.
-    ttlOffsets: isCached
+    ttlOffsets: isFromCachePlugin
       ? recordOffsets.map(({ dataStart }) => dataStart - ttlAndLengthBytes - questionEnd)
       : noOffsets,
     patchedValue: notPatched,
@@ -107,10 +107,10 @@ export function isRotatable({ answer }: Reply): boolean {
   const [first, ...others] = shuffled
   if (first === undefined || others.length === 0) return true
   // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
-  const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
+  const hasSameNameAndType = others.every(({ type, name }) => type === first.type && name === first.name)
   const at = answer.indexOf(first)
   const isContiguous = answer[at + others.length] === others.at(-1)
-  return first.type !== rrType.MX && isAlike && isContiguous
+  return first.type !== rrType.MX && hasSameNameAndType && isContiguous
 }
 
 /** Encodes a reply of the cache plugin as the plugin chain would send it: compressed only where CoreDNS compresses. */
@@ -127,8 +127,8 @@ function encodeCachedReply(query: Query, reply: Reply): Uint8Array {
  */
 function encodeClusterReply(query: Query, reply: Reply, { coversSubtree }: ResponseEntryOptions): Uint8Array {
   const canonicalQuery = canonicalQueryOf(query)
-  const foldedReply = canonicalQuery.name === query.name ? reply : foldReply(reply)
-  return borrowEncodedReply(canonicalQuery, foldedReply, coversSubtree ? 'original' : 'compressed')
+  const lowerCasedReply = canonicalQuery.name === query.name ? reply : lowerCaseReply(reply)
+  return borrowEncodedReply(canonicalQuery, lowerCasedReply, coversSubtree ? 'original' : 'compressed')
 }
 
 /** Returns the query in lower case, over TCP and without EDNS, so that its response is whole and has no OPT record. */
@@ -170,11 +170,11 @@ function dependsOnLetterCase({ name }: Query, reply: Reply): boolean {
  * Returns the reply that a lower-case question would get. Only owner names and the names in a SOA depend on the
  * question's case.
  */
-function foldReply(reply: Reply): Reply {
-  return { ...reply, answer: reply.answer.map(foldRecord), authority: reply.authority.map(foldRecord) }
+function lowerCaseReply(reply: Reply): Reply {
+  return { ...reply, answer: reply.answer.map(lowerCaseRecord), authority: reply.authority.map(lowerCaseRecord) }
 }
 
-function foldRecord(record: DnsRecord): DnsRecord {
+function lowerCaseRecord(record: DnsRecord): DnsRecord {
   const { name, data } = record
   if (data.kind !== 'soa') return { ...record, name: foldName(name) }
   return {
@@ -204,7 +204,11 @@ function readRecordOffsets(bytes: Uint8Array, questionEnd: number): readonly Rec
 }
 
 /** Locates the run of address records within the stored records. Returns `undefined` if there is nothing to rotate. */
-function rotationOf({ answer }: Reply, offsets: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
+function findAddressRotation(
+  { answer }: Reply,
+  offsets: readonly RecordOffsets[],
+  questionEnd: number,
+): AddressRotation | undefined {
   const isAddress = ({ type }: DnsRecord): boolean => type === rrType.A || type === rrType.AAAA
   const first = offsets[answer.findIndex(isAddress)]
   const count = answer.filter(isAddress).length

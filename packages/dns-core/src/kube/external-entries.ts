@@ -2,16 +2,16 @@
 // plugin/kubernetes/external.go). COMPAT marks behaviour that exists only to match CoreDNS.
 //
 // A name is first resolved to "entries", one for each host and port. The records of the queried type are then built
-// from those. A host is an IP address or a load balancer's host name: `recordFamily` returns `A`, `AAAA` or `name`.
+// from those. A host is an IP address or a load balancer's host name: `hostFamilyOf` returns `A`, `AAAA` or `name`.
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { type ClusterPort, type ClusterService, noPort } from './cluster-objects.ts'
-import { endpointName } from './endpoint-name.ts'
-import { recordFamily } from './go-ip.ts'
+import { endpointLabel } from './endpoint-name.ts'
+import { hostFamilyOf } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
-import { isExposed, type ZoneOptions } from './zone-options.ts'
+import { isNamespaceExposed, type ZoneOptions } from './zone-options.ts'
 
 /** One host and port that an external name resolves to. */
 export interface ExternalEntry {
@@ -26,27 +26,31 @@ export interface ExternalEntry {
 type EndpointEntry = ExternalEntry & { readonly label: string; readonly servicePort: ClusterPort }
 
 /** The data and settings that a lookup uses. */
-export interface ExternalSource {
+export interface ExternalLookupContext {
   /** The cluster's namespaces, Services and EndpointSlices. */
   readonly index: ZoneIndex
   /** The settings of the kubernetes plugin in the same server block. */
-  readonly options: ZoneOptions
+  readonly kubernetesOptions: ZoneOptions
   /** Whether k8s_external has the `headless` option. */
-  readonly hasHeadless: boolean
+  readonly hasHeadlessOption: boolean
   /** The TTL of address records. COMPAT: other records use the TTL of the kubernetes plugin. */
-  readonly ttlSeconds: number
+  readonly addressTtlSeconds: number
 }
 
 /**
  * Looks up a name of the form `[ENDPOINT.|_PORT._PROTO.]SERVICE.NAMESPACE.ZONE`. Returns `undefined` if it does not
  * exist, and an empty list for `NAMESPACE.ZONE`, which exists but has no records.
  */
-export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
-  const { index, options } = source
+export function findExternalEntries(
+  source: ExternalLookupContext,
+  name: Name,
+  zone: Name,
+): readonly ExternalEntry[] | undefined {
+  const { index, kubernetesOptions } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const [namespace = '', serviceName, ...prefixLabels] = labels.toReversed()
   // A namespace is exposed if it exists and the kubernetes plugin is configured to serve it.
-  if (!isExposed(index, options, namespace)) return undefined
+  if (!isNamespaceExposed(index, kubernetesOptions, namespace)) return undefined
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
   if (service === undefined || prefixLabels.length > 2) return undefined
@@ -58,10 +62,14 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   // With the `headless` option, a Service without external addresses resolves to its endpoints, if it is headless or
   // the name selects an endpoint.
   const usesEndpoints =
-    source.hasHeadless && service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
+    source.hasHeadlessOption &&
+    service.externalAddresses.length === 0 &&
+    (service.kind === 'headless' || endpoint !== '')
   const entries = usesEndpoints
-    ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
-    : addressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
+    ? externalEndpointEntries(source, service, zone, matchesPort).filter(
+        ({ label }) => endpoint === '' || label === endpoint,
+      )
+    : externalAddressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
   return entries.length === 0 ? undefined : entries
 }
 
@@ -75,7 +83,7 @@ function parsePrefix(labels: readonly string[]): { endpoint?: string; protocol?:
 }
 
 /** Returns an entry for each combination of a Service's external addresses and ports. */
-export function addressEntries(
+export function externalAddressEntries(
   service: ClusterService,
   zone: Name,
 ): readonly (ExternalEntry & { readonly servicePort: ClusterPort })[] {
@@ -86,8 +94,8 @@ export function addressEntries(
 }
 
 /** Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. */
-export function endpointEntries(
-  { index, options }: ExternalSource,
+export function externalEndpointEntries(
+  { index, kubernetesOptions }: ExternalLookupContext,
   service: ClusterService,
   zone: Name,
   matchesPort: (port: ClusterPort) => boolean,
@@ -97,7 +105,7 @@ export function endpointEntries(
   for (const slice of index.slices(service.namespace, service.name)) {
     const ports = slice.ports.filter(matchesPort)
     for (const endpoint of slice.addresses) {
-      const name = endpointName(endpoint, options.usesPodNames)
+      const name = endpointLabel(endpoint, kubernetesOptions.usesPodNames)
       const target = `${name}.${serviceFqdn}`
       for (const servicePort of ports) {
         entries.push({ host: endpoint.address, port: servicePort.port, target, label: name.toLowerCase(), servicePort })
@@ -108,27 +116,29 @@ export function endpointEntries(
 }
 
 /** Returns the A or AAAA records of the entries, without duplicates. */
-export function externalAddresses(
-  source: ExternalSource,
+export function externalAddressRecords(
+  source: ExternalLookupContext,
   entries: readonly ExternalEntry[],
   owner: Name,
   family: 'A' | 'AAAA',
 ): readonly DnsRecord[] {
-  const hosts = new Set(entries.map((entry) => entry.host).filter((host) => recordFamily(host) === family))
-  return [...hosts].map((host) => addressRecord(owner, source.ttlSeconds, host))
+  const hosts = new Set(entries.map((entry) => entry.host).filter((host) => hostFamilyOf(host) === family))
+  return [...hosts].map((host) => addressRecord(owner, source.addressTtlSeconds, host))
 }
 
 /**
  * Returns a CNAME for each entry with a host name. COMPAT: as in CoreDNS, the CNAME is repeated for each port, and is
  * returned even alongside addresses and other CNAMEs.
  */
-export function externalAliases(
-  { options }: ExternalSource,
+export function externalCnameRecords(
+  { kubernetesOptions }: ExternalLookupContext,
   entries: readonly ExternalEntry[],
   owner: Name,
 ): readonly DnsRecord[] {
-  const hostNameEntries = entries.filter(({ host }) => recordFamily(host) === 'name')
-  return hostNameEntries.map(({ host }) => nameRecord(owner, rrType.CNAME, options.ttlSeconds, absoluteName(host)))
+  const hostNameEntries = entries.filter(({ host }) => hostFamilyOf(host) === 'name')
+  return hostNameEntries.map(({ host }) =>
+    nameRecord(owner, rrType.CNAME, kubernetesOptions.ttlSeconds, absoluteName(host)),
+  )
 }
 
 /**
@@ -136,28 +146,29 @@ export function externalAliases(
  * (`additional`). `hosts` lists the targets that are load balancer host names, which the caller must still resolve.
  */
 export function externalSrvRecords(
-  source: ExternalSource,
+  source: ExternalLookupContext,
   entries: readonly ExternalEntry[],
   owner: Name,
 ): {
   readonly answer: readonly DnsRecord[]
   readonly additional: readonly DnsRecord[]
-  readonly hosts: readonly Name[]
+  readonly hostNamesToResolve: readonly Name[]
 } {
   // Each entry gets an equal share of a total weight of 100, but at least 1.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const answer = new Map<string, DnsRecord>()
   const glue = new Map<string, DnsRecord>()
-  const hosts = new Set<Name>()
+  const hostNamesToResolve = new Set<Name>()
   for (const { host, port, target } of entries) {
     // A Service that declares no ports has a placeholder port, which gets no SRV record.
     if (port === noPort) continue
-    const isName = recordFamily(host) === 'name'
-    const srvTarget = isName ? absoluteName(host) : target
+    const isHostName = hostFamilyOf(host) === 'name'
+    const srvTarget = isHostName ? absoluteName(host) : target
     const key = `${srvTarget} ${port}`
-    if (!answer.has(key)) answer.set(key, srvRecord(owner, source.options.ttlSeconds, weight, port, srvTarget))
-    if (isName) hosts.add(srvTarget)
-    else glue.set(`${srvTarget} ${host}`, addressRecord(srvTarget, source.ttlSeconds, host))
+    if (!answer.has(key))
+      answer.set(key, srvRecord(owner, source.kubernetesOptions.ttlSeconds, weight, port, srvTarget))
+    if (isHostName) hostNamesToResolve.add(srvTarget)
+    else glue.set(`${srvTarget} ${host}`, addressRecord(srvTarget, source.addressTtlSeconds, host))
   }
-  return { answer: [...answer.values()], additional: [...glue.values()], hosts: [...hosts] }
+  return { answer: [...answer.values()], additional: [...glue.values()], hostNamesToResolve: [...hostNamesToResolve] }
 }

@@ -8,24 +8,27 @@ import { absoluteName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import type { ClusterPort, ClusterService } from './cluster-objects.ts'
 import {
-  addressEntries,
   type ExternalEntry,
-  type ExternalSource,
-  endpointEntries,
-  externalAddresses,
-  externalAliases,
+  type ExternalLookupContext,
+  externalAddressEntries,
+  externalAddressRecords,
+  externalCnameRecords,
+  externalEndpointEntries,
   externalSrvRecords,
 } from './external-entries.ts'
-import { recordFamily } from './go-ip.ts'
+import { hostFamilyOf } from './go-ip.ts'
 
 /** Returns the records of all Services. The caller adds the SOA and NS records. */
-export function listExternal(source: ExternalSource, zone: Name): readonly DnsRecord[] {
+export function listExternalRecords(source: ExternalLookupContext, zone: Name): readonly DnsRecord[] {
   const services = [...source.index.services()]
-  const seenOwners = new Set<Name>()
+  const namesWithSrvRecord = new Set<Name>()
   return services.flatMap((service) => {
     // With the plugin's `headless` option, a headless Service without external addresses resolves to its endpoints.
-    const usesEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
-    return usesEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seenOwners)
+    const usesEndpoints =
+      source.hasHeadlessOption && service.externalAddresses.length === 0 && service.kind === 'headless'
+    return usesEndpoints
+      ? listEndpointRecords(source, service, zone)
+      : listExternalAddressRecords(source, service, zone, namesWithSrvRecord)
   })
 }
 
@@ -33,27 +36,27 @@ export function listExternal(source: ExternalSource, zone: Name): readonly DnsRe
  * Lists the records of a Service's external addresses. Each entry has an SRV record under the Service's name, and one
  * under `_PORT._PROTOCOL.SERVICE_NAME`.
  *
- * COMPAT: only the first SRV record of each owner name is listed. `seenOwners` collects the names that have one.
+ * COMPAT: only the first SRV record of each owner name is listed. `namesWithSrvRecord` collects the names that have one.
  */
-function addressListing(
-  source: ExternalSource,
+function listExternalAddressRecords(
+  source: ExternalLookupContext,
   service: ClusterService,
   zone: Name,
-  seenOwners: Set<Name>,
+  namesWithSrvRecord: Set<Name>,
 ): DnsRecord[] {
   const records: DnsRecord[] = []
   const addSrvRecordIfFirst = (entry: ExternalEntry, owner: Name): void => {
     // One entry has one SRV record, or none if the Service declares no ports.
     const [record] = externalSrvRecords(source, [entry], owner).answer
-    if (record === undefined || seenOwners.has(owner)) return
-    seenOwners.add(owner)
+    if (record === undefined || namesWithSrvRecord.has(owner)) return
+    namesWithSrvRecord.add(owner)
     records.push(record)
   }
-  for (const { servicePort, ...entry } of addressEntries(service, zone)) {
+  for (const { servicePort, ...entry } of externalAddressEntries(service, zone)) {
     const serviceName = entry.target
-    records.push(...addressesOf(source, [entry], serviceName))
+    records.push(...cnameAndAddressRecords(source, [entry], serviceName))
     addSrvRecordIfFirst(entry, serviceName)
-    addSrvRecordIfFirst({ ...entry, host: withoutFirstTwoLabels(entry.host) }, portOwnerOf(servicePort, serviceName))
+    addSrvRecordIfFirst({ ...entry, host: withoutFirstTwoLabels(entry.host) }, portSrvNameOf(servicePort, serviceName))
   }
   return records
 }
@@ -64,47 +67,51 @@ function addressListing(
  * COMPAT: CoreDNS does this to the target of a port's SRV record (msg.Service, TargetStrip).
  */
 function withoutFirstTwoLabels(host: string): string {
-  const labels = recordFamily(host) === 'name' ? labelsOf(absoluteName(host)) : []
+  const labels = hostFamilyOf(host) === 'name' ? labelsOf(absoluteName(host)) : []
   return labels.length > 2 ? `${labels.slice(2).join('.')}.` : host
 }
 
 /** Lists the records of a headless Service: those of its own name, of each endpoint, and of each named port. */
-function endpointListing(source: ExternalSource, service: ClusterService, zone: Name): DnsRecord[] {
+function listEndpointRecords(source: ExternalLookupContext, service: ClusterService, zone: Name): DnsRecord[] {
   const matchesAnyPort = (): boolean => true
-  const entries = endpointEntries(source, service, zone, matchesAnyPort)
+  const entries = externalEndpointEntries(source, service, zone, matchesAnyPort)
   const [first] = entries
   if (first === undefined) return []
   // Removing the endpoint's label leaves the name of the Service.
   const serviceName = first.target.slice(first.target.indexOf('.') + 1)
-  const entriesByPortOwner = new Map<Name, ExternalEntry[]>()
+  const entriesByPortSrvName = new Map<Name, ExternalEntry[]>()
   for (const { servicePort, target, port } of entries) {
     if (servicePort.name === '') continue
-    const owner = portOwnerOf(servicePort, serviceName)
+    const owner = portSrvNameOf(servicePort, serviceName)
     // An SRV record points to `host` if that is a name. Here it must point to the endpoint's name, `target`.
-    entriesByPortOwner.set(owner, [...(entriesByPortOwner.get(owner) ?? []), { host: target, port, target }])
+    entriesByPortSrvName.set(owner, [...(entriesByPortSrvName.get(owner) ?? []), { host: target, port, target }])
   }
   return [
-    ...addressesOf(source, entries, serviceName),
+    ...cnameAndAddressRecords(source, entries, serviceName),
     ...externalSrvRecords(source, entries, serviceName).answer,
     ...entries.flatMap((entry) => [
-      ...addressesOf(source, [entry], entry.target),
+      ...cnameAndAddressRecords(source, [entry], entry.target),
       ...externalSrvRecords(source, [entry], entry.target).answer,
     ]),
-    ...[...entriesByPortOwner].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
+    ...[...entriesByPortSrvName].flatMap(([owner, list]) => externalSrvRecords(source, list, owner).answer),
   ]
 }
 
 /** Returns `_PORT._PROTOCOL.SERVICE_NAME`, the owner name of a port's SRV records. */
-function portOwnerOf({ name, protocol }: ClusterPort, serviceName: Name): Name {
+function portSrvNameOf({ name, protocol }: ClusterPort, serviceName: Name): Name {
   return `_${name}._${protocol}.`.toLowerCase() + serviceName
 }
 
 /** Returns the CNAME, A and AAAA records of the entries. */
-function addressesOf(source: ExternalSource, entries: readonly ExternalEntry[], owner: Name): DnsRecord[] {
-  const aliases = externalAliases(source, entries, owner)
+function cnameAndAddressRecords(
+  source: ExternalLookupContext,
+  entries: readonly ExternalEntry[],
+  owner: Name,
+): DnsRecord[] {
+  const aliases = externalCnameRecords(source, entries, owner)
   return [
     ...aliases,
-    ...externalAddresses(source, entries, owner, 'A'),
-    ...externalAddresses(source, entries, owner, 'AAAA'),
+    ...externalAddressRecords(source, entries, owner, 'A'),
+    ...externalAddressRecords(source, entries, owner, 'AAAA'),
   ]
 }

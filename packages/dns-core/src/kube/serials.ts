@@ -29,7 +29,7 @@ export function serialsAdvancedByService(before: ClusterService, after: ClusterS
  * Reports whether an update of a ServiceImport advances the multi-cluster serial. It does if the ports or the `kind`
  * (cluster IP or headless) changed.
  */
-export function importAdvancesSerial(before: ClusterService, after: ClusterService): boolean {
+export function serviceImportAdvancesSerial(before: ClusterService, after: ClusterService): boolean {
   return before.kind !== after.kind || !deepEqual(before.ports, after.ports)
 }
 

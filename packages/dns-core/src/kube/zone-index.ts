@@ -9,18 +9,18 @@ import {
   type ClusterPod,
   type ClusterService,
   type ClusterSlice,
-  clusterPod,
-  clusterService,
-  clusterSlice,
-  importedService,
+  toClusterPod,
+  toClusterService,
+  toClusterSlice,
+  toImportedService,
 } from './cluster-objects.ts'
 import type { WatchedKind } from './cluster-view.ts'
 import { GroupedStore } from './grouped-store.ts'
 import {
-  importAdvancesSerial,
   podAdvancesSerial,
   type Serials,
   serialsAdvancedByService,
+  serviceImportAdvancesSerial,
   sliceAdvancesSerial,
 } from './serials.ts'
 
@@ -74,12 +74,12 @@ export interface ZoneIndex {
  * - a slice by its Service (`shop/tea`), and by each of its addresses;
  * - a Pod by each of its addresses.
  */
-interface Stores {
+interface IndexState {
   readonly namespaces: Set<string>
   readonly services: GroupedStore<ClusterService>
   readonly slices: GroupedStore<ClusterSlice>
   readonly pods: GroupedStore<ClusterPod>
-  readonly imports: GroupedStore<ClusterService>
+  readonly serviceImports: GroupedStore<ClusterService>
   readonly importedSlices: GroupedStore<ClusterSlice>
   readonly serials: Serials
   readonly keepsZones: boolean
@@ -90,13 +90,13 @@ interface Stores {
  * DNS names that select endpoints by topology zone.
  */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
-  const stores: Stores = {
+  const state: IndexState = {
     namespaces: new Set(),
-    services: new GroupedStore(serviceGroups),
-    slices: new GroupedStore(sliceGroups),
+    services: new GroupedStore(serviceGroupKeys),
+    slices: new GroupedStore(sliceGroupKeys),
     pods: new GroupedStore((pod) => pod.addresses),
-    imports: new GroupedStore(() => []),
-    importedSlices: new GroupedStore(sliceGroups),
+    serviceImports: new GroupedStore(() => []),
+    importedSlices: new GroupedStore(sliceGroupKeys),
     serials: { internal: 0, external: 0, multicluster: 0 },
     keepsZones: options.keepsZones ?? false,
   }
@@ -107,7 +107,7 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
   }
   return {
     apply(change, nowMs) {
-      const changed = applyChange(stores, change, Math.floor(nowMs / 1000))
+      const changed = applyChange(state, change, Math.floor(nowMs / 1000))
       if (changed !== undefined) notify(changed)
     },
     markSynced() {
@@ -116,107 +116,115 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
     },
     hasSynced: () => isSynced,
     onChange: (listener) => listeners.push(listener),
-    serials: stores.serials,
-    hasNamespace: (name) => stores.namespaces.has(name),
-    namespaceNames: () => stores.namespaces,
-    service: (namespace, name) => stores.services.get(`${namespace}/${name}`),
-    services: () => stores.services.all(),
-    servicesByAddress: (address) => stores.services.group(address),
-    servicesByExternalAddress: (address) => stores.services.group(`external ${address}`),
-    slices: (namespace, service) => stores.slices.group(`${namespace}/${service}`),
-    slicesByAddress: (address) => stores.slices.group(address),
+    serials: state.serials,
+    hasNamespace: (name) => state.namespaces.has(name),
+    namespaceNames: () => state.namespaces,
+    service: (namespace, name) => state.services.get(`${namespace}/${name}`),
+    services: () => state.services.all(),
+    servicesByAddress: (address) => state.services.group(address),
+    servicesByExternalAddress: (address) => state.services.group(`external ${address}`),
+    slices: (namespace, service) => state.slices.group(`${namespace}/${service}`),
+    slicesByAddress: (address) => state.slices.group(address),
     podsByAddress(address) {
-      const pods = stores.pods.group(address)
+      const pods = state.pods.group(address)
       return pods.size < 2 ? pods : [...pods].sort((a, b) => Number(a.isTerminating) - Number(b.isTerminating))
     },
-    imported: (namespace, name) => stores.imports.get(`${namespace}/${name}`),
-    imports: () => stores.imports.all(),
-    importedSlices: (namespace, service) => stores.importedSlices.group(`${namespace}/${service}`),
+    imported: (namespace, name) => state.serviceImports.get(`${namespace}/${name}`),
+    imports: () => state.serviceImports.all(),
+    importedSlices: (namespace, service) => state.importedSlices.group(`${namespace}/${service}`),
   }
 }
 
-function serviceGroups({ addresses, externalAddresses }: ClusterService): string[] {
+function serviceGroupKeys({ addresses, externalAddresses }: ClusterService): string[] {
   // `None` marks a headless Service, and is not an address.
   const clusterIps = addresses.filter((address) => address !== '' && address !== 'None')
   return [...clusterIps, ...externalAddresses.map((address) => `external ${address}`)]
 }
 
-function sliceGroups({ namespace, service, addresses }: ClusterSlice): string[] {
+function sliceGroupKeys({ namespace, service, addresses }: ClusterSlice): string[] {
   return [`${namespace}/${service}`, ...new Set(addresses.map(({ address }) => address))]
 }
 
 /** Applies a change, and returns the names that it affects, or `undefined` if it affects none. */
-function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number): ChangedNames | undefined {
+function applyChange(state: IndexState, change: ClusterChange, nowSeconds: number): ChangedNames | undefined {
   const { kind, name, object } = change
-  const { serials, keepsZones } = stores
+  const { serials, keepsZones } = state
   const key = `${change.namespace}/${name}`
   switch (kind) {
     case 'Namespace': {
-      const existedBefore = stores.namespaces.has(name)
-      if (object === undefined) stores.namespaces.delete(name)
-      else stores.namespaces.add(name)
-      return existedBefore === stores.namespaces.has(name) ? undefined : { addresses: [], isEverything: true }
+      const existedBefore = state.namespaces.has(name)
+      if (object === undefined) state.namespaces.delete(name)
+      else state.namespaces.add(name)
+      return existedBefore === state.namespaces.has(name) ? undefined : { addresses: [], isEverything: true }
     }
     case 'Service': {
-      const after = object && clusterService(object as Service)
-      return updateStore(stores.services, serviceRules, key, after, serials, nowSeconds)
+      const after = object && toClusterService(object as Service)
+      return updateStore(state.services, serviceRules, key, after, serials, nowSeconds)
     }
     case 'EndpointSlice': {
-      const after = object && clusterSlice(object as EndpointSlice, { isImported: false, keepsZones })
-      return updateStore(stores.slices, sliceRules, key, after, serials, nowSeconds)
+      const after = object && toClusterSlice(object as EndpointSlice, { isImported: false, keepsZones })
+      return updateStore(state.slices, sliceRules, key, after, serials, nowSeconds)
     }
     // An EndpointSlice of a ServiceImport, which comes from another cluster.
     case 'ImportedSlice': {
-      const after = object && clusterSlice(object as EndpointSlice, { isImported: true, keepsZones: false })
-      return updateStore(stores.importedSlices, importedSliceRules, key, after, serials, nowSeconds)
+      const after = object && toClusterSlice(object as EndpointSlice, { isImported: true, keepsZones: false })
+      return updateStore(state.importedSlices, importedSliceRules, key, after, serials, nowSeconds)
     }
     case 'ServiceImport': {
-      const after = object && importedService(object as ServiceImport)
-      return updateStore(stores.imports, importRules, key, after, serials, nowSeconds)
+      const after = object && toImportedService(object as ServiceImport)
+      return updateStore(state.serviceImports, serviceImportRules, key, after, serials, nowSeconds)
     }
     case 'Pod':
-      return applyPod(stores, key, object as Pod | undefined, nowSeconds)
+      return applyPod(state, key, object as Pod | undefined, nowSeconds)
   }
 }
 
-function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSeconds: number): ChangedNames | undefined {
-  let after = object && clusterPod(object)
+function applyPod(
+  state: IndexState,
+  key: string,
+  object: Pod | undefined,
+  nowSeconds: number,
+): ChangedNames | undefined {
+  let after = object && toClusterPod(object)
   // COMPAT: a terminating Pod keeps its addresses and labels until it is deleted. A Pod that is already terminating
   // when first seen is never added (CoreDNS plugin/kubernetes/object/pod.go).
   if (after?.isTerminating) {
-    const before = stores.pods.get(key)
+    const before = state.pods.get(key)
     if (before === undefined || before.isTerminating) return undefined
     after = { ...before, version: after.version, isTerminating: true }
   }
-  return updateStore(stores.pods, podRules, key, after, stores.serials, nowSeconds)
+  return updateStore(state.pods, podRules, key, after, state.serials, nowSeconds)
 }
 
 /** The Service and the addresses whose DNS names depend on one object. */
-type ObjectNames = Pick<ChangedNames, 'service' | 'addresses'>
+type AffectedNames = Pick<ChangedNames, 'service' | 'addresses'>
 
 /** What a change to an object of one kind affects. */
-interface KindRules<T> {
+interface ChangeRules<T> {
   /** Returns the serials that an update advances. */
   readonly serialsAdvancedBy: (before: T, after: T) => readonly (keyof Serials)[]
-  readonly namesOf: (value: T) => ObjectNames
+  readonly affectedNamesOf: (value: T) => AffectedNames
 }
 
-const serviceRules: KindRules<ClusterService> = { serialsAdvancedBy: serialsAdvancedByService, namesOf: serviceNames }
-const sliceRules: KindRules<ClusterSlice> = {
+const serviceRules: ChangeRules<ClusterService> = {
+  serialsAdvancedBy: serialsAdvancedByService,
+  affectedNamesOf: namesAffectedByService,
+}
+const sliceRules: ChangeRules<ClusterSlice> = {
   serialsAdvancedBy: (before, after) => (sliceAdvancesSerial(before, after) ? ['internal'] : []),
-  namesOf: sliceNames,
+  affectedNamesOf: namesAffectedBySlice,
 }
-const importedSliceRules: KindRules<ClusterSlice> = {
+const importedSliceRules: ChangeRules<ClusterSlice> = {
   serialsAdvancedBy: (before, after) => (sliceAdvancesSerial(before, after) ? ['multicluster'] : []),
-  namesOf: sliceNames,
+  affectedNamesOf: namesAffectedBySlice,
 }
-const importRules: KindRules<ClusterService> = {
-  serialsAdvancedBy: (before, after) => (importAdvancesSerial(before, after) ? ['multicluster'] : []),
-  namesOf: serviceNames,
+const serviceImportRules: ChangeRules<ClusterService> = {
+  serialsAdvancedBy: (before, after) => (serviceImportAdvancesSerial(before, after) ? ['multicluster'] : []),
+  affectedNamesOf: namesAffectedByService,
 }
-const podRules: KindRules<ClusterPod> = {
+const podRules: ChangeRules<ClusterPod> = {
   serialsAdvancedBy: (before, after) => (podAdvancesSerial(before, after) ? ['internal'] : []),
-  namesOf: podNames,
+  affectedNamesOf: namesAffectedByPod,
 }
 
 /**
@@ -228,7 +236,7 @@ const podRules: KindRules<ClusterPod> = {
  */
 function updateStore<T extends { readonly version: string }>(
   store: GroupedStore<T>,
-  { serialsAdvancedBy, namesOf }: KindRules<T>,
+  { serialsAdvancedBy, affectedNamesOf }: ChangeRules<T>,
   key: string,
   after: T | undefined,
   serials: Serials,
@@ -242,11 +250,11 @@ function updateStore<T extends { readonly version: string }>(
     for (const serial of serialsAdvancedBy(before, after)) serials[serial] = nowSeconds
   } else serials.internal = nowSeconds
   store.set(key, after)
-  return mergeNames([before, after].filter((value) => value !== undefined).map(namesOf))
+  return mergeNames([before, after].filter((value) => value !== undefined).map(affectedNamesOf))
 }
 
 /** Combines the names of an object before and after a change. */
-function mergeNames(affected: readonly ObjectNames[]): ChangedNames {
+function mergeNames(affected: readonly AffectedNames[]): ChangedNames {
   const services = new Set(affected.map(({ service }) => service))
   const [service] = services
   return {
@@ -257,14 +265,14 @@ function mergeNames(affected: readonly ObjectNames[]): ChangedNames {
   }
 }
 
-function serviceNames({ namespace, name, addresses, externalAddresses }: ClusterService): ObjectNames {
+function namesAffectedByService({ namespace, name, addresses, externalAddresses }: ClusterService): AffectedNames {
   return { service: `${namespace}/${name}`, addresses: [...addresses, ...externalAddresses] }
 }
 
-function sliceNames({ namespace, service, addresses }: ClusterSlice): ObjectNames {
+function namesAffectedBySlice({ namespace, service, addresses }: ClusterSlice): AffectedNames {
   return { service: `${namespace}/${service}`, addresses: addresses.map(({ address }) => address) }
 }
 
-function podNames({ addresses }: ClusterPod): ObjectNames {
+function namesAffectedByPod({ addresses }: ClusterPod): AffectedNames {
   return { addresses }
 }

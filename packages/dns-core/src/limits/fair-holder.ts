@@ -1,6 +1,6 @@
 // Shares the memory budget for waiting DNS queries, so that one slow upstream or custom plugin cannot starve others.
 // Each of them has an account, called a *holder*, through which its queries reserve bytes. Any holder may use the whole
-// budget. When the budget is full, a new reservation can evict the oldest reservations of another holder; `victimFor`
+// budget. When the budget is full, a new reservation can evict the oldest reservations of another holder; `chooseHolderToEvict`
 // chooses which. A `WaitingList` is a list in insertion order, from which any element can be removed.
 
 import { WaitingList, type WaitingListNode } from './waiting-list.ts'
@@ -34,7 +34,7 @@ export interface HolderState extends FairHolder {
   readonly claims: WaitingList<Claim>
 }
 
-interface ByteSource {
+interface ReservableBytes {
   take(bytes: number): boolean
   release(bytes: number): void
 }
@@ -45,7 +45,7 @@ interface ByteSource {
  * @param activeHolders - the budget's holders that currently have a reservation. The new holder adds
  * itself with its first reservation, and removes itself when its last one ends.
  */
-export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<HolderState>): FairHolder {
+export function createFairHolder(budget: ReservableBytes, activeHolders: WaitingList<HolderState>): FairHolder {
   let activeNode: WaitingListNode<HolderState> | undefined
   const holder: HolderState = {
     isFailing: false,
@@ -53,16 +53,16 @@ export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<
     claims: new WaitingList(),
     claim(bytes) {
       while (!budget.take(bytes)) {
-        const oldest = victimFor(holder, bytes, activeHolders)?.claims.oldest
-        if (oldest === undefined) return undefined
-        oldest.release()
-        oldest.onEvicted()
+        const oldestClaim = chooseHolderToEvict(holder, bytes, activeHolders)?.claims.oldest
+        if (oldestClaim === undefined) return undefined
+        oldestClaim.release()
+        oldestClaim.onEvicted()
       }
       const claim: Claim = {
         onEvicted: ignore,
         release() {
-          // `node`, declared below, is this claim's list entry. It is already gone after a release or an eviction.
-          if (!holder.claims.remove(node)) return
+          // `claimNode`, declared below, is this claim's list entry. It is already gone after a release or an eviction.
+          if (!holder.claims.remove(claimNode)) return
           holder.used -= bytes
           budget.release(bytes)
           if (holder.claims.oldest === undefined && activeNode !== undefined) activeHolders.remove(activeNode)
@@ -70,7 +70,7 @@ export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<
       }
       holder.used += bytes
       if (holder.claims.oldest === undefined) activeNode = activeHolders.add(holder)
-      const node = holder.claims.add(claim)
+      const claimNode = holder.claims.add(claim)
       return claim
     },
   }
@@ -84,7 +84,11 @@ function ignore(): void {}
  * comes first. The next choice is the largest holder with the same `isFailing`, but only if it uses more than `holder`
  * would after the reservation.
  */
-function victimFor(holder: HolderState, bytes: number, activeHolders: Iterable<HolderState>): HolderState | undefined {
+function chooseHolderToEvict(
+  holder: HolderState,
+  bytes: number,
+  activeHolders: Iterable<HolderState>,
+): HolderState | undefined {
   let largest: HolderState | undefined
   for (const other of activeHolders) {
     if (other.isFailing && !holder.isFailing) return other

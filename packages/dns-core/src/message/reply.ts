@@ -27,7 +27,7 @@ export interface Reply {
   readonly ednsOptions?: readonly EdnsOption[]
   /**
    * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO
-   * in an OPT record that a plugin creates, so `extendedError` below and the `nsid` plugin set this field.
+   * in an OPT record that a plugin creates, so `extendedErrorFields` below and the `nsid` plugin set this field.
    */
   readonly saysDnssecOk?: boolean
   /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
@@ -118,7 +118,7 @@ export function mapRecords(reply: Reply, edit: (record: DnsRecord) => DnsRecord)
 const extendedErrorOptionCode = 15
 
 /** Returns the reply fields that attach an Extended DNS Error (RFC 8914). */
-export function extendedError(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
+export function extendedErrorFields(infoCode: number, text = ''): Pick<Reply, 'ednsOptions' | 'saysDnssecOk'> {
   const data = new Uint8Array(2 + text.length)
   data[0] = infoCode >> 8
   data[1] = infoCode & 0xff

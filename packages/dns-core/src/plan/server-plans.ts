@@ -9,7 +9,7 @@ import type { BlockFacts, BlockKey, CorefileBlock, Directive, DirectiveToken } f
 import { type Corefile, type CorefileSurroundings, parseCorefile } from '../corefile/parse.ts'
 import { parseBlockKey } from '../corefile/zones.ts'
 import { unsupportedPlugins } from '../plugins/registry.ts'
-import { checkDirectives, hintText } from './check-directives.ts'
+import { checkDirectives, didYouMeanSuffix } from './check-directives.ts'
 import { orderPlugins } from './order-plugins.ts'
 
 /** One plugin of a block with its configuration. */
@@ -74,7 +74,7 @@ function planBlock(
   registry: readonly AnyPluginDefinition[],
   problems: Problem[],
 ): ServerPlan {
-  const keys = block.keys.flatMap((token) => keysOf(token, options.defaultPort, problems))
+  const keys = block.keys.flatMap((token) => parseKeyToken(token, options.defaultPort, problems))
   const root = block.directives.find((d) => d.name.text === 'root')?.args[0]?.text
   const blockInfo: BlockFacts = {
     zones: [...new Set(keys.map((key) => key.zone))],
@@ -83,18 +83,18 @@ function planBlock(
     root: root ?? options.root,
     defaultPort: options.defaultPort,
   }
-  problems.push(...block.directives.flatMap((directive) => unknownDirective(directive, registry)))
+  problems.push(...block.directives.flatMap((directive) => unknownDirectiveProblems(directive, registry)))
   const plugins = registry.flatMap((definition): PlannedPlugin[] => {
     const directives = block.directives.filter((d) => d.name.text === definition.name)
     if (directives.length === 0) return []
-    return [{ definition, config: configure(definition, directives, blockInfo, problems) }]
+    return [{ definition, config: configurePlugin(definition, directives, blockInfo, problems) }]
   })
   const source = [block.keys.map((key) => key.text), block.directives.map(tokensOf)]
-  return { facts: blockInfo, plugins, bind: bindOf(plugins), source }
+  return { facts: blockInfo, plugins, bind: bindAddressesOf(plugins), source }
 }
 
 /** Parses one key. It can yield several, because a CIDR may cover several reverse zones. */
-function keysOf(token: DirectiveToken, defaultPort: number, problems: Problem[]): readonly BlockKey[] {
+function parseKeyToken(token: DirectiveToken, defaultPort: number, problems: Problem[]): readonly BlockKey[] {
   const parsed = parseBlockKey(token.text, defaultPort)
   if ('error' in parsed) {
     problems.push(corefileProblem(parsed.error, token, 'DNS_BLOCK_KEY'))
@@ -108,7 +108,7 @@ function keysOf(token: DirectiveToken, defaultPort: number, problems: Problem[])
 }
 
 /** Returns a plugin's configuration, or `undefined` if its directives are malformed. Errors are added to `problems`. */
-function configure(
+function configurePlugin(
   definition: AnyPluginDefinition,
   directives: readonly Directive[],
   block: BlockFacts,
@@ -129,14 +129,14 @@ function configure(
 }
 
 /** Returns a problem if the directive names no available plugin, or else an empty list. */
-function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
+function unknownDirectiveProblems({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
   const pluginNames = registry.map((definition) => definition.name)
   if (pluginNames.includes(name.text)) return []
   if (unsupportedPlugins.includes(name.text))
     return [corefileProblem(`plugin '${name.text}' is known but not supported`, name, 'DNS_UNKNOWN_DIRECTIVE')]
   // CoreDNS 1.5 replaced `proxy`, which many older examples still use.
   const suggestion = name.text === 'proxy' ? 'forward' : nearestWord(name.text, pluginNames)
-  const text = `Unknown directive '${name.text}'${hintText(suggestion)}`
+  const text = `Unknown directive '${name.text}'${didYouMeanSuffix(suggestion)}`
   return [
     {
       ...corefileProblem(text, name, 'DNS_UNKNOWN_DIRECTIVE'),
@@ -149,7 +149,7 @@ function tokensOf({ name, args, block }: Directive): unknown {
   return [name.text, args.map((arg) => arg.text), (block ?? []).map(tokensOf)]
 }
 
-function bindOf(plugins: readonly PlannedPlugin[]): readonly string[] {
+function bindAddressesOf(plugins: readonly PlannedPlugin[]): readonly string[] {
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config
   return (config as { readonly addresses?: readonly string[] } | undefined)?.addresses ?? []
 }

@@ -1,7 +1,7 @@
 // The `bufsize` plugin: caps the UDP size that clients advertise (RFC 6891), to avoid IP fragmentation.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { editReply, whenReady } from '../message/outcome.ts'
+import { editReply, whenResolved } from '../message/outcome.ts'
 import { withMaxUdpSize } from '../message/query.ts'
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
@@ -29,7 +29,7 @@ export const bufsize: PluginDefinition<{ readonly bytes: number }> = definePlugi
       const cappedQuery = withMaxUdpSize(query, bytes)
       if (cappedQuery === query) return context.next(query)
       // The reply must also advertise and fit the lower size. So must the error reply that is built from a failure.
-      return whenReady(context.next(cappedQuery), (outcome) => {
+      return whenResolved(context.next(cappedQuery), (outcome) => {
         if (outcome.kind === 'fail') return { ...outcome, udpSize: bytes }
         return editReply(outcome, (reply) => ({ ...reply, udpSize: bytes }))
       })

@@ -3,7 +3,7 @@
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { failed, type Outcome } from '../message/outcome.ts'
+import { failOutcome, type Outcome } from '../message/outcome.ts'
 import { rcode } from '../message/record-types.ts'
 
 /** CoreDNS's default, just above the 5 s after which a client's resolver usually gives up. */
@@ -35,7 +35,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
       if (!(outcome instanceof Promise)) return outcome
       return new Promise<Outcome>((resolve, reject) => {
         const cancelTimer = ports.schedule(timeoutMs, () =>
-          resolve(failed(rcode.SERVFAIL, 'context deadline exceeded')),
+          resolve(failOutcome(rcode.SERVFAIL, 'context deadline exceeded')),
         )
         outcome.then(
           (value) => {

@@ -3,7 +3,7 @@
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName } from '../message/name.ts'
-import { next, replied } from '../message/outcome.ts'
+import { next, replyOutcome } from '../message/outcome.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'
 import { Buffer } from '../wire/buffer.ts'
@@ -26,14 +26,14 @@ export const chaos: PluginDefinition<ChaosConfig> = definePlugin({
   create: ({ version, authors }, ports) => ({
     handle(query) {
       if (query.class !== rrClass.CH || query.type !== rrType.TXT) return next
-      const texts = textsOf(foldName(query.name), version, authors, ports.hostName())
+      const texts = txtValuesFor(foldName(query.name), version, authors, ports.hostName())
       if (texts === undefined) return next
       const answer = texts.map((text) => {
         // A string in a TXT record holds at most 255 bytes (RFC 1035 §3.3), stored as one character per byte.
         const data = { kind: 'text', strings: [Buffer.from(text, 'utf8').toString('latin1', 0, 255)] } as const
         return { name: query.name, type: rrType.TXT, class: rrClass.CH, ttlSeconds: 0, data }
       })
-      return replied({ ...emptyReply, answer })
+      return replyOutcome({ ...emptyReply, answer })
     },
     // The server can answer a repeated query of class IN with stored response bytes, without running the plugins. This
     // plugin allows that, because it passes such queries on unchanged (`isTransparent`) for every name (`treatsAlike`).
@@ -43,7 +43,7 @@ export const chaos: PluginDefinition<ChaosConfig> = definePlugin({
 })
 
 /** Returns the text of each TXT record for a lower-case name, or `undefined` if the plugin does not serve the name. */
-function textsOf(
+function txtValuesFor(
   name: string,
   version: string,
   authors: readonly string[],

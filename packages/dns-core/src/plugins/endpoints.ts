@@ -6,7 +6,7 @@
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
-import { durationArgument, parseDurationOrError, pathAtRoot } from './shared/zone-arguments.ts'
+import { parseDurationOrError, pathAtRoot, readDurationArgument } from './shared/zone-arguments.ts'
 
 /** Settings of the health plugin. */
 export interface HealthConfig {
@@ -39,7 +39,7 @@ export const health: PluginDefinition<HealthConfig> = definePlugin({
   syntax: '[ADDRESS]',
   args: { min: 0, max: 1 },
   properties: { lameduck: { min: 1, max: 1, syntax: 'DURATION', summary: 'Keeps serving this long before shutdown.' } },
-  configure: (input) => ({ address: addressOf(input, ':8080'), lameduckMs: lameduckOf(input) }),
+  configure: (input) => ({ address: parseListenAddress(input, ':8080'), lameduckMs: parseLameduckMs(input) }),
   create: () => ({ isTransparent: true }),
 })
 
@@ -64,7 +64,7 @@ export const ready: PluginDefinition<ReadyConfig> = definePlugin({
       input.fail(`monitor type '${monitor}' not supported`, line.end)
     }
     return {
-      address: addressOf(input, ':8181'),
+      address: parseListenAddress(input, ':8181'),
       monitor: monitor === 'continuously' ? 'continuously' : 'until-ready',
     }
   },
@@ -92,7 +92,7 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
     const [tlsLine, repeatedTlsLine] = propertyLines(input, 'tls')
     if (repeatedTlsLine !== undefined) input.fail('tls block already specified', repeatedTlsLine.end)
     const file = tlsLine?.args[0]?.text
-    const address = addressOf(input, 'localhost:9153')
+    const address = parseListenAddress(input, 'localhost:9153')
     // The empty root leaves the path as written, so the `root` plugin does not affect it.
     return file === undefined ? { address } : { address, tlsConfig: pathAtRoot('', file) }
   },
@@ -109,8 +109,8 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   properties: {},
   configure(input) {
     const [interval, jitter] = input.directives[0]?.args ?? []
-    const intervalMs = durationArgument(input, interval) ?? 30_000
-    const jitterMs = durationArgument(input, jitter) ?? (interval === undefined ? 15_000 : intervalMs / 2)
+    const intervalMs = readDurationArgument(input, interval) ?? 30_000
+    const jitterMs = readDurationArgument(input, jitter) ?? (interval === undefined ? 15_000 : intervalMs / 2)
     if (interval !== undefined && intervalMs < 2000)
       input.fail('interval value must be greater or equal to 2s', interval)
     if (jitter !== undefined && jitterMs !== 0 && jitterMs < 1000) {
@@ -125,7 +125,7 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
  * Returns the directive's `HOST:PORT` argument, or `defaultAddress` if it has none. It reports an error if the port is
  * missing, or if an IPv6 host lacks its brackets, as in `::1:8080`.
  */
-function addressOf(input: ConfigureInput, defaultAddress: string): string {
+function parseListenAddress(input: ConfigureInput, defaultAddress: string): string {
   const text = input.directives[0]?.args[0]?.text
   if (text === undefined) return defaultAddress
   const hasPort = /:[^:\]]*$/.test(text)
@@ -135,7 +135,7 @@ function addressOf(input: ConfigureInput, defaultAddress: string): string {
   return text
 }
 
-function lameduckOf(input: ConfigureInput): number {
+function parseLameduckMs(input: ConfigureInput): number {
   const text = propertyLines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
   // The result is the duration in milliseconds, or an error message.

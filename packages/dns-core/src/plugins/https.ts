@@ -34,9 +34,9 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
     },
   },
   configure(input) {
-    const maxConnections = limitOf(input, 'max_connections')
+    const maxConnections = parseLimit(input, 'max_connections')
     // HTTP/2 sends this limit as a 32-bit setting.
-    const maxStreams = limitOf(input, 'max_streams', 2 ** 32 - 1)
+    const maxStreams = parseLimit(input, 'max_streams', 2 ** 32 - 1)
     return {
       ...(maxConnections === undefined ? {} : { maxConnections }),
       ...(maxStreams === undefined ? {} : { maxStreams }),
@@ -51,7 +51,7 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
  * Returns the value of the line `name N` in the first `https` directive, or `undefined` if there is no such line. An
  * invalid or repeated line also gives `undefined`, after `input.fail` has recorded the error without throwing.
  */
-function limitOf(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
+function parseLimit(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
   const [line, duplicate] = (input.directives[0]?.block ?? []).filter((candidate) => candidate.name.text === name)
   const token = line?.args[0]
   if (token === undefined) return undefined

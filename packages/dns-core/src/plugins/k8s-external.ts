@@ -8,24 +8,29 @@ import type { Ports } from '../chain/ports.ts'
 import type { Directive } from '../corefile/directive.ts'
 import {
   type ExternalEntry,
-  type ExternalSource,
-  externalAddresses,
-  externalAliases,
-  externalEntries,
+  type ExternalLookupContext,
+  externalAddressRecords,
+  externalCnameRecords,
   externalSrvRecords,
+  findExternalEntries,
 } from '../kube/external-entries.ts'
-import { listExternal } from '../kube/external-listing.ts'
+import { listExternalRecords } from '../kube/external-listing.ts'
 import { externalServerAddresses } from '../kube/name-servers.ts'
 import { addressOfReverseName } from '../kube/reverse.ts'
-import { isExposed } from '../kube/zone-options.ts'
-import { foldName, isUnder, joinName, labelsOf, longestZone, type Name } from '../message/name.ts'
-import { type Eventually, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
+import { isNamespaceExposed } from '../kube/zone-options.ts'
+import { foldName, isUnder, joinName, labelsOf, longestMatchingZone, type Name } from '../message/name.ts'
+import { type Eventually, next, type Outcome, replyOutcome, whenResolved } from '../message/outcome.ts'
 import { type Query, withQuestion } from '../message/query.ts'
 import { addressRecord, type DnsRecord, nameRecord, targetOf } from '../message/record.ts'
 import { rcode, rrClass, rrType } from '../message/record-types.ts'
 import { authoritativeReply, type Reply } from '../message/reply.ts'
 import { isKubernetes } from './kubernetes/kubernetes.ts'
-import { fallsThrough, fallthroughZones, plainInteger, zonesOrBlock } from './shared/zone-arguments.ts'
+import {
+  fallsThrough,
+  fallthroughZones,
+  readIntegerWithoutPosition,
+  zonesOrBlockDefault,
+} from './shared/zone-arguments.ts'
 
 interface ExternalConfig {
   readonly zones: readonly Name[]
@@ -33,7 +38,7 @@ interface ExternalConfig {
   readonly nameServerLabel: string
   readonly ttlSeconds: number
   /** The `headless` option: whether a headless Service resolves to its endpoints. */
-  readonly hasHeadless: boolean
+  readonly resolvesHeadless: boolean
   readonly fallthrough: readonly Name[]
 }
 
@@ -59,50 +64,55 @@ export const k8sExternal: PluginDefinition<ExternalConfig> = definePlugin({
       summary: 'Passes names that do not exist to the next plugin.',
     },
   },
-  configure: configureExternal,
-  create: createExternal,
+  configure: configureK8sExternal,
+  create: createK8sExternalPlugin,
 })
 
 /** Reads the settings. If the directive or an option is repeated, the last one wins, but `fallthrough` zones add up. */
-function configureExternal(input: ConfigureInput): ExternalConfig {
+function configureK8sExternal(input: ConfigureInput): ExternalConfig {
   const lines = input.directives.flatMap((directive) => directive.block ?? [])
   const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
   const ttl = last('ttl')
-  const ttlSeconds = plainInteger(input, ttl?.args[0]) ?? 5
+  const ttlSeconds = readIntegerWithoutPosition(input, ttl?.args[0]) ?? 5
   if (ttl !== undefined && (ttlSeconds < 0 || ttlSeconds > 3600)) {
     input.fail(`ttl must be in range [0, 3600]: ${ttlSeconds}`, ttl.end)
   }
   return {
-    zones: zonesOrBlock(input, input.directives[input.directives.length - 1]?.args ?? []),
+    zones: zonesOrBlockDefault(input, input.directives[input.directives.length - 1]?.args ?? []),
     nameServerLabel: last('apex')?.args[0]?.text ?? 'dns',
     ttlSeconds,
-    hasHeadless: last('headless') !== undefined,
+    resolvesHeadless: last('headless') !== undefined,
     fallthrough: lines.filter((line) => line.name.text === 'fallthrough').flatMap((line) => fallthroughZones(line)),
   }
 }
 
 /** A running k8s_external plugin. The cache reads its zones to invalidate their entries. */
-export interface ExternalPlugin extends Plugin {
+export interface K8sExternalPlugin extends Plugin {
   readonly externalZones: readonly Name[]
 }
 
-export function isExternal(plugin: Plugin): plugin is ExternalPlugin {
+export function isK8sExternalPlugin(plugin: Plugin): plugin is K8sExternalPlugin {
   return 'externalZones' in plugin
 }
 
-function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
-  let source: ExternalSource | undefined
+function createK8sExternalPlugin(config: ExternalConfig, ports: Ports): K8sExternalPlugin {
+  let source: ExternalLookupContext | undefined
   const localAddresses = ports.localAddresses()
-  const serverAddresses = (externalSource: ExternalSource): readonly string[] =>
-    externalServerAddresses(externalSource.index, config.hasHeadless, localAddresses)
+  const serverAddresses = (externalSource: ExternalLookupContext): readonly string[] =>
+    externalServerAddresses(externalSource.index, config.resolvesHeadless, localAddresses)
   return {
     externalZones: config.zones,
     // `join` is called once all plugins of the server block have been created.
     join(plugins) {
       const kubernetes = plugins.map(({ plugin }) => plugin).find(isKubernetes)
       if (kubernetes === undefined) return
-      const { hasHeadless, ttlSeconds } = config
-      source = { index: kubernetes.index, options: kubernetes.config.options, hasHeadless, ttlSeconds }
+      const { resolvesHeadless, ttlSeconds: addressTtlSeconds } = config
+      source = {
+        index: kubernetes.index,
+        kubernetesOptions: kubernetes.config.options,
+        hasHeadlessOption: resolvesHeadless,
+        addressTtlSeconds,
+      }
     },
     // The server refuses to start if this returns a message.
     get startError() {
@@ -110,13 +120,13 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
     },
     handle(query, context) {
       const name = foldName(query.name)
-      const zone = longestZone(config.zones, name)
+      const zone = longestMatchingZone(config.zones, name)
       if (zone === undefined || source === undefined) return next
       const soa = soaOf(source, config, zone)
-      if (config.zones.includes(name)) return apexReply(config, query, zone, soa, serverAddresses(source))
+      if (config.zones.includes(name)) return answerApex(config, query, zone, soa, serverAddresses(source))
       if (isUnder(`${config.nameServerLabel}.${zone}`, name))
-        return nameServerReply(config, query, name, zone, soa, serverAddresses(source))
-      return serviceReply(source, config, query, name, zone, soa, context)
+        return answerNameServer(config, query, name, zone, soa, serverAddresses(source))
+      return answerService(source, config, query, name, zone, soa, context)
     },
     // COMPAT: in an incremental zone transfer (IXFR), a client with a newer serial than the zone's is up to date.
     takesLaterSerials: true,
@@ -127,13 +137,17 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
         soaOf(source, config, zone),
         nameRecord(zone, rrType.NS, config.ttlSeconds, server),
         ...serverAddresses(source).map((address) => addressRecord(server, config.ttlSeconds, address)),
-        ...listExternal(source, zone),
+        ...listExternalRecords(source, zone),
       ]
     },
   }
 }
 
-function soaOf({ index }: ExternalSource, { nameServerLabel, ttlSeconds }: ExternalConfig, zone: Name): DnsRecord {
+function soaOf(
+  { index }: ExternalLookupContext,
+  { nameServerLabel, ttlSeconds }: ExternalConfig,
+  zone: Name,
+): DnsRecord {
   const data = {
     kind: 'soa',
     mname: joinName(`ns1.${nameServerLabel}`, zone),
@@ -157,7 +171,7 @@ function nxdomain(soa: DnsRecord): Reply {
 }
 
 /** Answers a query for the zone's own name, which has only SOA and NS records. */
-function apexReply(
+function answerApex(
   config: ExternalConfig,
   query: Query,
   zone: Name,
@@ -165,21 +179,21 @@ function apexReply(
   addresses: readonly string[],
 ): Outcome {
   const { nameServerLabel, ttlSeconds } = config
-  if (query.type === rrType.SOA) return replied(authoritativeReply([soa]))
-  if (query.type !== rrType.NS) return replied(nodata(soa))
+  if (query.type === rrType.SOA) return replyOutcome(authoritativeReply([soa]))
+  if (query.type !== rrType.NS) return replyOutcome(nodata(soa))
   const server = joinName(`ns1.${nameServerLabel}`, zone)
   // The name server's address records use `query.name`, which is the zone in the letter case of the query.
   const glue = addresses.map((address) =>
     addressRecord(joinName(`ns1.${nameServerLabel}`, query.name), ttlSeconds, address),
   )
-  return replied(authoritativeReply([nameRecord(zone, rrType.NS, ttlSeconds, server)], glue))
+  return replyOutcome(authoritativeReply([nameRecord(zone, rrType.NS, ttlSeconds, server)], glue))
 }
 
 /**
  * Answers names at or below `dns.ZONE`, where `dns` is `nameServerLabel`. `dns.ZONE` exists but has no records,
  * `ns1.dns.ZONE` has the server's addresses, and all others get NXDOMAIN.
  */
-function nameServerReply(
+function answerNameServer(
   config: ExternalConfig,
   query: Query,
   name: Name,
@@ -189,16 +203,16 @@ function nameServerReply(
 ): Outcome {
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const isServer = labels.length === 2 && labels[0] === 'ns1'
-  if (!isServer) return replied(labels.length === 1 ? nodata(soa) : nxdomain(soa))
+  if (!isServer) return replyOutcome(labels.length === 1 ? nodata(soa) : nxdomain(soa))
   const answer = addresses
     .map((address) => addressRecord(query.name, config.ttlSeconds, address))
     .filter((record) => record.type === query.type)
-  return replied(answer.length === 0 ? nodata(soa) : authoritativeReply(answer))
+  return replyOutcome(answer.length === 0 ? nodata(soa) : authoritativeReply(answer))
 }
 
 /** Answers a query for a Service name, or a PTR query for an external address. */
-function serviceReply(
-  source: ExternalSource,
+function answerService(
+  source: ExternalLookupContext,
   config: ExternalConfig,
   query: Query,
   name: Name,
@@ -206,19 +220,19 @@ function serviceReply(
   soa: DnsRecord,
   context: Context,
 ): Eventually<Outcome> {
-  const reverse = query.type === rrType.PTR ? addressOfReverseName(name) : undefined
-  if (reverse !== undefined) return reverseReply(source, config, query, reverse, soa)
-  const entries = externalEntries(source, name, zone)
+  const ptrAddress = query.type === rrType.PTR ? addressOfReverseName(name) : undefined
+  if (ptrAddress !== undefined) return answerPtr(source, config, query, ptrAddress, soa)
+  const entries = findExternalEntries(source, name, zone)
   if (entries === undefined && fallsThrough(config.fallthrough, name)) return next
-  if (entries === undefined) return replied(nxdomain(soa))
-  return whenReady(recordsReply(source, entries, query, context), (reply) =>
-    replied(reply.answer.length === 0 ? nodata(soa) : reply),
+  if (entries === undefined) return replyOutcome(nxdomain(soa))
+  return whenResolved(buildServiceReply(source, entries, query, context), (reply) =>
+    replyOutcome(reply.answer.length === 0 ? nodata(soa) : reply),
   )
 }
 
 /** Builds the records of a Service's hosts and ports (`entries`). A load balancer's host name is resolved too. */
-function recordsReply(
-  source: ExternalSource,
+function buildServiceReply(
+  source: ExternalLookupContext,
   entries: readonly ExternalEntry[],
   query: Query,
   context: Context,
@@ -226,18 +240,18 @@ function recordsReply(
   switch (query.type) {
     case rrType.A:
     case rrType.AAAA: {
-      const addressRecords = externalAddresses(source, entries, query.name, query.type === rrType.A ? 'A' : 'AAAA')
-      const aliases = externalAliases(source, entries, query.name)
+      const addressRecords = externalAddressRecords(source, entries, query.name, query.type === rrType.A ? 'A' : 'AAAA')
+      const aliases = externalCnameRecords(source, entries, query.name)
       const targets = aliases.map((record) => targetOf(record) ?? '.')
-      return whenReady(lookUpAll(targets, [query.type], query, context), (replies) => {
+      return whenResolved(lookUpAll(targets, [query.type], query, context), (replies) => {
         const aliasRecords = aliases.flatMap((record, i) => [record, ...(replies[i]?.answer ?? [])])
         const truncated = replies.some((reply) => reply?.truncated === true)
         return { ...authoritativeReply([...addressRecords, ...aliasRecords]), truncated }
       })
     }
     case rrType.SRV: {
-      const { answer, additional, hosts } = externalSrvRecords(source, entries, query.name)
-      return whenReady(lookUpAll(hosts, [rrType.A, rrType.AAAA], query, context), (replies) =>
+      const { answer, additional, hostNamesToResolve } = externalSrvRecords(source, entries, query.name)
+      return whenResolved(lookUpAll(hostNamesToResolve, [rrType.A, rrType.AAAA], query, context), (replies) =>
         authoritativeReply(answer, [...additional, ...replies.flatMap((reply) => reply?.answer ?? [])]),
       )
     }
@@ -248,7 +262,7 @@ function recordsReply(
 
 /**
  * Resolves every combination of name and type through the server, one after another. `Eventually` is a value or a
- * promise, and `whenReady` chains like `then` but stays synchronous for a value. A dropped query gives `undefined`.
+ * promise, and `whenResolved` chains like `then` but stays synchronous for a value. A dropped query gives `undefined`.
  */
 function lookUpAll(
   names: readonly Name[],
@@ -259,8 +273,8 @@ function lookUpAll(
   const queries = names.flatMap((name) => types.map((type) => withQuestion(query, name, type)))
   let pending: Eventually<readonly (Reply | undefined)[]> = []
   for (const nextQuery of queries) {
-    pending = whenReady(pending, (replies: readonly (Reply | undefined)[]) =>
-      whenReady(context.lookup(nextQuery), (reply) => replies.concat([reply])),
+    pending = whenResolved(pending, (replies: readonly (Reply | undefined)[]) =>
+      whenResolved(context.lookup(nextQuery), (reply) => replies.concat([reply])),
     )
   }
   return pending
@@ -270,8 +284,8 @@ function lookUpAll(
  * Answers a PTR query with the Services that have the address as an external one. Their names use the plugin's first
  * zone.
  */
-function reverseReply(
-  { index, options }: ExternalSource,
+function answerPtr(
+  { index, kubernetesOptions }: ExternalLookupContext,
   config: ExternalConfig,
   query: Query,
   address: string,
@@ -279,12 +293,15 @@ function reverseReply(
 ): Outcome {
   const [zone = '.'] = config.zones
   const names = [...index.servicesByExternalAddress(address)]
-    .filter(({ namespace }) => options.namespaces.size === 0 || isExposed(index, options, namespace))
+    .filter(
+      ({ namespace }) =>
+        kubernetesOptions.namespaces.size === 0 || isNamespaceExposed(index, kubernetesOptions, namespace),
+    )
     .map((service) => joinName(`${service.name}.${service.namespace}`, zone))
   if (names.length === 0 && fallsThrough(config.fallthrough, foldName(query.name))) return next
-  if (names.length === 0) return replied(nxdomain(soa))
+  if (names.length === 0) return replyOutcome(nxdomain(soa))
   const targets = [...new Set(names)]
-  return replied(
+  return replyOutcome(
     authoritativeReply(targets.map((target) => nameRecord(query.name, rrType.PTR, config.ttlSeconds, target))),
   )
 }

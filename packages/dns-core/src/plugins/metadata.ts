@@ -3,9 +3,9 @@
 
 import type { MetadataLabels, Plugin } from '../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { foldName, longestZone, type Name } from '../message/name.ts'
+import { foldName, longestMatchingZone, type Name } from '../message/name.ts'
 import type { Query } from '../message/query.ts'
-import { zonesOrBlock } from './shared/zone-arguments.ts'
+import { zonesOrBlockDefault } from './shared/zone-arguments.ts'
 
 export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = definePlugin({
   name: 'metadata',
@@ -14,11 +14,11 @@ export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = d
   args: { min: 0, max: Number.POSITIVE_INFINITY },
   properties: {},
   isOnce: true,
-  configure: (input) => ({ zones: zonesOrBlock(input, input.directives[0]?.args ?? []) }),
+  configure: (input) => ({ zones: zonesOrBlockDefault(input, input.directives[0]?.args ?? []) }),
   create({ zones }) {
     let labelProviders: readonly Plugin[] = []
     const collect = (query: Query, labels: MetadataLabels): void => {
-      if (longestZone(zones, foldName(query.name)) === undefined) return
+      if (longestMatchingZone(zones, foldName(query.name)) === undefined) return
       for (const provider of labelProviders) provider.metadata?.(query, labels)
     }
     return {

@@ -42,7 +42,7 @@ export interface TimeoutsConfig {
   readonly maxQueries?: number
 }
 
-const clientAuths: readonly TlsClientAuthMode[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
+const clientAuthModes: readonly TlsClientAuthMode[] = ['request', 'require', 'verify_if_given', 'require_and_verify']
 
 const unlimited = Number.POSITIVE_INFINITY
 
@@ -93,15 +93,15 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   configure(input) {
     const [directive] = input.directives
     const mode = directive?.block?.find((line) => line.name.text === 'client_auth')?.args[0]
-    const clientAuth = clientAuths.find((candidate) => candidate === mode?.text)
+    const clientAuth = clientAuthModes.find((candidate) => candidate === mode?.text)
     // `nocert` is the default mode, for which `clientAuth` stays absent.
     if (mode !== undefined && mode.text !== 'nocert' && clientAuth === undefined) {
       input.fail(`unknown authentication type '${mode.text}'`, mode)
     }
-    const [cert = '', key = '', ca] = directive?.args.map((arg) => atRoot(input, arg.text)) ?? []
+    const [cert = '', key = '', ca] = directive?.args.map((arg) => resolveAgainstRoot(input, arg.text)) ?? []
     const keyLog = directive?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]
     return {
-      ...(keyLog === undefined ? {} : { keyLog: atRoot(input, keyLog.text) }),
+      ...(keyLog === undefined ? {} : { keyLog: resolveAgainstRoot(input, keyLog.text) }),
       cert,
       key,
       ...(ca === undefined ? {} : { ca }),
@@ -165,21 +165,21 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
       input.fail('timeouts block with no timeouts specified', directive.end)
     }
     const firstLine = (name: string): Directive | undefined => lines.find((line) => line.name.text === name)
-    const readMs = timeoutOf(input, firstLine('read'))
-    const writeMs = timeoutOf(input, firstLine('write'))
-    const idleMs = timeoutOf(input, firstLine('idle'))
+    const readMs = parseTimeoutMs(input, firstLine('read'))
+    const writeMs = parseTimeoutMs(input, firstLine('write'))
+    const idleMs = parseTimeoutMs(input, firstLine('idle'))
     const maxQueriesLine = lines.findLast((line) => line.name.text === 'maxtcpqueries')
     return {
       ...(readMs === undefined ? {} : { readMs }),
       ...(writeMs === undefined ? {} : { writeMs }),
       ...(idleMs === undefined ? {} : { idleMs }),
-      ...maxQueriesOf(input, maxQueriesLine),
+      ...parseMaxTcpQueries(input, maxQueriesLine),
     }
   },
   create: () => ({ isTransparent: true }),
 })
 
-function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
+function parseMaxTcpQueries(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
   if (line === undefined) return {}
   const text = line.args[0]?.text ?? ''
   // The result is the number, or the error message of Go's strconv.Atoi.
@@ -192,7 +192,7 @@ function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<
 }
 
 /** Returns a line's duration in milliseconds, or `undefined` if it is absent or cannot be parsed. */
-function timeoutOf(input: ConfigureInput, line: Directive | undefined): number | undefined {
+function parseTimeoutMs(input: ConfigureInput, line: Directive | undefined): number | undefined {
   const text = line?.args[0]?.text
   if (line === undefined || text === undefined) return undefined
   // A number without a unit means seconds (CoreDNS plugin/pkg/durations).
@@ -205,6 +205,6 @@ function timeoutOf(input: ConfigureInput, line: Directive | undefined): number |
 }
 
 /** Resolves a relative path against the directory that the `root` directive sets for the server block. */
-function atRoot(input: ConfigureInput, path: string): string {
+function resolveAgainstRoot(input: ConfigureInput, path: string): string {
   return pathAtRoot(input.block.root, path)
 }

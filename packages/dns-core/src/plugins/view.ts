@@ -41,7 +41,7 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
     // The server calls this while it chooses a server block for a query, and skips this block if it returns false.
     admits: (query, labels) => {
       // Expressions have no variables. They read the query through functions such as `client_ip()`.
-      const scope = { values: {}, functions: queryFunctions(query, labels) }
+      const scope = { variables: {}, functions: queryFunctions(query, labels) }
       return conditions.every((condition) => evaluatesToTrue(condition, scope))
     },
   }),

@@ -1,7 +1,7 @@
 // The `whoami` plugin: replies with the client's own address, port and protocol in the additional section.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
-import { replied } from '../message/outcome.ts'
+import { replyOutcome } from '../message/outcome.ts'
 import { addressRecord, srvRecord } from '../message/record.ts'
 import { authoritativeReply } from '../message/reply.ts'
 
@@ -22,7 +22,7 @@ export const whoami: PluginDefinition<null> = definePlugin({
       // The port is reported in an SRV record named `_udp.NAME` or `_tcp.NAME`, with TTL 0, weight 0 and target `.`.
       const port = { ...srvRecord(owner, 0, 0, query.client.port, '.'), class: query.class }
       // The answer section is empty.
-      return replied(authoritativeReply([], [address, port]))
+      return replyOutcome(authoritativeReply([], [address, port]))
     },
   }),
 })

@@ -4,16 +4,16 @@
 
 import { type ClusterSnapshot, type KubeObject, type ObjectSource, type Problem, refOf } from '@kubewire/kube-model'
 import { withApiDefaults } from '@kubewire/kube-model/infer'
-import { misspeltOptions } from '@kubewire/kube-model/internal'
+import { misspeltOptionWarnings } from '@kubewire/kube-model/internal'
 import {
+  addWarningsAndPositions,
   assumeNamespaces,
-  completeProblems,
   indexObjects,
-  type ReadObjects,
+  type ReadObjectsResult,
   readObjects,
 } from '@kubewire/kube-model/internal/input'
 import dnsPacket, { type Answer, type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet'
-import { type Query, replyLimit } from '../message/query.ts'
+import { maxReplyBytesOf, type Query } from '../message/query.ts'
 import { Buffer } from '../wire/buffer.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { headerBytes } from '../wire/layout.ts'
@@ -21,7 +21,7 @@ import { encodeReply } from '../wire/writer.ts'
 import { type OfflineOptions, type OfflineServer, startOfflineServer } from './offline-server.ts'
 import { offlinePorts, type PlainWorld } from './plain-ports.ts'
 import { ReusableIndexes } from './reusable-indexes.ts'
-import { findCandidates, type RecordlessCandidates, unansweredServices } from './unanswered.ts'
+import { findRecordlessCandidates, findRecordlessProblems, type RecordlessCandidates } from './unanswered.ts'
 
 /** The options of `createResolver`. */
 export interface ResolverOptions extends OfflineOptions, Pick<PlainWorld, 'localAddresses'> {
@@ -99,7 +99,7 @@ const optionNames: readonly (keyof ResolverOptions)[] = [
 /** The state that a later resolver reuses through the `previous` option. */
 interface ReusableState {
   /** The parsed and validated objects. */
-  readonly input: ReadObjects
+  readonly input: ReadObjectsResult
   /** The same objects and the assumed Namespaces, by kind and name. */
   readonly snapshot: ClusterSnapshot
   /** The lookup tables from which the plugins answer. */
@@ -138,35 +138,35 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   // Parse and validate the objects. `{}` means that no checks are added to the standard ones.
   const input = readObjects(objects, options, {}, previousState?.input)
   // Names resolve only in Namespaces that exist, so assume those that objects refer to but the input lacks. If no
-  // object was added or removed (`hasSameNames`), they are the same as before.
+  // object was added or removed (`hasOnlyUpdates`), they are the same as before.
   const assumedNamespaces =
-    previousState && input.hasSameNames
+    previousState && input.hasOnlyUpdates
       ? previousState.assumedNamespaces
       : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
   const indexes = new ReusableIndexes(snapshot, previousState?.indexes)
   // `ports` are not network ports, but the plugins' interface to the outside: clock, files, cluster objects and log.
-  // `input.others` are custom resources that share their kind with a built-in one, such as Knative Services.
+  // `input.lookalikeResources` are custom resources that share their kind with a built-in one, such as Knative Services.
   const ports = {
-    ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
+    ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.lookalikeResources) }),
     // The kubernetes plugin gets its lookup table from here, instead of building one from a watch.
     sharedIndex: indexes.open.bind(indexes),
     ...(log && { log }),
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const recordlessCandidates = findCandidates(snapshot, previousState?.recordlessCandidates)
+  const recordlessCandidates = findRecordlessCandidates(snapshot, previousState?.recordlessCandidates)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
-  const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
-  const problems = completeProblems({ ...input, invalid }, [
+  const validationWarnings = input.validationWarnings.filter(({ path }) => path !== 'spec.ports')
+  const problems = addWarningsAndPositions({ ...input, validationWarnings }, [
     ...input.problems,
-    ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...unansweredServices(snapshot, recordlessCandidates),
-    ...missingNamespaces(snapshot, assumedNamespaces),
-    ...server.missing, // Files and variables that the Corefile names but the options lack.
-    ...server.unserved, // Parts of the Corefile that do not work offline.
+    ...misspeltOptionWarnings(options, optionNames, 'DNS_NEEDS_OPTION'),
+    ...findRecordlessProblems(snapshot, recordlessCandidates),
+    ...assumedNamespaceWarnings(snapshot, assumedNamespaces),
+    ...server.missingInputWarnings, // Files and variables that the Corefile names but the options lack.
+    ...server.offlineLimitWarnings, // Parts of the Corefile that do not work offline.
   ])
-  const resolver = resolverOf(server, problems)
+  const resolver = buildResolver(server, problems)
   reusableStates.set(resolver, { input, snapshot, indexes, assumedNamespaces, recordlessCandidates })
   return resolver
 }
@@ -175,7 +175,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
  * Warns about each assumed Namespace, but only if the input has other Namespaces. An input without any has probably
  * omitted that kind on purpose.
  */
-function missingNamespaces(
+function assumedNamespaceWarnings(
   { namespaces }: ClusterSnapshot,
   assumedNamespaces: readonly KubeObject[],
 ): readonly Problem[] {
@@ -191,7 +191,7 @@ function missingNamespaces(
   }))
 }
 
-function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+function buildResolver(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
   return {
     problems,
     answerBytes: async (bytes, client = {}) =>
@@ -207,7 +207,7 @@ function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolv
       if (first === undefined) return undefined
       // A zone transfer has several messages, whose answers are joined.
       const response = { ...first, answers: [first, ...laterMessages].flatMap(({ answers }) => answers) }
-      return query?.transport === 'udp' ? truncatePacket(response, replyLimit(query)) : response
+      return query?.transport === 'udp' ? truncatePacket(response, maxReplyBytesOf(query)) : response
     },
   }
 }

@@ -6,7 +6,7 @@
 // - `Ports` is the interface through which plugins do I/O. It is unrelated to network ports.
 // - `ServerFacts` identifies the listener, zone and view of a query.
 // - `answeredBy` is a mutable record in which the plugins note how they produced a reply.
-// - `Eventually<T>` is a T or a promise of one. `whenReady` is its `then`, and is synchronous for a plain T.
+// - `Eventually<T>` is a T or a promise of one. `whenResolved` is its `then`, and is synchronous for a plain T.
 // - To *resend* a reply is to store its encoded bytes, and answer a repeated query with them without running the
 //   plugins. The caller does that ("pre-encoding"). This file only tells it when that is safe.
 
@@ -22,7 +22,7 @@ import type { Context, MetadataLabels, ResendCondition, ResendPermit, ServerFact
 import type { Ports } from '../chain/ports.ts'
 import type { BlockKey } from '../corefile/directive.ts'
 import { foldName, isUnder, isValidName, type Name } from '../message/name.ts'
-import { type Eventually, failed, type Outcome, whenReady } from '../message/outcome.ts'
+import { type Eventually, failOutcome, type Outcome, whenResolved } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { opcode, rcode, rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply, failureReply, type Reply } from '../message/reply.ts'
@@ -106,11 +106,11 @@ interface ServedZone {
 interface ListenerState {
   readonly ports: Ports
   /** Logs and counts the exceptions of plugins. */
-  readonly boundary: ErrorBoundary
+  readonly errorBoundary: ErrorBoundary
   readonly zonesLongestFirst: readonly ServedZone[]
   readonly acceptsOtherClasses: boolean
   /** The answer to a query that no server block handles. */
-  readonly refused: Answer
+  readonly refusedAnswer: Answer
 }
 
 /** The maximum nesting of internal lookups. COMPAT: CoreDNS has no limit, and recurses until it runs out of memory. */
@@ -139,12 +139,12 @@ export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): Dns
 
 /** Creates the plugins of all blocks. If one throws, those that were already created are closed. */
 function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[] {
-  const started: NamedPlugin[] = []
+  const startedPlugins: NamedPlugin[] = []
   const startBlock = (plan: ServerPlan): RunningBlock => {
-    const blockStart = started.length
+    const blockStart = startedPlugins.length
     for (const { definition, config } of plan.plugins)
-      started.push({ name: definition.name, plugin: definition.create(config, ports, plan.facts) })
-    const plugins = started.slice(blockStart)
+      startedPlugins.push({ name: definition.name, plugin: definition.create(config, ports, plan.facts) })
+    const plugins = startedPlugins.slice(blockStart)
     // `join` lets a plugin find the other plugins of its block.
     for (const { plugin } of plugins) plugin.join?.(plugins)
     return { plan, view: viewNameOf(plan), plugins }
@@ -152,7 +152,7 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
   try {
     return plans.map(startBlock)
   } catch (error) {
-    for (const { plugin } of started) plugin.close?.()
+    for (const { plugin } of startedPlugins) plugin.close?.()
     throw error
   }
 }
@@ -173,23 +173,23 @@ function createListener(
   group: ListenerGroup<RunningBlock>,
   ports: Ports,
   echoedCodes: ReadonlySet<number>,
-  boundary: ErrorBoundary,
+  errorBoundary: ErrorBoundary,
 ): Listener {
   const { scheme, port, bind } = group
   const serverLabel = `${scheme}://${bind[0] ?? ''}:${port}`
-  const servedZones = servedZonesOf(group, serverLabel, ports)
+  const servedZones = buildServedZones(group, serverLabel, ports)
   // CoreDNS counts the queries that reach no server block under the zone `dropped`.
   const noBlockInfo: ServerFacts = { server: serverLabel, zone: 'dropped', view: '', isMeasured: true }
   const state: ListenerState = {
     ports,
-    boundary,
+    errorBoundary,
     zonesLongestFirst: servedZones.toSorted((a, b) => b.zone.length - a.zone.length),
     // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`,
     // `forward` or `proxy` plugin.
     acceptsOtherClasses: servedZones.some(({ block }) =>
       block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
     ),
-    refused: { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: noBlockInfo, plugin: '' },
+    refusedAnswer: { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: noBlockInfo, plugin: '' },
   }
   return {
     scheme,
@@ -200,20 +200,24 @@ function createListener(
     answer(query, observe, acceptsEncoded) {
       const pending = answerQuery(state, query, [], { plugin: '' }, observe, acceptsEncoded)
       if (query.edns === undefined || echoedCodes.size === 0) return pending
-      return whenReady(pending, (result) => echoOptions(result, query, echoedCodes))
+      return whenResolved(pending, (result) => echoOptions(result, query, echoedCodes))
     },
   }
 }
 
-function servedZonesOf({ members }: ListenerGroup<RunningBlock>, serverLabel: string, ports: Ports): ServedZone[] {
+function buildServedZones(
+  { zoneBlocks }: ListenerGroup<RunningBlock>,
+  serverLabel: string,
+  ports: Ports,
+): ServedZone[] {
   const viewPluginsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
   // The `…PreEncoding` functions say which replies may be resent. If the listener has views, the choice of block
   // depends on the client, so the replies of `kubernetes` and `cache` must not be. The conditions for `autopath` still
   // apply, because they concern only its own queries, which stay within the block.
-  const hasViews = members.some(({ block }) => viewPluginsOf(block).length > 0)
-  const zones = members.map(({ zone }) => zone)
-  return members.map(({ zone, block }) => {
+  const hasViews = zoneBlocks.some(({ block }) => viewPluginsOf(block).length > 0)
+  const zones = zoneBlocks.map(({ zone }) => zone)
+  return zoneBlocks.map(({ zone, block }) => {
     const { plugins, view } = block
     const serverInfo: ServerFacts = {
       server: serverLabel,
@@ -245,24 +249,24 @@ function answerQuery(
   observe?: ChainObserver,
   acceptsEncoded = false,
 ): Eventually<Answer> {
-  const { refused } = listener
-  if (query.class !== rrClass.IN && !listener.acceptsOtherClasses) return refused
+  const { refusedAnswer } = listener
+  if (query.class !== rrClass.IN && !listener.acceptsOtherClasses) return refusedAnswer
   if ((query.edns?.version ?? 0) !== 0) {
     // Unlike the REFUSED responses here, BADVERS is not counted in metrics. Its OPT record has a UDP size of 0.
-    const serverInfo = { ...refused.facts, isMeasured: false }
+    const serverInfo = { ...refusedAnswer.facts, isMeasured: false }
     return { kind: 'reply', reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 }, facts: serverInfo, plugin: '' }
   }
-  const servedZone = chooseBlock(listener.zonesLongestFirst, query)
-  if (servedZone === undefined || !servedZone.hasHandlers) return refused
+  const servedZone = chooseServedZone(listener.zonesLongestFirst, query)
+  if (servedZone === undefined || !servedZone.hasHandlers) return refusedAnswer
   const context: ChainContext = {
     server: servedZone.serverInfo,
     metadata: new Map(),
     answeredBy,
-    lookup: (inner) => internalLookup(listener, inner, outerLookups, answeredBy),
+    lookup: (inner) => runInternalLookup(listener, inner, outerLookups, answeredBy),
     observe,
     acceptsEncoded,
   }
-  return runGuarded(servedZone, query, context, listener.boundary)
+  return runChainGuarded(servedZone, query, context, listener.errorBoundary)
 }
 
 /**
@@ -272,10 +276,11 @@ function answerQuery(
  * the shortest matching zone. For them, the root zone counts only if the name is `.` or no other zone matches (ServeDNS
  * in CoreDNS core/dnsserver/server.go). `servedZones` must be sorted longest first.
  */
-function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
+function chooseServedZone(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
   const name = foldName(query.name)
   const matchesQuery = ({ zone, block, viewPlugins }: ServedZone): boolean =>
-    isUnder(zone, name) && viewPlugins.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
+    isUnder(zone, name) &&
+    viewPlugins.every(({ plugin }) => plugin.admits?.(query, collectMetadataLabels(block, query)))
   if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return servedZones.find(matchesQuery)
   const matching = servedZones.filter(matchesQuery)
   const candidates = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
@@ -283,7 +288,7 @@ function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZo
 }
 
 /** Collects a block's metadata labels for a query, so that its view can read them. */
-function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
+function collectMetadataLabels({ plugins }: RunningBlock, query: Query): MetadataLabels {
   const labels: MetadataLabels = new Map()
   plugins.find(({ name }) => name === 'metadata')?.plugin.metadata?.(query, labels)
   return labels
@@ -293,7 +298,7 @@ function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
  * Runs a plugin's internal lookup, such as that of a CNAME target. `outerLookups` are the internal lookups that led to
  * this one, so a query that is already among them is a loop.
  */
-function internalLookup(
+function runInternalLookup(
   listener: ListenerState,
   query: Query,
   outerLookups: readonly Query[],
@@ -305,7 +310,7 @@ function internalLookup(
   const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
   const startMs = ports.nowMs()
   const answeredBy: Context['answeredBy'] = { plugin: '' }
-  return whenReady(answerQuery(listener, inner, [...outerLookups, inner], answeredBy), (result) => {
+  return whenResolved(answerQuery(listener, inner, [...outerLookups, inner], answeredBy), (result) => {
     // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
     // when one of them changes.
     callerAnsweredBy.aliases = [...(callerAnsweredBy.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
@@ -317,19 +322,19 @@ function internalLookup(
 }
 
 /** Runs a block's chain, and turns an exception into SERVFAIL. With the `debug` plugin, the exception is rethrown. */
-function runGuarded(
+function runChainGuarded(
   servedZone: ServedZone,
   query: Query,
   context: ChainContext,
   boundary: ErrorBoundary,
 ): Eventually<Answer> {
   const finish = (outcome: Outcome): Answer =>
-    dropIfRcodeNeedsOpt(answerOf(outcome, servedZone.serverInfo, context.answeredBy), query)
+    dropIfRcodeNeedsOpt(outcomeToAnswer(outcome, servedZone.serverInfo, context.answeredBy), query)
   const recover = (cause: unknown): Answer => {
     if (servedZone.block.plugins.some(({ name }) => name === 'debug')) throw cause
     boundary.report(servedZone.serverInfo.server, cause)
     context.observe?.abort?.(cause)
-    return finish(failed(rcode.SERVFAIL))
+    return finish(failOutcome(rcode.SERVFAIL))
   }
   try {
     const outcome = servedZone.chain(query, context)
@@ -340,7 +345,7 @@ function runGuarded(
 }
 
 /** Converts the result of a plugin chain to what the server sends, with the plugins' notes on resending it. */
-function answerOf(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context['answeredBy']): Answer {
+function outcomeToAnswer(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context['answeredBy']): Answer {
   // `aliases` lists the names that plugins looked up for this reply, and `isCacheable` is set by the cache plugin.
   const { plugin, repeat, condition, aliases, isCacheable } = answeredBy
   switch (outcome.kind) {

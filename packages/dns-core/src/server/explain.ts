@@ -8,7 +8,7 @@
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainObserver } from '../chain/chain.ts'
 import type { Name } from '../message/name.ts'
-import { type Eventually, type Outcome, whenReady } from '../message/outcome.ts'
+import { type Eventually, type Outcome, whenResolved } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { targetOf } from '../message/record.ts'
 import { rcode, rcodeName, rrType, typeName } from '../message/record-types.ts'
@@ -74,18 +74,18 @@ interface PluginCall {
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
   const trace: Trace = { root, failedSteps: new Map(), exceptionMessage: undefined }
-  return whenReady(listener.answer(query, observerOf(trace, query)), (answer) => {
+  return whenResolved(listener.answer(query, createTraceObserver(trace, query)), (answer) => {
     // `answer.facts.zone` is the zone of the server block that handled the query, if one did.
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
-    const upstreams = isServerFailure(answer) ? unreachedInside(root, trace.failedSteps) : undefined
+    const upstreams = isServerFailure(answer) ? nestedUnreachedUpstreams(root, trace.failedSteps) : undefined
     const why = reasonOf(trace, answer)
-    const openAlias = openAliasOf(query, answer)
+    const openAlias = unresolvedCnameTarget(query, answer)
     return {
       ...root,
       where: zone === undefined ? root.where : blockName(listener, zone),
       what: `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`,
       ...(why === undefined ? {} : { why }),
-      outcome: upstreams === undefined ? outcomeOf(answer) : 'forwarded',
+      outcome: upstreams === undefined ? classifyAnswer(answer) : 'forwarded',
       ...(zone === undefined ? {} : { zone }),
       ...(openAlias === undefined ? {} : { openAlias }),
     }
@@ -93,7 +93,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
 }
 
 /** Returns an observer that records in `trace` each plugin that the chain enters and leaves. */
-function observerOf(trace: Trace, query: Query): ChainObserver {
+function createTraceObserver(trace: Trace, query: Query): ChainObserver {
   const { root, failedSteps } = trace
   const stack: PluginCall[] = [{ step: root, query }]
   return {
@@ -109,9 +109,10 @@ function observerOf(trace: Trace, query: Query): ChainObserver {
     leave(_name, outcome) {
       const step = stack.pop()?.step
       if (step === undefined) return
-      step.result = resultOf(outcome)
+      step.result = stepResultOf(outcome)
       // A plugin that only passes on the SERVFAIL of a plugin that it called inherits that plugin's upstreams.
-      if (isServerFailure(outcome)) failedSteps.set(step, unreachedBy(outcome) ?? unreachedInside(step, failedSteps))
+      if (isServerFailure(outcome))
+        failedSteps.set(step, unreachedUpstreamsOf(outcome) ?? nestedUnreachedUpstreams(step, failedSteps))
       const upstreams = failedSteps.get(step)
       step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)
     },
@@ -143,12 +144,12 @@ function isServerFailure(outcome: Outcome | Answer): boolean {
   return outcome.kind === 'reply' && outcome.reply.rcode === rcode.SERVFAIL
 }
 
-function unreachedBy(outcome: Outcome): readonly string[] | undefined {
+function unreachedUpstreamsOf(outcome: Outcome): readonly string[] | undefined {
   return outcome.kind === 'fail' ? outcome.unreached : undefined
 }
 
 /** Returns the upstreams that the last failed step inside a step could not reach. */
-function unreachedInside({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
+function nestedUnreachedUpstreams({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
   const last = steps.findLast((step) => failedSteps.has(step))
   return last === undefined ? undefined : failedSteps.get(last)
 }
@@ -157,13 +158,13 @@ function forwardedText(upstreams: readonly string[]): string {
   return `forwarded to ${upstreams.join(' or ')}, the response is not known offline`
 }
 
-function openAliasOf({ type }: Query, answer: Answer): string | undefined {
+function unresolvedCnameTarget({ type }: Query, answer: Answer): string | undefined {
   if (answer.kind !== 'reply' || type === rrType.CNAME) return undefined
   const last = answer.reply.answer.at(-1)
   return last?.type === rrType.CNAME ? targetOf(last) : undefined
 }
 
-function outcomeOf(answer: Answer): QueryExplanation['outcome'] {
+function classifyAnswer(answer: Answer): QueryExplanation['outcome'] {
   if (answer.kind === 'stream') return 'transfer'
   if (answer.kind === 'none') return 'no reply'
   if (answer.reply.rcode !== rcode.NOERROR) return 'failure'
@@ -185,7 +186,7 @@ function answerText(answer: Answer): string {
   }
 }
 
-function resultOf(outcome: Outcome): string {
+function stepResultOf(outcome: Outcome): string {
   if (outcome.kind === 'reply') return rcodeName(outcome.reply.rcode)
   return outcome.kind === 'fail' ? rcodeName(outcome.rcode) : outcome.kind
 }

@@ -10,13 +10,13 @@ import {
   type Problem,
   parseSelector,
 } from '@kubewire/kube-model'
-import { skippedObjects } from '@kubewire/kube-model/internal'
+import { skippedObjectErrors } from '@kubewire/kube-model/internal'
 import type { Ports } from '../chain/ports.ts'
 import { importedServiceLabel } from '../kube/cluster-objects.ts'
 import type { WatchedKind, WatchRequest } from '../kube/cluster-view.ts'
 import type { ZoneIndex } from '../kube/zone-index.ts'
-import { fillSink } from './plain-objects.ts'
-import { unansweredServices } from './unanswered.ts'
+import { simulateInitialList } from './plain-objects.ts'
+import { findRecordlessProblems } from './unanswered.ts'
 
 /** The objects, files, addresses and time that `plainPorts` provides. */
 export interface PlainWorld {
@@ -37,7 +37,7 @@ export interface PlainWorld {
  */
 export function plainPorts(fixture: PlainWorld = {}): Ports & { readonly problems?: readonly Problem[] } {
   const { snapshot = emptySnapshot } = fixture
-  return { problems: [...skippedObjects(snapshot), ...unansweredServices(snapshot)], ...offlinePorts(fixture) }
+  return { problems: [...skippedObjectErrors(snapshot), ...findRecordlessProblems(snapshot)], ...offlinePorts(fixture) }
 }
 
 /** Like `plainPorts`, but does not check the objects for problems. */
@@ -65,7 +65,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
     },
     // Delivers the objects of one resource, also once, to any other plugin that watches them.
     watchObjects(resource, sink) {
-      fillSink(resource, sink, snapshot, fixture.objects)
+      simulateInitialList(resource, sink, snapshot, fixture.objects)
       return { close: () => {} }
     },
     hostAddresses: () => [],
@@ -85,7 +85,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
  * The field of a snapshot that holds the objects of each watched kind. An `ImportedSlice` is an EndpointSlice of a
  * ServiceImport, which has the label `multicluster.kubernetes.io/service-name` (`importedServiceLabel`).
  */
-export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
+export const snapshotFieldByKind: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
   ['Namespace', 'namespaces'],
   ['Service', 'services'],
   ['EndpointSlice', 'endpointSlices'],
@@ -97,7 +97,7 @@ export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot>
 /** Returns the objects of a snapshot that a watch request selects, each with its kind. */
 export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
   const watched: [WatchedKind, KubeObject][] = []
-  for (const [kind, collection] of watchedCollections) {
+  for (const [kind, collection] of snapshotFieldByKind) {
     for (const object of snapshot[collection]) if (isWatched(request, kind, object)) watched.push([kind, object])
   }
   return watched

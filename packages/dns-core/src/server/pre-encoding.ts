@@ -8,7 +8,7 @@
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
-import { hasZoneUnder, type Name } from '../message/name.ts'
+import { isAnyZoneAtOrBelow, type Name } from '../message/name.ts'
 import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
@@ -22,15 +22,17 @@ export function kubernetesPreEncoding(
   nowMs: () => number,
 ): Pick<ServerFacts, 'hot'> {
   const at = plugins.findIndex(({ plugin }) => isKubernetes(plugin))
-  const source = plugins[at]?.plugin
-  if (source === undefined || !isKubernetes(source)) return {}
+  const kubernetesPlugin = plugins[at]?.plugin
+  if (kubernetesPlugin === undefined || !isKubernetes(kubernetesPlugin)) return {}
   // A pre-encoded response bypasses the kubernetes plugin itself too.
-  const bypassed = handlersOf(plugins.slice(0, at + 1))
-  const { options } = source.config
+  const bypassed = queryHandlingPlugins(plugins.slice(0, at + 1))
+  const { options } = kubernetesPlugin.config
   const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
   if (zones.length === 0) return {}
   const skipped = combineBypassedPlugins(bypassed, blockZones)
-  return { hot: { index: source.index, options, isShuffled: shuffles(bypassed), nowMs, zones, skipped } }
+  return {
+    hot: { index: kubernetesPlugin.index, options, isShuffled: hasLoadbalance(bypassed), nowMs, zones, skipped },
+  }
 }
 
 /**
@@ -44,25 +46,27 @@ export function autopathPreEncoding(
   const at = plugins.findIndex(({ name }) => name === 'autopath')
   if (at < 0) return {}
   // The queries of `autopath` stay in their server block, so the zones of other blocks do not matter.
-  const cluster = kubernetesPreEncoding(plugins.slice(at + 1), [], nowMs).hot
-  return cluster === undefined ? {} : { searched: cluster }
+  const preEncoding = kubernetesPreEncoding(plugins.slice(at + 1), [], nowMs).hot
+  return preEncoding === undefined ? {} : { searched: preEncoding }
 }
 
 /** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
 export function cachePreEncoding(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
-  const before = handlersOf(plugins.slice(0, at))
+  const earlierHandlers = queryHandlingPlugins(plugins.slice(0, at))
   // `autopath` is allowed only directly before the cache, because a plugin between them would see names other than the
   // client's. Its answers depend on the client's search list, so `needsCondition` makes the server store a response
   // only together with a check of which clients may get it.
-  const needsCondition = before.at(-1)?.name === 'autopath'
-  const bypassed = needsCondition ? before.slice(0, -1) : before
+  const needsCondition = earlierHandlers.at(-1)?.name === 'autopath'
+  const bypassed = needsCondition ? earlierHandlers.slice(0, -1) : earlierHandlers
   if (!bypassed.every(mayBypass)) return {}
-  return { cached: { isShuffled: shuffles(bypassed), skipped: combineBypassedPlugins(bypassed, []), needsCondition } }
+  return {
+    cached: { isShuffled: hasLoadbalance(bypassed), skipped: combineBypassedPlugins(bypassed, []), needsCondition },
+  }
 }
 
-function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
+function queryHandlingPlugins(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
   return plugins.filter(({ plugin }) => plugin.handle !== undefined)
 }
 
@@ -81,7 +85,7 @@ function mayBypassInZone(named: NamedPlugin, zone: Name): boolean {
   return typeof plugin.isTransparent === 'function' ? plugin.isTransparent(zone) : mayBypass(named)
 }
 
-function shuffles(bypassed: readonly NamedPlugin[]): boolean {
+function hasLoadbalance(bypassed: readonly NamedPlugin[]): boolean {
   return bypassed.some(({ name }) => name === 'loadbalance')
 }
 
@@ -101,7 +105,7 @@ function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: re
     // `treatsAlike` reports whether all names below `suffix` are handled the same way, so that one NXDOMAIN may cover
     // them. They are not if another server block serves some of them.
     treatsAlike: (suffix) =>
-      !hasZoneUnder(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
+      !isAnyZoneAtOrBelow(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
       // The `bufsize` plugin caps a query's UDP size at `maxUdpBytes` before `log` sees it, so log the capped size.

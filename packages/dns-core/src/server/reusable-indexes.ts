@@ -7,10 +7,10 @@ import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey 
 import { changedObjects } from '@kubewire/kube-model/internal/input'
 import type { WatchRequest } from '../kube/cluster-view.ts'
 import { createZoneIndex, type ZoneIndex } from '../kube/zone-index.ts'
-import { applyObject, watchedCollections } from './plain-ports.ts'
+import { applyObject, snapshotFieldByKind } from './plain-ports.ts'
 
 /** An index, and the snapshot that it currently reflects. */
-interface FilledIndex {
+interface SnapshotIndex {
   readonly index: ZoneIndex
   readonly snapshot: ClusterSnapshot
 }
@@ -19,7 +19,7 @@ interface FilledIndex {
 export class ReusableIndexes {
   readonly #snapshot: ClusterSnapshot
   /** Keyed by the JSON of the arguments of `open`. */
-  readonly #filled = new Map<string, FilledIndex>()
+  readonly #filled = new Map<string, SnapshotIndex>()
   /** For each list of the snapshot, such as `services`, the position of each object in it. Built on first use. */
   readonly #positionsByCollection = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
@@ -76,13 +76,13 @@ export class ReusableIndexes {
     if (snapshot === this.#snapshot) return index
     // The time of a change is used only for SOA serials. A snapshot has no such time, so the serials stay 0.
     const nowMs = 0
-    for (const [kind, collection] of watchedCollections) {
+    for (const [kind, collection] of snapshotFieldByKind) {
       if (request.kinds[kind] === undefined) continue
-      const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
+      const { removed, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
       // A changed object is in both lists. It is removed before it is added again, because the index ignores an update
       // with the same resourceVersion. `applyObject` removes an object when it is given only the name.
-      for (const object of gone) applyObject(index, request, kind, nameOf(object), nowMs)
-      for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, nowMs)
+      for (const object of removed) applyObject(index, request, kind, namespacedNameOf(object), nowMs)
+      for (const object of added) applyObject(index, request, kind, { object, ...namespacedNameOf(object) }, nowMs)
     }
     this.#filled.set(key, { index, snapshot: this.#snapshot })
     return index
@@ -92,7 +92,10 @@ export class ReusableIndexes {
    * Sorts values into the order of their objects in the snapshot. The index lists them in the order in which they
    * changed, but a reused index must give the same answers as a new one.
    */
-  #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
+  #inOrder<T extends ReturnType<typeof namespacedNameOf>>(
+    collection: keyof ClusterSnapshot,
+    values: Iterable<T>,
+  ): readonly T[] {
     const list = [...values]
     if (list.length < 2) return list
     const positions =
@@ -104,6 +107,6 @@ export class ReusableIndexes {
   }
 }
 
-function nameOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {
+function namespacedNameOf({ metadata }: KubeObject): { readonly namespace: string; readonly name: string } {
   return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }
 }

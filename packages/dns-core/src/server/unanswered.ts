@@ -16,14 +16,14 @@ import {
   serviceNameLabel,
 } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
-import { recordFamily } from '../kube/go-ip.ts'
+import { hostFamilyOf } from '../kube/go-ip.ts'
 
 /**
  * The Services and EndpointSlices that may get no records, because an address is missing or invalid. Headless Services
  * are included, because `None` is not an address. Keeping this list avoids checking every object after each change.
  */
 export interface RecordlessCandidates {
-  /** All objects that were examined. The next call of `findCandidates` uses them to see what has changed. */
+  /** All objects that were examined. The next call of `findRecordlessCandidates` uses them to see what has changed. */
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
@@ -33,10 +33,13 @@ export interface RecordlessCandidates {
  * Finds the objects with a missing or invalid address. Given an earlier result, it examines only the objects that have
  * changed.
  */
-export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCandidates): RecordlessCandidates {
-  const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
-  const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
-  const gone = new Set([...services.gone, ...slices.gone])
+export function findRecordlessCandidates(
+  snapshot: ClusterSnapshot,
+  previous?: RecordlessCandidates,
+): RecordlessCandidates {
+  const services = changedObjects(previous?.snapshot.services ?? [], snapshot.services)
+  const slices = changedObjects(previous?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
+  const gone = new Set([...services.removed, ...slices.removed])
   // A changed object is in both `gone` and `added`, so it is examined again.
   const unchanged = <T extends KubeObject>(earlier: readonly T[] = []): T[] => earlier.filter((item) => !gone.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
@@ -45,8 +48,8 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
     endpoints.some(({ addresses }) => isMissingOrInvalid(addresses))
   return {
     snapshot,
-    services: [...unchanged(before?.services), ...services.added.filter(lacksAddress)],
-    slices: [...unchanged(before?.slices), ...slices.added.filter(hasInvalidAddress)],
+    services: [...unchanged(previous?.services), ...services.added.filter(lacksAddress)],
+    slices: [...unchanged(previous?.slices), ...slices.added.filter(hasInvalidAddress)],
   }
 }
 
@@ -54,7 +57,7 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
  * Returns a warning for each Service or endpoint that gets no records. If `candidates` is given, only those objects are
  * checked. Pass it only if every Namespace exists, because a missing Namespace does not make a Service a candidate.
  */
-export function unansweredServices(
+export function findRecordlessProblems(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
   candidates?: RecordlessCandidates,
 ): readonly Problem[] {
@@ -63,7 +66,7 @@ export function unansweredServices(
   const slicesToCheck = [...(candidates?.slices ?? endpointSlices)].sort(compareObjects)
   return [
     ...servicesToCheck.flatMap((service) => serviceProblem(service, namespaces, headlessWithSlices) ?? []),
-    ...slicesToCheck.flatMap(invalidEndpoints),
+    ...slicesToCheck.flatMap(invalidEndpointProblems),
   ]
 }
 
@@ -110,7 +113,7 @@ function headlessKeysWithSlices(services: readonly Service[], slices: Iterable<E
   return keys
 }
 
-function invalidEndpoints(slice: EndpointSlice): readonly Problem[] {
+function invalidEndpointProblems(slice: EndpointSlice): readonly Problem[] {
   const addresses = slice.addressType === 'FQDN' ? [] : (slice.endpoints ?? []).flatMap((item) => item.addresses ?? [])
   return addresses
     .filter((text) => !isAddress(text))
@@ -129,6 +132,6 @@ function isMissingOrInvalid(addresses: readonly string[] | undefined): boolean {
 }
 
 function isAddress(text: string): boolean {
-  // `recordFamily` returns `A` or `AAAA` for an IP address, and `name` for any other text.
-  return recordFamily(text) !== 'name'
+  // `hostFamilyOf` returns `A` or `AAAA` for an IP address, and `name` for any other text.
+  return hostFamilyOf(text) !== 'name'
 }

@@ -3,7 +3,12 @@
 
 import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
-import { definedOptions, objectsUnderTest, parsePlace, resolveConnectionEnd } from '@kubewire/kube-model/internal'
+import {
+  normalizeMatcherInput,
+  parseConnectionEnd,
+  resolveConnectionEnd,
+  withoutUndefined,
+} from '@kubewire/kube-model/internal'
 import type { CaseServer } from '../cases/case-server.ts'
 import { readDnsCase } from '../cases/dns-case.ts'
 import { createLibraryBench } from '../cases/library-bench.ts'
@@ -24,14 +29,14 @@ export function dnsOf(
   options: { readonly corefile?: string; readonly files?: { readonly [name: string]: string } } = {},
 ): DnsUnderTest {
   let server: Promise<CaseServer> | undefined
-  const testedObjects = objectsUnderTest(objects)
+  const testedObjects = normalizeMatcherInput(objects)
   return {
     addressesOf: (name) => addressesOf(name, testedObjects),
     async ask(question, more = {}) {
       // The first query starts the server. The code for test case files is reused, so the input is given as a case.
       // Each query has an `expect`, which stays empty because the caller checks the reply.
       server ??= createLibraryBench().start(
-        readDnsCase({ cluster: manifestObjects(objects), ...definedOptions(options) }),
+        readDnsCase({ cluster: manifestObjects(objects), ...withoutUndefined(options) }),
       )
       return (await server).ask({ q: question, ...more, expect: {} })
     },
@@ -45,16 +50,16 @@ export function dnsOf(
 function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
   // Expand the short name. `pods` has the Pods of a workload such as a Deployment.
   const {
-    text,
+    expandedText,
     snapshot,
     pods = [],
   } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
   // `text` is the resolved name, such as `service/shop/api:80`.
-  const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
+  const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(expandedText) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
-  // Unless the Service is headless, `parsePlace` finds the object's primary IP. `clusterIPs` adds a second IP family.
-  if (clusterIP !== 'None') return [...new Set([parsePlace(text, snapshot).ip.text, ...clusterIPs])]
+  // Unless the Service is headless, `parseConnectionEnd` finds the object's primary IP. `clusterIPs` adds a second IP family.
+  if (clusterIP !== 'None') return [...new Set([parseConnectionEnd(expandedText, snapshot).ip.text, ...clusterIPs])]
   return [...snapshot.endpointSlices]
     .filter(({ metadata }) => metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === service)
     .flatMap(({ endpoints = [] }) => endpoints.filter(({ conditions }) => conditions?.ready !== false))

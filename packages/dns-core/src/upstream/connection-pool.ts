@@ -11,11 +11,11 @@
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
-import { writeQuery } from '../wire/encode-query.ts'
+import { borrowEncodedQuery } from '../wire/encode-query.ts'
 import { flagsOffset, headerBytes, qrFlag } from '../wire/layout.ts'
 import { readUint16 } from '../wire/reader.ts'
 import { writeUint16 } from '../wire/write-record.ts'
-import { exchangeErrorText, type FailedExchange, timeoutText } from './exchange-error.ts'
+import { exchangeErrorText, exchangeTimeoutText, type FailedExchange } from './exchange-error.ts'
 import { exchangeFailure, readResponse } from './exchange-result.ts'
 
 /** A connected socket that carries whole messages. @beta */
@@ -156,7 +156,7 @@ export class ConnectionPool {
 
   private start(exchange: Exchange): void {
     try {
-      const message = writeQuery(exchange.query)
+      const message = borrowEncodedQuery(exchange.query)
       // The message ID is the first field of the DNS header.
       writeUint16(message, 0, exchange.id)
       const connection = this.takeIdle() ?? this.dial()
@@ -252,7 +252,7 @@ export class ConnectionPool {
   private timeOut(exchange: Exchange): void {
     const { connection } = exchange
     this.queued.delete(exchange)
-    const error = timeoutText(this.describe(connection))
+    const error = exchangeTimeoutText(this.describe(connection))
     this.finish(exchange, { kind: 'error', error, isTimeout: true, wasCached: false })
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
     // NAT lost its state.

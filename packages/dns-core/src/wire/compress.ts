@@ -30,7 +30,7 @@ export function writeName(
   offsets: NameOffsets | undefined,
   mayCompress: boolean,
 ): number {
-  if (offsets === undefined && isPlainName(name)) return writePlainName(bytes, start, limit, name)
+  if (offsets === undefined && isAbsoluteWithoutEscapes(name)) return writeNameFastPath(bytes, start, limit, name)
   let at = start
   let rest = name
   while (rest !== '.' && rest !== '') {
@@ -58,7 +58,7 @@ export function writeName(
 }
 
 /** Reports whether a name is absolute, is not the root, and has no escapes. */
-function isPlainName(name: string): boolean {
+function isAbsoluteWithoutEscapes(name: string): boolean {
   return name.length > 1 && name.charCodeAt(name.length - 1) === dotCode && !name.includes('\\')
 }
 
@@ -66,7 +66,7 @@ function isPlainName(name: string): boolean {
  * The fast path for a name without escapes or compression: copies it in one pass, shifted by one byte. At each dot, the
  * length of the label that just ended is written in front of that label, at `lengthAt`: `ab.c.` gives `2 a b 1 c 0`.
  */
-function writePlainName(bytes: Uint8Array, start: number, limit: number, name: string): number {
+function writeNameFastPath(bytes: Uint8Array, start: number, limit: number, name: string): number {
   if (start + name.length + 1 > limit) return -1
   let lengthAt = start
   for (let i = 0; i < name.length; i++) {

@@ -1,6 +1,6 @@
 // Encodes a query in wire format, for upstream exchanges, probes and tests.
 
-import { type Query, questionBytes } from '../message/query.ts'
+import { estimateQuerySizeBytes, type Query } from '../message/query.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
 import { writeName } from './compress.ts'
 import { writeOpt } from './edns.ts'
@@ -21,7 +21,7 @@ import { writeUint16, writeUint32 } from './write-record.ts'
 
 /** Encodes a query. `edns` adds an OPT record, and `ixfrSerial` adds an SOA record to the authority section. */
 export function encodeQuery(query: Omit<Query, 'client' | 'local' | 'sizeBytes' | 'transport'>): Uint8Array {
-  return writeQuery(query).slice()
+  return borrowEncodedQuery(query).slice()
 }
 
 /** The buffer that every call reuses. It has the maximum size of a DNS message. */
@@ -30,9 +30,9 @@ const scratch = new Uint8Array(65_535)
 const ixfrSoaBytes = 34
 
 /** Like `encodeQuery`, but returns a view of a shared buffer, which the next call of either function overwrites. */
-export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array {
-  // `questionBytes` counts the header and the OPT record as well as the question.
-  const length = questionBytes(query) + (query.ixfrSerial === undefined ? 0 : ixfrSoaBytes)
+export function borrowEncodedQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array {
+  // `estimateQuerySizeBytes` counts the header and the OPT record as well as the question.
+  const length = estimateQuerySizeBytes(query) + (query.ixfrSerial === undefined ? 0 : ixfrSoaBytes)
   if (length > scratch.length) throw new Error(`expected a query that fits on the wire, got ${length} bytes`)
   // Clear what the previous query left, so that fields which are not written below are 0.
   const bytes = scratch.fill(0, 0, length + 1)

@@ -27,7 +27,7 @@ const parameterNames = [
  * Converts the tokens after the record type to record data in wire format. Returns `undefined` if they are invalid.
  * `toAbsolute` resolves the target name against the zone's origin.
  */
-export function parseBindingText(
+export function parseSvcbText(
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
@@ -126,7 +126,7 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
  * Formats record data as text. Returns `undefined` if the target name is invalid or a parameter is cut short. The
  * values of the parameters are not validated.
  */
-export function printBindingText(bytes: Uint8Array): string | undefined {
+export function printSvcbText(bytes: Uint8Array): string | undefined {
   // The target follows the 2-byte priority, and has at least one byte.
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined

@@ -16,9 +16,9 @@ import { escapeText, unescapeText } from './split-zone-text.ts'
  *   `text` is one token.
  * - `salt` is a length byte followed by that many bytes. In a zone file it is hex, or `-` if it is empty.
  */
-type Field = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
+type RdataFieldKind = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
 
-const layouts: { readonly [type: string]: readonly Field[] } = {
+const layouts: { readonly [type: string]: readonly RdataFieldKind[] } = {
   AFSDB: ['u16', 'name'],
   CERT: ['u16', 'u16', 'u8', 'base64'],
   DHCID: ['base64'],
@@ -37,7 +37,7 @@ const layouts: { readonly [type: string]: readonly Field[] } = {
 }
 
 /** `layouts`, keyed by type number. Every name in it is a known type, so the fallback only satisfies the compiler. */
-const layoutsByType: ReadonlyMap<number, readonly Field[]> = new Map(
+const layoutsByType: ReadonlyMap<number, readonly RdataFieldKind[]> = new Map(
   Object.entries(layouts).map(([name, fields]) => [typeNumber(name) ?? rrType.OPT, fields]),
 )
 
@@ -47,7 +47,7 @@ const layoutsByType: ReadonlyMap<number, readonly Field[]> = new Map(
  *
  * @param toAbsolute - resolves a possibly relative domain name against the zone's origin
  */
-export function parseFieldText(
+export function parseFieldSequenceText(
   type: number,
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
@@ -66,7 +66,7 @@ export function parseFieldText(
 }
 
 function encodeField(
-  field: Field,
+  field: RdataFieldKind,
   token: string | undefined,
   toAbsolute: (text: string) => Name | undefined,
 ): Iterable<number> | undefined {
@@ -102,7 +102,7 @@ function encodeField(
  * Formats record data as text. Returns `undefined` if the type is not in the table or the data does not match its
  * layout.
  */
-export function printFieldText(type: number, bytes: Uint8Array): string | undefined {
+export function printFieldSequenceText(type: number, bytes: Uint8Array): string | undefined {
   const fields = layoutsByType.get(type)
   if (fields === undefined) return undefined
   const tokens: string[] = []
@@ -116,7 +116,7 @@ export function printFieldText(type: number, bytes: Uint8Array): string | undefi
   return at === bytes.length ? tokens.join(' ') : undefined
 }
 
-function decodeField(field: Field, bytes: Uint8Array, at: number): { text: string; end: number } | undefined {
+function decodeField(field: RdataFieldKind, bytes: Uint8Array, at: number): { text: string; end: number } | undefined {
   const rest = Buffer.from(bytes.subarray(at))
   switch (field) {
     case 'u8':

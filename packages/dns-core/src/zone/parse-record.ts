@@ -6,10 +6,10 @@ import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName, type Name } from '../message/name.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { classNumber, rrClass, rrType, typeNumber } from '../message/record-types.ts'
-import { parseBindingText } from './binding-text.ts'
-import { parseFieldText } from './field-text.ts'
+import { parseSvcbText } from './binding-text.ts'
+import { parseFieldSequenceText } from './field-text.ts'
 import { parseLocationText } from './location-text.ts'
-import { parseRareText } from './rare-text.ts'
+import { parseRareRecordText } from './rare-text.ts'
 import { splitZoneText, unescapeText, type ZoneToken } from './split-zone-text.ts'
 
 /** What a record line inherits from the lines before it. */
@@ -39,7 +39,7 @@ export function parseRecordLine(
   isIndented: boolean,
   defaults: RecordDefaults,
 ): ParsedRecord {
-  const owner = isIndented ? defaults.owner : resolveName(tokens[0]?.text ?? '', defaults.origin)
+  const owner = isIndented ? defaults.owner : resolveAgainstOrigin(tokens[0]?.text ?? '', defaults.origin)
   const { explicitTtl, recordClass, typeAt } = readTtlAndClass(tokens, isIndented ? 0 : 1)
   const typeToken = tokens[typeAt]
   const typeText = typeToken?.text ?? ''
@@ -61,7 +61,7 @@ export function parseRecordLine(
   const maxTokens = dataTokens[0]?.text === '\\#' ? undefined : maxTokenCounts.get(type)
   if (maxTokens !== undefined && dataTokens.length > maxTokens)
     return fail('garbage after rdata', dataTokens[maxTokens])
-  const data = parseData(type, dataTokens, defaults.origin)
+  const data = parseRecordData(type, dataTokens, defaults.origin)
   if (data === undefined) return fail(`bad ${typeText} ${dataNamesInErrors.get(type) ?? 'data'}`, dataTokens[0])
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
 }
@@ -121,11 +121,11 @@ const dataNamesInErrors: ReadonlyMap<number, string> = new Map([
 
 /** Parses a TTL such as `3600` or `1h30m` into seconds. Returns `undefined` if it is invalid or exceeds 32 bits. */
 export function parseTtl(text: string): number | undefined {
-  const seconds = /^[0-9]+$/.test(text) ? Number(text) : secondsOfUnits(text)
+  const seconds = /^[0-9]+$/.test(text) ? Number(text) : parseTtlWithUnits(text)
   return seconds === undefined || seconds > 0xffff_ffff ? undefined : seconds
 }
 
-function secondsOfUnits(text: string): number | undefined {
+function parseTtlWithUnits(text: string): number | undefined {
   if (!/^(?:[0-9]+[smhdwSMHDW])+$/.test(text)) return undefined
   const units: { readonly [unit: string]: number } = { s: 1, m: 60, h: 3600, d: 86400, w: 604800 }
   let seconds = 0
@@ -136,7 +136,7 @@ function secondsOfUnits(text: string): number | undefined {
 }
 
 /** Resolves a zone-file name against `origin`. Returns `undefined` if the name is invalid. */
-export function resolveName(text: string, origin: Name): Name | undefined {
+export function resolveAgainstOrigin(text: string, origin: Name): Name | undefined {
   if (text === '') return undefined
   if (text === '@') return origin
   if (text === '.') return '.'
@@ -150,10 +150,10 @@ export function resolveName(text: string, origin: Name): Name | undefined {
   return isValidName(name) ? name : undefined
 }
 
-function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
+function parseRecordData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
   const texts = tokens.map((token) => token.text)
-  const nameAt = (index: number): Name | undefined => resolveName(texts[index] ?? '', origin)
-  if (texts[0] === '\\#') return genericData(type, texts)
+  const nameAt = (index: number): Name | undefined => resolveAgainstOrigin(texts[index] ?? '', origin)
+  if (texts[0] === '\\#') return parseGenericData(type, texts)
   switch (type) {
     case rrType.A:
     case rrType.AAAA: {
@@ -173,14 +173,14 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return target === undefined ? undefined : { kind: 'name', target }
     }
     case rrType.SRV: {
-      const values = leadingUint16s(texts, 3)
+      const values = parseLeadingUint16s(texts, 3)
       const target = nameAt(3)
       if (values === undefined || target === undefined) return undefined
       const [priority = 0, weight = 0, port = 0] = values
       return { kind: 'srv', priority, weight, port, target }
     }
     case rrType.MX: {
-      const preference = leadingUint16s(texts, 1)?.[0]
+      const preference = parseLeadingUint16s(texts, 1)?.[0]
       const target = nameAt(1)
       return preference === undefined || target === undefined ? undefined : { kind: 'mx', preference, target }
     }
@@ -189,9 +189,9 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
     case rrType.HINFO:
       return tokens.length === 0 ? undefined : { kind: 'text', strings: texts.flatMap(splitLongText) }
     case rrType.SOA:
-      return soaData(texts, nameAt)
+      return parseSoaData(texts, nameAt)
     case rrType.NAPTR: {
-      const values = leadingUint16s(texts, 2)
+      const values = parseLeadingUint16s(texts, 2)
       const target = nameAt(5)
       if (values === undefined || target === undefined) return undefined
       const [order = 0, preference = 0] = values
@@ -199,14 +199,14 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return { kind: 'naptr', order, preference, flags, service, regexp, target }
     }
     default: {
-      const bytes = parseOpaqueData(type, texts, (text) => resolveName(text, origin))
+      const bytes = parseOpaqueData(type, texts, (text) => resolveAgainstOrigin(text, origin))
       return bytes === undefined ? undefined : { kind: 'opaque', bytes }
     }
   }
 }
 
 /** Parses the first `count` fields as decimal 16-bit numbers. Returns `undefined` if one is missing or invalid. */
-function leadingUint16s(texts: readonly string[], count: number): readonly number[] | undefined {
+function parseLeadingUint16s(texts: readonly string[], count: number): readonly number[] | undefined {
   const fields = texts.slice(0, count)
   const isUint16 = (text: string): boolean => /^[0-9]+$/.test(text) && Number(text) <= 0xffff
   return fields.length === count && fields.every(isUint16) ? fields.map(Number) : undefined
@@ -224,15 +224,15 @@ function parseOpaqueData(
   switch (type) {
     case rrType.SVCB:
     case rrType.HTTPS:
-      return parseBindingText(texts, toAbsolute)
+      return parseSvcbText(texts, toAbsolute)
     case rrType.LOC:
       return parseLocationText(texts)
     default:
-      return parseFieldText(type, texts, toAbsolute) ?? parseRareText(type, texts, toAbsolute)
+      return parseFieldSequenceText(type, texts, toAbsolute) ?? parseRareRecordText(type, texts, toAbsolute)
   }
 }
 
-function soaData(texts: readonly string[], nameAt: (index: number) => Name | undefined): RecordData | undefined {
+function parseSoaData(texts: readonly string[], nameAt: (index: number) => Name | undefined): RecordData | undefined {
   const [mname, rname] = [nameAt(0), nameAt(1)]
   // The serial and the four times, all of which are parsed like TTLs.
   const numbers = texts.slice(2).map(parseTtl)
@@ -251,7 +251,7 @@ function splitLongText(text: string): string[] {
 }
 
 /** Parses the generic form `\# LENGTH HEX...` (RFC 3597 §5). */
-function genericData(type: number, texts: readonly string[]): RecordData | undefined {
+function parseGenericData(type: number, texts: readonly string[]): RecordData | undefined {
   const hex = texts.slice(2).join('')
   if (!/^(?:[0-9a-fA-F]{2})*$/.test(hex) || Number(texts[1]) * 2 !== hex.length) return undefined
   const bytes = new Uint8Array(hexBytes(hex))

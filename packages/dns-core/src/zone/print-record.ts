@@ -2,10 +2,10 @@
 
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { className, rrType, typeName } from '../message/record-types.ts'
-import { printBindingText } from './binding-text.ts'
-import { printFieldText } from './field-text.ts'
+import { printSvcbText } from './binding-text.ts'
+import { printFieldSequenceText } from './field-text.ts'
 import { printLocationText } from './location-text.ts'
-import { printRareText } from './rare-text.ts'
+import { printRareRecordText } from './rare-text.ts'
 import { escapeText } from './split-zone-text.ts'
 
 /** Prints a record as a line of a zone file, such as `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4`. */
@@ -52,13 +52,13 @@ function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
   switch (type) {
     case rrType.SVCB:
     case rrType.HTTPS:
-      return printBindingText(bytes)
+      return printSvcbText(bytes)
     case rrType.LOC:
       return printLocationText(bytes)
     default:
-      // `printFieldText` handles types whose data is a simple sequence of fields. `printRareText` handles others, such
+      // `printFieldSequenceText` handles types whose data is a simple sequence of fields. `printRareRecordText` handles others, such
       // as the DNSSEC types, TLSA and CAA.
-      return printFieldText(type, bytes) ?? printRareText(type, bytes)
+      return printFieldSequenceText(type, bytes) ?? printRareRecordText(type, bytes)
   }
 }
 

@@ -6,28 +6,34 @@
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
-import { decodeRareData, encodeRareData, type RareData, type RareKind, rareKind } from '../wire/rare-record.ts'
+import {
+  decodeRareData,
+  encodeRareData,
+  type RareLayout,
+  type RareRecordData,
+  rareLayoutOf,
+} from '../wire/rare-record.ts'
 import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
  * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is
  * unknown.
  */
-export function parseRareText(
+export function parseRareRecordText(
   type: number,
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const kind = rareKind(type)
+  const kind = rareLayoutOf(type)
   const data = kind === undefined ? undefined : parsers[kind]({ tokens, toAbsolute })
   return data === undefined ? undefined : encodeRareData(data)
 }
 
 /** Formats record data as text. Returns `undefined` if the type is unknown or the data cannot be decoded. */
-export function printRareText(type: number, bytes: Uint8Array): string | undefined {
-  const kind = rareKind(type)
+export function printRareRecordText(type: number, bytes: Uint8Array): string | undefined {
+  const kind = rareLayoutOf(type)
   const data = kind === undefined ? undefined : decodeRareData(kind, bytes)
-  return data === undefined ? undefined : printRare(data)
+  return data === undefined ? undefined : printRareData(data)
 }
 
 /** The input of a parser: the data tokens, and a function that resolves relative names. */
@@ -37,7 +43,7 @@ interface RareInput {
 }
 
 /** The parser of each type. It reads the fields in zone-file order, and returns `undefined` if one is invalid. */
-const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
+const parsers: { readonly [K in RareLayout]: (input: RareInput) => RareRecordData | undefined } = {
   CAA({ tokens }) {
     const [flags] = parseNumbers(tokens, [8]) ?? []
     const [, tag = '', value] = tokens
@@ -61,7 +67,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
   NSEC({ tokens, toAbsolute }) {
-    const nextDomain = plainName(toAbsolute(tokens[0] ?? ''))
+    const nextDomain = rejectEscapedName(toAbsolute(tokens[0] ?? ''))
     const rrtypes = parseTypes(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
@@ -78,7 +84,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
   },
   RP({ tokens, toAbsolute }) {
-    const [mbox, txt] = [toAbsolute(tokens[0] ?? ''), plainName(toAbsolute(tokens[1] ?? ''))]
+    const [mbox, txt] = [toAbsolute(tokens[0] ?? ''), rejectEscapedName(toAbsolute(tokens[1] ?? ''))]
     // dns-packet supports an escaped dot in the mailbox, but no other escapes.
     if (mbox === undefined || /\\[^.]/.test(mbox) || txt === undefined || tokens.length !== 2) return
     return { kind: 'RP', data: { mbox, txt } }
@@ -88,7 +94,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     const [algorithm, labels, originalTTL] = parseNumbers(tokens.slice(1), [8, 8, 32]) ?? []
     const [expiration, inception] = [parseTime(tokens[4] ?? ''), parseTime(tokens[5] ?? '')]
     const [keyTag] = parseNumbers(tokens.slice(6), [16]) ?? []
-    const signersName = plainName(toAbsolute(tokens[7] ?? ''))
+    const signersName = rejectEscapedName(toAbsolute(tokens[7] ?? ''))
     const signature = parseBase64(tokens.slice(8))
     if (covered === undefined || algorithm === undefined || labels === undefined || originalTTL === undefined) return
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
@@ -111,7 +117,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
   },
 }
 
-function printRare({ kind, data }: RareData): string {
+function printRareData({ kind, data }: RareRecordData): string {
   switch (kind) {
     case 'CAA':
       return `${data.flags ?? 0} ${data.tag} ${printQuoted(data.value)}`
@@ -210,7 +216,7 @@ function printType(name: string): string {
 }
 
 /** Rejects a name with escapes, because dns-packet would write them literally. */
-function plainName(name: Name | undefined): Name | undefined {
+function rejectEscapedName(name: Name | undefined): Name | undefined {
   return name?.includes('\\') ? undefined : name
 }
 

@@ -11,9 +11,9 @@ export interface ZoneToken {
   readonly position: string
 }
 
-/** One line, or several that parentheses join. `line` is the first one's number. If indented, it has no owner name. */
+/** One line, or several that parentheses join. `firstLineNumber` is the first one's number. If indented, it has no owner name. */
 export interface ZoneLine {
-  readonly line: number
+  readonly firstLineNumber: number
   readonly isIndented: boolean
   readonly tokens: readonly ZoneToken[]
 }
@@ -48,7 +48,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
   let lineStartOffset = 0
   let isIndented = false
   const finishLine = (): void => {
-    if (tokens.length > 0) lines.push({ line: firstLineNumber, isIndented, tokens })
+    if (tokens.length > 0) lines.push({ firstLineNumber, isIndented, tokens })
     tokens = []
   }
   for (let i = 0; i < text.length; ) {
@@ -74,7 +74,7 @@ export function splitZoneText(whole: string): ZoneLine[] {
       i++
     } else {
       const isQuoted = c === '"'
-      const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
+      const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readUnquoted(text, i)
       // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
       // instead. CoreDNS's error messages have these columns (miekg/dns scan.go).
       const endsLine = end >= text.length || text[end] === '\n'
@@ -97,7 +97,7 @@ function readQuoted(text: string, start: number): { text: string; end: number } 
   return { text: text.slice(start + 1, end), end: end + 1 }
 }
 
-function readPlain(text: string, start: number): { text: string; end: number } {
+function readUnquoted(text: string, start: number): { text: string; end: number } {
   let end = start
   while (end < text.length && !/[\s;()"]/.test(text[end] ?? '')) end += text[end] === '\\' ? 2 : 1
   return { text: text.slice(start, end), end }
@@ -108,7 +108,7 @@ function readPlain(text: string, start: number): { text: string; end: number } {
  * byte.
  */
 export function unescapeText(text: string): string {
-  const bytes = /[^\u0000-\u007f]/.test(text) ? utf8Text(text) : text
+  const bytes = /[^\u0000-\u007f]/.test(text) ? toUtf8ByteString(text) : text
   return bytes.includes('\\') ? bytes.replaceAll(/\\([0-9]{3})|\\(.)/gs, unescapeOne) : bytes
 }
 
@@ -122,7 +122,7 @@ export function escapeText(bytes: string): string {
   return escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)
 }
 
-function utf8Text(text: string): string {
+function toUtf8ByteString(text: string): string {
   // `encodeURIComponent` writes each UTF-8 byte that is not a plain character as `%XX`.
   const decodeByte = (_whole: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16))
   return encodeURIComponent(text).replaceAll(/%([0-9A-F]{2})/g, decodeByte)

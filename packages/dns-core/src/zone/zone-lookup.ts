@@ -3,17 +3,17 @@
 // §3.1). Zones are never signed here.
 //
 // The parsed zone is a `ZoneData`. Its `origin` is the name of the apex. `records` holds the records by owner name,
-// except for the apex's SOA and NS records. `existing` is the set of those owner names and of the empty non-terminals,
+// except for the apex's SOA and NS records. `existingNames` is the set of those owner names and of the empty non-terminals,
 // which are names without records of their own that have names below them.
 // `isUnder(parent, name)` is true for `parent` and the names below it, and `foldName` converts a name to lower case.
 
 import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
-import { type Eventually, whenReady } from '../message/outcome.ts'
+import { type Eventually, whenResolved } from '../message/outcome.ts'
 import { type DnsRecord, nameRecord, targetOf } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
 import { readName } from '../wire/reader.ts'
-import { ownerBefore, recordsOf, signaturesOf, type ZoneData } from './zone-data.ts'
+import { ownerAtOrBefore, recordsOf, signaturesOf, type ZoneData } from './zone-data.ts'
 
 /** The kind of result of a lookup. */
 export type ZoneResultKind = 'success' | 'nodata' | 'nxdomain' | 'delegation' | 'servfail'
@@ -32,17 +32,17 @@ export interface ZoneQuery {
   readonly type: number
   readonly dnssecOk: boolean
   /** Resolves a CNAME target as a new query through all of the server's plugins. Gives `undefined` if it is dropped. */
-  readonly external: (name: Name) => Eventually<Reply | undefined>
+  readonly lookupViaServer: (name: Name) => Eventually<Reply | undefined>
 }
 
-const failure: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
+const servfailResult: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
 
 /** Looks up a name, which must be in lower case and inside the zone. */
 export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneResult> {
   const { zone, type } = query
   if (name === zone.origin) {
-    if (type === rrType.SOA) return result('success', soaOf(query), nsOf(query))
-    if (type === rrType.NS) return result('success', nsOf(query), [], glueOf(query, zone.apexNs))
+    if (type === rrType.SOA) return result('success', apexSoaRecords(query), apexNsRecords(query))
+    if (type === rrType.NS) return result('success', apexNsRecords(query), [], glueOf(query, zone.apexNs))
   }
   // Going down from the apex, a DNAME or a delegation takes precedence over all names below it.
   for (const ancestor of ownersDownTo(zone, name)) {
@@ -51,17 +51,18 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
     const referral = delegationAt(query, ancestor, name)
     if (referral !== undefined) return referral
   }
-  if (zone.records.has(name)) return answerFromOwner(query, name, name)
+  if (zone.recordsByOwner.has(name)) return answerFromOwner(query, name, name)
   // COMPAT: `*.example.org` also answers for `b.example.org` if that is an empty non-terminal, contrary to RFC 4592
   // §2.2.2 (CoreDNS plugin/file).
   const wildcard = `*.${closestEncloser(zone, name)}`
-  if (zone.records.has(wildcard)) return answerFromOwner(query, name, wildcard)
+  if (zone.recordsByOwner.has(wildcard)) return answerFromOwner(query, name, wildcard)
   // The wildcard is itself an empty non-terminal, so it matches but has no records.
-  if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(query))
+  if (zone.existingNames.has(wildcard)) return result('nodata', [], apexSoaRecords(query))
   // COMPAT: an empty non-terminal gives an empty `success` rather than `nodata`. The response is the same, but the
   // Corefile's `fallthrough` option passes only the former to the next plugin.
-  if (zone.existing.has(name)) return result('success', [], [...soaOf(query), ...nsecCovering(query, name)])
-  return result('nxdomain', [], [...soaOf(query), ...nxdomainProof(query, name)])
+  if (zone.existingNames.has(name))
+    return result('success', [], [...apexSoaRecords(query), ...nsecCovering(query, name)])
+  return result('nxdomain', [], [...apexSoaRecords(query), ...nxdomainProof(query, name)])
 }
 
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
@@ -73,19 +74,25 @@ function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<
   // COMPAT: the signatures of a wildcard CNAME keep the wildcard as their owner (CoreDNS plugin/file).
   if (cname !== undefined && type !== rrType.CNAME) return followCname(query, owner, cname)
   // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
-  const found = withQueryName(recordsOf(zone, owner, type))
-  if (found.length === 0) return result('nodata', [], [...soaOf(query), ...dnssecRecords(query, owner, rrType.NSEC)])
+  const matchingRecords = withQueryName(recordsOf(zone, owner, type))
+  if (matchingRecords.length === 0)
+    return result('nodata', [], [...apexSoaRecords(query), ...dnssecRecords(query, owner, rrType.NSEC)])
   const signatures = query.dnssecOk ? withQueryName(signaturesOf(zone, owner, type)) : []
   // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
   const denial = owner === name ? [] : nsecCovering(query, name)
-  return result('success', [...found, ...signatures], [...nsOf(query), ...denial], additionalOf(query, found))
+  return result(
+    'success',
+    [...matchingRecords, ...signatures],
+    [...apexNsRecords(query), ...denial],
+    buildAdditionalSection(query, matchingRecords),
+  )
 }
 
 const maxCnameSteps = 9
 
 /**
  * Follows a CNAME chain inside the zone, starting with `cname`, whose signatures are stored under `owner`. A target
- * without records here is resolved through `external`. After `maxCnameSteps`, the chain so far is returned.
+ * without records here is resolved through `lookupViaServer`. After `maxCnameSteps`, the chain so far is returned.
  */
 function followCname(query: ZoneQuery, owner: Name, cname: DnsRecord): Eventually<ZoneResult> {
   const { zone, type } = query
@@ -95,35 +102,35 @@ function followCname(query: ZoneQuery, owner: Name, cname: DnsRecord): Eventuall
     const foldedTarget = foldName(target)
     const referral = referralFor(query, foldedTarget)
     if (referral !== undefined) return { ...referral, answer }
-    // The apex's SOA and NS records are not in `records`, so `external` also resolves the target if they might be the
+    // The apex's SOA and NS records are not in `records`, so `lookupViaServer` also resolves the target if they might be the
     // answer: for any NS query, and for a SOA query whose target is the apex.
     const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && foldedTarget === zone.origin)
-    if (!zone.records.has(foldedTarget) || mayNeedApexRecords) return resolveExternally(query, answer, target)
+    if (!zone.recordsByOwner.has(foldedTarget) || mayNeedApexRecords) return resolveViaServer(query, answer, target)
     const nextCnames = recordsOf(zone, foldedTarget, rrType.CNAME)
     if (nextCnames.length === 0) {
-      answer.push(...withSignatures(query, foldedTarget, type))
+      answer.push(...recordsWithSignatures(query, foldedTarget, type))
       break
     }
     // COMPAT: a CNAME that points to itself gives SERVFAIL (CoreDNS 1.15).
-    if (nextCnames.some((record) => foldName(targetOf(record) ?? '') === foldedTarget)) return failure
-    answer.push(...withSignatures(query, foldedTarget, rrType.CNAME))
+    if (nextCnames.some((record) => foldName(targetOf(record) ?? '') === foldedTarget)) return servfailResult
+    answer.push(...recordsWithSignatures(query, foldedTarget, rrType.CNAME))
     target = (nextCnames[0] && targetOf(nextCnames[0])) ?? '.'
   }
-  return result('success', answer, nsOf(query), additionalOf(query, answer))
+  return result('success', answer, apexNsRecords(query), buildAdditionalSection(query, answer))
 }
 
 /** Completes a CNAME chain by resolving its last target through the whole server. */
-function resolveExternally(query: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
-  return whenReady(query.external(target), (reply): ZoneResult => {
+function resolveViaServer(query: ZoneQuery, answer: readonly DnsRecord[], target: Name): Eventually<ZoneResult> {
+  return whenResolved(query.lookupViaServer(target), (reply): ZoneResult => {
     const all = [...answer, ...(reply?.answer ?? [])]
-    const kind = externalKind(reply)
-    const authority = kind === 'nxdomain' || kind === 'nodata' ? soaOf(query) : nsOf(query)
-    return { kind, answer: all, authority, additional: additionalOf(query, all) }
+    const kind = classifyTargetReply(reply)
+    const authority = kind === 'nxdomain' || kind === 'nodata' ? apexSoaRecords(query) : apexNsRecords(query)
+    return { kind, answer: all, authority, additional: buildAdditionalSection(query, all) }
   })
 }
 
 /** Classifies the reply for a CNAME target. If there is no reply, the CNAME chain alone counts as a success. */
-function externalKind(reply: Reply | undefined): ZoneResultKind {
+function classifyTargetReply(reply: Reply | undefined): ZoneResultKind {
   if (reply === undefined) return 'success'
   if (reply.rcode === rcode.NXDOMAIN) return 'nxdomain'
   if (reply.rcode === rcode.SERVFAIL) return 'servfail'
@@ -134,13 +141,13 @@ function externalKind(reply: Reply | undefined): ZoneResultKind {
 function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord): Eventually<ZoneResult> {
   const target = targetOf(dname) ?? '.'
   const cnameTarget = `${name.slice(0, name.length - owner.length)}${target === '.' ? '' : target}`
-  if (foldName(cnameTarget) === name) return failure
+  if (foldName(cnameTarget) === name) return servfailResult
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
   const dnameRecords = [dname, ...(query.dnssecOk ? signaturesOf(query.zone, owner, rrType.DNAME) : [])]
-  if (query.type === rrType.CNAME) return result('success', [...dnameRecords, cname], nsOf(query))
-  return whenReady(followCname(query, owner, cname), (found) => ({
-    ...found,
-    answer: [...dnameRecords, ...found.answer],
+  if (query.type === rrType.CNAME) return result('success', [...dnameRecords, cname], apexNsRecords(query))
+  return whenResolved(followCname(query, owner, cname), (cnameResult) => ({
+    ...cnameResult,
+    answer: [...dnameRecords, ...cnameResult.answer],
   }))
 }
 
@@ -169,62 +176,62 @@ function ownersDownTo(zone: ZoneData, name: Name): Name[] {
   const names: Name[] = []
   let ancestor = name
   while (ancestor !== zone.origin && ancestor !== '.' && isUnder(zone.origin, ancestor)) {
-    if (zone.records.has(ancestor)) names.push(ancestor)
+    if (zone.recordsByOwner.has(ancestor)) names.push(ancestor)
     ancestor = parentName(ancestor)
   }
-  if (zone.records.has(zone.origin)) names.push(zone.origin)
+  if (zone.recordsByOwner.has(zone.origin)) names.push(zone.origin)
   return names.reverse()
 }
 
 /** Returns the closest ancestor of `name` that exists, at which a wildcard may apply (RFC 4592 §3.3.1). */
 function closestEncloser(zone: ZoneData, name: Name): Name {
   let ancestor = parentName(name)
-  while (!zone.existing.has(ancestor) && labelsOf(ancestor).length > labelsOf(zone.origin).length)
+  while (!zone.existingNames.has(ancestor) && labelsOf(ancestor).length > labelsOf(zone.origin).length)
     ancestor = parentName(ancestor)
   return ancestor
 }
 
 /** Returns the records with this owner and type, plus their signatures if DO is set. */
-function withSignatures(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
+function recordsWithSignatures(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
   if (!query.dnssecOk) return recordsOf(query.zone, owner, type)
   return [...recordsOf(query.zone, owner, type), ...signaturesOf(query.zone, owner, type)]
 }
 
-/** Like `withSignatures`, for NSEC and DS records, which are included only if DO is set. */
+/** Like `recordsWithSignatures`, for NSEC and DS records, which are included only if DO is set. */
 function dnssecRecords(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
-  return query.dnssecOk ? withSignatures(query, owner, type) : []
+  return query.dnssecOk ? recordsWithSignatures(query, owner, type) : []
 }
 
 /** Returns the NSEC record that proves that a name does not exist, if DO is set. */
 function nsecCovering(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const precedingOwner = query.dnssecOk ? ownerBefore(query.zone, name) : undefined
-  return precedingOwner === undefined ? [] : withSignatures(query, precedingOwner, rrType.NSEC)
+  const precedingOwner = query.dnssecOk ? ownerAtOrBefore(query.zone, name) : undefined
+  return precedingOwner === undefined ? [] : recordsWithSignatures(query, precedingOwner, rrType.NSEC)
 }
 
 /** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
 function nxdomainProof(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const precedingOwner = ownerBefore(query.zone, name)
+  const precedingOwner = ownerAtOrBefore(query.zone, name)
   if (!query.dnssecOk || precedingOwner === undefined) return []
-  const enclosingOwner = ownerAbove(query.zone, name)
-  const beforeWildcard = enclosingOwner === undefined ? undefined : ownerBefore(query.zone, `*.${enclosingOwner}`)
+  const enclosingOwner = ownerAtOrAbove(query.zone, name)
+  const beforeWildcard = enclosingOwner === undefined ? undefined : ownerAtOrBefore(query.zone, `*.${enclosingOwner}`)
   // One NSEC record may prove both.
   const needsSecondProof = beforeWildcard !== undefined && beforeWildcard !== precedingOwner
-  const noWildcardProof = needsSecondProof ? withSignatures(query, beforeWildcard, rrType.NSEC) : []
-  return [...withSignatures(query, precedingOwner, rrType.NSEC), ...noWildcardProof]
+  const noWildcardProof = needsSecondProof ? recordsWithSignatures(query, beforeWildcard, rrType.NSEC) : []
+  return [...recordsWithSignatures(query, precedingOwner, rrType.NSEC), ...noWildcardProof]
 }
 
 /** Returns the closest name at or above `name` that has records. */
-function ownerAbove(zone: ZoneData, name: Name): Name | undefined {
+function ownerAtOrAbove(zone: ZoneData, name: Name): Name | undefined {
   let ancestor = name
-  while (ancestor !== zone.origin && !zone.records.has(ancestor)) ancestor = parentName(ancestor)
-  return zone.records.has(ancestor) ? ancestor : undefined
+  while (ancestor !== zone.origin && !zone.recordsByOwner.has(ancestor)) ancestor = parentName(ancestor)
+  return zone.recordsByOwner.has(ancestor) ? ancestor : undefined
 }
 
-function soaOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
+function apexSoaRecords({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
   return dnssecOk ? [zone.soa, ...zone.soaSignatures] : [zone.soa]
 }
 
-function nsOf({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
+function apexNsRecords({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
   return dnssecOk ? [...zone.apexNs, ...zone.apexNsSignatures] : zone.apexNs
 }
 
@@ -240,7 +247,7 @@ function glueOf(query: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
 }
 
 /** Returns the additional section: the zone's addresses for the SRV, MX, SVCB and HTTPS targets in `answer`. */
-function additionalOf(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
+function buildAdditionalSection(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
   const targets = answer.flatMap((record) => {
     const target = foldName(additionalTarget(record) ?? '')
     return target !== '' && isUnder(query.zone.origin, target) ? [target] : []
@@ -258,7 +265,7 @@ function additionalTarget(record: DnsRecord): Name | undefined {
 }
 
 function addressesAt(query: ZoneQuery, name: Name): DnsRecord[] {
-  return [...withSignatures(query, name, rrType.A), ...withSignatures(query, name, rrType.AAAA)]
+  return [...recordsWithSignatures(query, name, rrType.A), ...recordsWithSignatures(query, name, rrType.AAAA)]
 }
 
 function result(

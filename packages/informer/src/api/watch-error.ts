@@ -47,7 +47,7 @@ export class WatchError extends Error {
 }
 
 /** Returns a copy of the error with `retryInMs` set. */
-export function withRetry(error: WatchError, retryInMs: number): WatchError {
+export function withRetryDelay(error: WatchError, retryInMs: number): WatchError {
   const { code, step, message, status, cause } = error
   return new WatchError({ code, step, message, retryInMs, cause, ...(status === undefined ? {} : { status }) })
 }

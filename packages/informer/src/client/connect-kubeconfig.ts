@@ -1,7 +1,7 @@
 // The entry `@kubewire/informer/kubeconfig`, which connects to the cluster of a kubeconfig context.
 
 import type { Cluster } from '../api/source.ts'
-import { contextConflict } from './auth/context-conflict.ts'
+import { findContextProblem } from './auth/context-conflict.ts'
 import { loginOf } from './auth/context-login.ts'
 import { type KubeconfigContext, type KubeconfigOptions, kubeconfigError, readKubeconfig } from './auth/kubeconfig.ts'
 import type { ClientOptions } from './http/client-options.ts'
@@ -25,7 +25,7 @@ export function connectContext(
   context: KubeconfigContext,
   options: Pick<KubeconfigOptions, 'env'> & ClientOptions = {},
 ): Cluster {
-  const conflict = contextConflict(context)
+  const conflict = findContextProblem(context)
   if (conflict !== undefined) throw kubeconfigError(`context "${context.contextName}": ${conflict}`)
   const { 'proxy-url': proxyUrl, 'disable-compression': isUncompressed } = context.cluster
   return createHttpCluster(loginOf(context), { ...options, proxyUrl, isCompressed: !isUncompressed })

@@ -4,7 +4,7 @@
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
 import { clientNodeCredentials, contextView, type LoadedKubeConfig } from './auth/client-node-credentials.ts'
-import { findContext, type KubeconfigOptions } from './auth/kubeconfig.ts'
+import { type KubeconfigOptions, readContextOrError } from './auth/kubeconfig.ts'
 import { connectContext } from './connect-kubeconfig.ts'
 import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
@@ -41,18 +41,18 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
  */
 export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
   // Only a `KubeConfig` has this method.
-  if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
-  if (options.kubeConfig !== undefined) return clientNodeCluster(options.kubeConfig, options)
-  const contextOrError = await findContext(options)
+  if ('applyToHTTPSOptions' in options) return connectWithClientNode(options, {})
+  if (options.kubeConfig !== undefined) return connectWithClientNode(options.kubeConfig, options)
+  const contextOrError = await readContextOrError(options)
   if (!(contextOrError instanceof WatchError)) return connectContext(contextOrError, options)
-  // No context is selected; `findContext` throws all other errors. Fall back to the service account, unless the caller
+  // No context is selected; `readContextOrError` throws all other errors. Fall back to the service account, unless the caller
   // passed a kubeconfig as `text` or the process is not in a Pod.
   const { env = process.env, text } = options
   if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw contextOrError
   return connectInCluster(options)
 }
 
-function clientNodeCluster(config: LoadedKubeConfig, options: ConnectOptions): Cluster {
+function connectWithClientNode(config: LoadedKubeConfig, options: ConnectOptions): Cluster {
   // `view` acts as `config` with the requested context selected.
   const view = contextView(config, options.context)
   return createHttpCluster(clientNodeCredentials(view), { ...options, proxyUrl: view.getCurrentCluster()?.proxyUrl })

@@ -4,15 +4,15 @@
 import { readFile } from 'node:fs/promises'
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
-import { fileReader } from './auth/read-file.ts'
+import { createCachedFileReader } from './auth/read-file.ts'
 import type { ClientOptions } from './http/client-options.ts'
 import { createHttpCluster } from './http/http-cluster.ts'
-import type { Login } from './http/login.ts'
+import type { ApiServerAuth } from './http/login.ts'
 
 /** Options of `connectInCluster`. The defaults work in any Pod that mounts its service account. */
 export interface InClusterOptions extends ClientOptions {
   /**
-   * The directory with `token`, `ca.crt` and `namespace`. Defaults to `/var/run/secrets/kubernetes.io/serviceaccount`.
+   * The directory with `tokenFile`, `ca.crt` and `namespace`. Defaults to `/var/run/secrets/kubernetes.io/serviceaccount`.
    */
   readonly directory?: string
   /** The environment with `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. Defaults to `process.env`. */
@@ -32,18 +32,18 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
     const message = 'not running in a Pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set'
     throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
   }
-  const token = fileReader(`${directory}/token`)
+  const tokenFile = createCachedFileReader(`${directory}/token`)
   // If the file cannot be read, the reader returns '', and an empty `ca` selects the system's CAs.
-  const ca = fileReader(`${directory}/ca.crt`, '')
-  const auth: Login = {
+  const ca = createCachedFileReader(`${directory}/ca.crt`, '')
+  const auth: ApiServerAuth = {
     server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
     credentials: async () => ({
-      headers: { authorization: `Bearer ${(await token.read()).trim()}` },
+      headers: { authorization: `Bearer ${(await tokenFile.read()).trim()}` },
       tls: { ca: await ca.read() },
     }),
     refresh: () => {
-      token.forget()
-      ca.forget()
+      tokenFile.expireCache()
+      ca.expireCache()
     },
   }
   // Fail now if the token is missing. Otherwise the watches would retry forever.

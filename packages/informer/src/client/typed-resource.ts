@@ -70,15 +70,15 @@ function typedBuiltInResource(model: new () => KubeObject, apiVersion: string): 
   if (!isModel(model)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
   // If the class is not from this package's copy of client-node, the nested objects are still built from that copy. Its
   // models may lack fields that the caller's version has, so unknown fields are kept.
-  const keepsUnknown = ![...clientNodeExports.values()].includes(model)
-  return transformed(builtInResource(model, apiVersion), (object) => toModel(model, object, keepsUnknown))
+  const keepsUnknownFields = ![...clientNodeExports.values()].includes(model)
+  return transformed(deriveBuiltInResource(model, apiVersion), (object) => toModel(model, object, keepsUnknownFields))
 }
 
 /**
  * Derives the resource of a model class. The methods of client-node's API classes, such as
  * `AppsV1Api.listNamespacedDeployment`, show which kinds a group has and whether they are namespaced.
  */
-function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
+function deriveBuiltInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
   const { group, version } = splitApiVersion(apiVersion)
   // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
   // client-node.
@@ -122,42 +122,44 @@ function pluralOf(kind: string): string {
 }
 
 /** The types of required list fields that the API server sends as `null` when they are empty. They become `[]`. */
-const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
+const requiredListTypes = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
 
 /**
  * Converts JSON to a model instance. client-node's own deserializer is not used, because it is not exported and
- * leaves each `V1MicroTime` as a string. With `keepsUnknown`, nested objects keep the fields that their models lack.
+ * leaves each `V1MicroTime` as a string. With `keepsUnknownFields`, nested objects keep the fields that their models lack.
  */
-function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown = false): T {
+function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknownFields = false): T {
   const instance = new model()
   for (const { name, baseName, type } of model.getAttributeTypeMap()) {
-    const value: unknown = Reflect.get(json, baseName) ?? (requiredLists.includes(type) ? [] : undefined)
-    if (value !== undefined) Reflect.set(instance, name, toField(value, type, keepsUnknown))
+    const value: unknown = Reflect.get(json, baseName) ?? (requiredListTypes.includes(type) ? [] : undefined)
+    if (value !== undefined) Reflect.set(instance, name, convertField(value, type, keepsUnknownFields))
   }
   return instance
 }
 
-function toField(value: unknown, type: string, keepsUnknown: boolean): unknown {
+function convertField(value: unknown, type: string, keepsUnknownFields: boolean): unknown {
   if (typeof value === 'string' && type === 'V1MicroTime') return new clientNode.V1MicroTime(value)
   if (typeof value === 'string' && type === 'Date') return new Date(value)
   if (typeof value !== 'object' || value === null) return value
   const itemType = /^Array<(.+)>$/.exec(type)?.[1]
-  if (itemType !== undefined && Array.isArray(value)) return value.map((item) => toField(item, itemType, keepsUnknown))
+  if (itemType !== undefined && Array.isArray(value))
+    return value.map((item) => convertField(item, itemType, keepsUnknownFields))
   const entryType = /^\{ \[key: string\]: (.+); \}$/.exec(type)?.[1]
   if (entryType !== undefined)
     return Object.fromEntries(
-      Object.entries(value).map(([key, entry]) => [key, toField(entry, entryType, keepsUnknown)]),
+      Object.entries(value).map(([key, entry]) => [key, convertField(entry, entryType, keepsUnknownFields)]),
     )
   const model = clientNodeExports.get(type)
   if (!isModel(model)) return value
-  const instance = toModel(model, value, keepsUnknown)
-  return keepsUnknown ? Object.assign(instance, unknownFields(model, value)) : instance
+  const instance = toModel(model, value, keepsUnknownFields)
+  return keepsUnknownFields ? Object.assign(instance, unknownFields(model, value)) : instance
 }
 
 function unknownFields(model: ModelClass<object>, json: object): object {
-  const known = model.getAttributeTypeMap()
+  const modelAttributes = model.getAttributeTypeMap()
   // `__proto__` counts as known, because copying it would replace the prototype of the instance.
-  const isKnown = (key: string): boolean => key === '__proto__' || known.some(({ baseName }) => baseName === key)
+  const isKnown = (key: string): boolean =>
+    key === '__proto__' || modelAttributes.some(({ baseName }) => baseName === key)
   return Object.fromEntries(Object.entries(json).filter(([key, value]) => value !== null && !isKnown(key)))
 }
 

@@ -2,15 +2,16 @@
 // timing; the pure decisions are in lease-machine.ts. The defaults are those of client-go's `tools/leaderelection`:
 // lease duration 15 s, renew deadline 10 s, retry period 2 s, jitter factor 1.2.
 //
-// Two deadlines run from a leader's last renewal. It stops acting as leader at the renew deadline (`stillLeads`). The
+// Two deadlines run from a leader's last renewal. It stops acting as leader at the renew deadline (`isLeaderWithinDeadline`). The
 // Lease expires later, after the lease duration (`holdsLease`), and only then may another candidate take it.
 
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
 import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
-import { type Clock, systemClock, wallMs as wallMsOf } from '../clock.ts'
+import { type Clock, systemClock, wallClockMs as wallMsOf } from '../clock.ts'
 import {
-  acquiredLease,
+  buildAcquiredLease,
+  buildReleasedLease,
   canAcquire,
   holdsLease,
   initialLeaseState,
@@ -19,7 +20,6 @@ import {
   type LeaseState,
   leaseHolder,
   observeLease,
-  releasedLease,
 } from './lease-machine.ts'
 
 /**
@@ -80,8 +80,8 @@ const clusterClosed = Symbol('the cluster was closed')
  *
  * @throws Error when the durations contradict each other
  */
-export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observable<Leadership> {
-  const election = electionOf(lease)
+export function watchLeadership(cluster: Cluster, options: LeaseOptions): Observable<Leadership> {
+  const election = resolveElectionSettings(options)
   return new Observable((subscriber) => {
     const lifetime = new AbortController()
     let isLeader = false
@@ -90,7 +90,7 @@ export function watchLeadership(cluster: Cluster, lease: LeaseOptions): Observab
       if (isLeader) subscriber.next({ isLeader: false, leader: undefined })
       subscriber.complete()
     })
-    void campaign(cluster, election, lifetime.signal, (leadership) => {
+    void runElection(cluster, election, lifetime.signal, (leadership) => {
       isLeader = leadership.isLeader
       subscriber.next(leadership)
     })
@@ -113,7 +113,7 @@ export async function runAsLeader(
   lease: LeaseOptions & { readonly signal: AbortSignal },
   lead: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const election = electionOf(lease)
+  const election = resolveElectionSettings(lease)
   const lifetime = new AbortController()
   const stop = (): void => lifetime.abort()
   if (lease.signal.aborted) stop()
@@ -147,10 +147,10 @@ export async function runAsLeader(
     if (isLeader && term === undefined) beginTerm()
     else if (!isLeader && term !== undefined) await endTerm()
   }
-  // On shutdown, notify `lead` immediately. `campaign` then awaits `endTerm`, and only afterwards releases the Lease.
+  // On shutdown, notify `lead` immediately. `runElection` then awaits `endTerm`, and only afterwards releases the Lease.
   lifetime.signal.addEventListener('abort', abortTerm)
   try {
-    await campaign(cluster, election, lifetime.signal, onChange, endTerm)
+    await runElection(cluster, election, lifetime.signal, onChange, endTerm)
   } finally {
     lease.signal.removeEventListener('abort', stop)
     unregister?.()
@@ -159,10 +159,10 @@ export async function runAsLeader(
 }
 
 /** `LeaseOptions` with the defaults filled in. */
-interface Election {
+interface ElectionSettings {
   readonly candidate: LeaseCandidate
   readonly renewDeadlineMs: number
-  readonly retryMs: number
+  readonly retryPeriodMs: number
   readonly releaseOnAbort: boolean
   readonly clock: Clock
   readonly random: () => number
@@ -170,7 +170,7 @@ interface Election {
   readonly onError: (error: WatchError) => void
 }
 
-function electionOf(options: LeaseOptions): Election {
+function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
   const { leaseDurationSeconds = 15, renewDeadlineSeconds = 10, retryPeriodSeconds = 2 } = options
   const { name, namespace, identity, clock = systemClock, random = Math.random } = options
   const isValid =
@@ -181,7 +181,7 @@ function electionOf(options: LeaseOptions): Election {
   return {
     candidate: { name, namespace, identity, leaseDurationSeconds },
     renewDeadlineMs: renewDeadlineSeconds * 1000,
-    retryMs: retryPeriodSeconds * 1000,
+    retryPeriodMs: retryPeriodSeconds * 1000,
     releaseOnAbort: options.releaseOnAbort !== false,
     clock,
     random,
@@ -194,42 +194,43 @@ function electionOf(options: LeaseOptions): Election {
  * Acquires and renews the Lease until `signal` aborts, and reports each change of leadership. It then awaits
  * `beforeRelease` and releases the Lease, unless the cluster was closed or `releaseOnAbort` is false.
  */
-async function campaign(
+async function runElection(
   cluster: Cluster,
-  election: Election,
+  election: ElectionSettings,
   signal: AbortSignal,
   onChange: (leadership: Leadership) => void | Promise<void>,
   beforeRelease: () => Promise<void> = async () => undefined,
 ): Promise<void> {
-  const { clock, retryMs, random } = election
+  const { clock, retryPeriodMs, random } = election
   let state = initialLeaseState
   // What `onChange` was last called with.
-  let reported: Leadership | undefined
+  let lastReported: Leadership | undefined
   // True if the shutdown interrupted an attempt. Its write may have been stored, so this candidate may hold the Lease
   // without knowing it.
   let isWriteInDoubt = false
   // Calls `onChange`, unless nothing has changed.
-  const announce = async ({ isLeader }: Pick<Leadership, 'isLeader'>): Promise<void> => {
+  const reportIfChanged = async ({ isLeader }: Pick<Leadership, 'isLeader'>): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
-    if (reported?.isLeader === isLeader && reported.leader === leadership.leader) return
-    reported = leadership
+    if (lastReported?.isLeader === isLeader && lastReported.leader === leadership.leader) return
+    lastReported = leadership
     await onChange(leadership)
   }
   while (!signal.aborted) {
     const attempt = await tryAcquireOrRenew(cluster, election, state, signal)
     state = attempt.state
-    isWriteInDoubt = signal.aborted && !attempt.isDecided
+    isWriteInDoubt = signal.aborted && !attempt.isLeaderKnown
     if (signal.aborted) break
     // Report the result of a decided attempt. After an error or a lost race there is none, but a leader must still
     // check whether it has passed its renew deadline.
-    if (attempt.isDecided || reported?.isLeader) await announce({ isLeader: stillLeads(state, election) })
+    if (attempt.isLeaderKnown || lastReported?.isLeader)
+      await reportIfChanged({ isLeader: isLeaderWithinDeadline(state, election) })
     // A leader wakes up no later than its renew deadline. Other candidates add jitter.
-    const pauseMs = reported?.isLeader
-      ? Math.min(retryMs, msUntilRenewDeadline(state, election))
-      : retryMs * (1 + jitterFactor * random())
+    const pauseMs = lastReported?.isLeader
+      ? Math.min(retryPeriodMs, msUntilRenewDeadline(state, election))
+      : retryPeriodMs * (1 + jitterFactor * random())
     await clock.sleep(pauseMs, signal)
     // If the deadline passed during the pause, step down before the next request, which may hang.
-    if (reported?.isLeader && !stillLeads(state, election)) await announce({ isLeader: false })
+    if (lastReported?.isLeader && !isLeaderWithinDeadline(state, election)) await reportIfChanged({ isLeader: false })
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return
@@ -239,30 +240,30 @@ async function campaign(
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
 // take the Lease.
-function stillLeads(state: LeaseState, { candidate, clock, renewDeadlineMs }: Election): boolean {
+function isLeaderWithinDeadline(state: LeaseState, { candidate, clock, renewDeadlineMs }: ElectionSettings): boolean {
   const nowMs = clock.nowMs()
   return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
 
 /** Returns the time left until the leader's renew deadline, or infinity if no renewal is recorded. */
-function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: Election): number {
+function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: ElectionSettings): number {
   if (state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
   return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
 }
 
-interface Attempt {
+interface AttemptResult {
   readonly state: LeaseState
   /** True if the attempt established who leads. False after an error or a lost race. */
-  readonly isDecided: boolean
+  readonly isLeaderKnown: boolean
 }
 
 /** Makes one attempt to acquire or renew the Lease. */
 async function tryAcquireOrRenew(
   cluster: Cluster,
-  election: Election,
+  election: ElectionSettings,
   state: LeaseState,
   signal: AbortSignal,
-): Promise<Attempt> {
+): Promise<AttemptResult> {
   const { candidate, clock } = election
   // An attempt makes up to three requests. They share one deadline. Otherwise a leader could still be waiting for
   // them when its Lease expires.
@@ -272,23 +273,23 @@ async function tryAcquireOrRenew(
     // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
     // candidate.
     if (holdsLease(state, candidate, clock.nowMs())) {
-      const renewed = await writeLease(cluster, election, state, limits())
-      if (renewed !== undefined) return { state: renewed, isDecided: true }
+      const renewedState = await writeLease(cluster, election, state, limits())
+      if (renewedState !== undefined) return { state: renewedState, isLeaderKnown: true }
     }
     const storedLease = await cluster
       .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits() })
       .catch(ignoreNotFound)
-    const observed =
+    const observedState =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
     // If another candidate holds the Lease, discard the time of this candidate's last renewal.
-    if (!canAcquire(observed, candidate, clock.nowMs()))
-      return { state: { ...observed, renewedAtMs: undefined }, isDecided: true }
-    const written = await writeLease(cluster, election, observed, limits())
+    if (!canAcquire(observedState, candidate, clock.nowMs()))
+      return { state: { ...observedState, renewedAtMs: undefined }, isLeaderKnown: true }
+    const writtenState = await writeLease(cluster, election, observedState, limits())
     // If another candidate wrote first, the next attempt finds out which one.
-    return { state: written ?? observed, isDecided: written !== undefined }
+    return { state: writtenState ?? observedState, isLeaderKnown: writtenState !== undefined }
   } catch (thrown) {
     if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
-    return { state, isDecided: false }
+    return { state, isLeaderKnown: false }
   }
 }
 
@@ -297,7 +298,7 @@ async function tryAcquireOrRenew(
  * that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one second, and
  * capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
  */
-function attemptTimeoutMs(state: LeaseState, election: Election): number {
+function attemptTimeoutMs(state: LeaseState, election: ElectionSettings): number {
   const { candidate, clock, renewDeadlineMs } = election
   if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
   return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
@@ -312,12 +313,12 @@ interface RequestLimits {
 // caller must read it again.
 async function writeLease(
   cluster: Cluster,
-  election: Election,
+  election: ElectionSettings,
   state: LeaseState,
   limits: RequestLimits,
 ): Promise<LeaseState | undefined> {
   const { candidate, clock, wallMs } = election
-  const body = acquiredLease(state, candidate, wallMs())
+  const body = buildAcquiredLease(state, candidate, wallMs())
   // Count the lease duration from before the request. Other candidates count from when they see the change, which is
   // later.
   const startedAtMs = clock.nowMs()
@@ -329,7 +330,7 @@ async function writeLease(
       body,
       ...limits,
     })
-    return { lease, seenAtMs: startedAtMs, renewedAtMs: startedAtMs }
+    return { lease, changeObservedAtMs: startedAtMs, renewedAtMs: startedAtMs }
   } catch (thrown) {
     if (isConflict(thrown)) return undefined
     throw thrown
@@ -338,13 +339,13 @@ async function writeLease(
 
 // Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
 // shutdown aborted may still have been stored.
-async function release(cluster: Cluster, { candidate, wallMs, onError }: Election): Promise<void> {
+async function release(cluster: Cluster, { candidate, wallMs, onError }: ElectionSettings): Promise<void> {
   const request = { path: leasePath(candidate), timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {
       const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
       if (lease?.spec?.holderIdentity === candidate.identity)
-        await cluster.request({ ...request, method: 'PUT', body: releasedLease(lease, wallMs()) })
+        await cluster.request({ ...request, method: 'PUT', body: buildReleasedLease(lease, wallMs()) })
       return
     } catch (thrown) {
       if (!isConflict(thrown) || attempt === maxReleaseAttempts) return onError(asWatchError(thrown, 'request'))

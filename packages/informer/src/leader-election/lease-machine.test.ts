@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import {
-  acquiredLease,
+  buildAcquiredLease,
+  buildReleasedLease,
   canAcquire,
   holdsLease,
   initialLeaseState,
   type Lease,
-  microTime,
   observeLease,
-  releasedLease,
+  printMicroTime,
 } from './lease-machine.ts'
 
 const claim = { name: 'ingress', namespace: 'edge', identity: 'me', leaseDurationSeconds: 15 }
@@ -57,15 +57,15 @@ describe('a candidate', () => {
 
   it('counts only a changed spec as a renewal by the holder', () => {
     const seen = observeLease(initialLeaseState, heldBy('other'), 1000)
-    expect(observeLease(seen, heldBy('other'), 9000).seenAtMs).toBe(1000)
-    expect(observeLease(seen, heldBy('other', '2026-01-01T00:00:02.000000Z'), 9000).seenAtMs).toBe(9000)
+    expect(observeLease(seen, heldBy('other'), 9000).changeObservedAtMs).toBe(1000)
+    expect(observeLease(seen, heldBy('other', '2026-01-01T00:00:02.000000Z'), 9000).changeObservedAtMs).toBe(9000)
   })
 })
 
 describe('the Lease that a candidate writes', () => {
   const wallMs = Date.parse('2026-02-03T04:05:06.789Z')
   it('has leaseTransitions 0 when it is first created', () => {
-    expect(acquiredLease(initialLeaseState, claim, wallMs)).toMatchObject({
+    expect(buildAcquiredLease(initialLeaseState, claim, wallMs)).toMatchObject({
       kind: 'Lease',
       metadata: { name: 'ingress', namespace: 'edge' },
       spec: {
@@ -77,20 +77,20 @@ describe('the Lease that a candidate writes', () => {
     })
   })
   it('keeps acquireTime, leaseTransitions and resourceVersion on renewal', () => {
-    const lease = acquiredLease(observeLease(initialLeaseState, heldBy('me'), 0), claim, wallMs)
+    const lease = buildAcquiredLease(observeLease(initialLeaseState, heldBy('me'), 0), claim, wallMs)
     expect(lease.spec).toMatchObject({
       leaseTransitions: 3,
       acquireTime: '2025-01-01T00:00:00.000000Z',
-      renewTime: microTime(wallMs),
+      renewTime: printMicroTime(wallMs),
     })
     expect(lease.metadata?.resourceVersion).toBe('7')
   })
   it('has one more transition after a takeover', () => {
-    const lease = acquiredLease(observeLease(initialLeaseState, heldBy('other'), 0), claim, wallMs)
-    expect(lease.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 4, acquireTime: microTime(wallMs) })
+    const lease = buildAcquiredLease(observeLease(initialLeaseState, heldBy('other'), 0), claim, wallMs)
+    expect(lease.spec).toMatchObject({ holderIdentity: 'me', leaseTransitions: 4, acquireTime: printMicroTime(wallMs) })
   })
   it('has no holder and a duration of one second on release', () => {
-    expect(releasedLease(heldBy('me'), wallMs).spec).toMatchObject({
+    expect(buildReleasedLease(heldBy('me'), wallMs).spec).toMatchObject({
       holderIdentity: '',
       leaseDurationSeconds: 1,
       leaseTransitions: 3,
@@ -99,7 +99,7 @@ describe('the Lease that a candidate writes', () => {
 })
 
 it('holdsLease is true for the holder until the lease duration after its renewal', () => {
-  const state = { lease: heldBy('me'), seenAtMs: 1000, renewedAtMs: 1000 }
+  const state = { lease: heldBy('me'), changeObservedAtMs: 1000, renewedAtMs: 1000 }
   expect([holdsLease(state, claim, 15_999), holdsLease(state, claim, 16_000)]).toEqual([true, false])
   expect(holdsLease({ ...state, lease: heldBy('other') }, claim, 2000)).toBe(false)
 })

@@ -24,7 +24,7 @@ export interface LeaseState {
   /** The lease as last seen or written. */
   readonly lease: Lease | undefined
   /** When this candidate last saw the Lease's `spec` change, on its own clock. */
-  readonly seenAtMs: number
+  readonly changeObservedAtMs: number
   /** When this candidate last acquired or renewed the Lease. */
   readonly renewedAtMs: number | undefined
 }
@@ -40,14 +40,14 @@ export interface LeaseCandidate {
 /** The state before the Lease has been read. */
 export const initialLeaseState: LeaseState = {
   lease: undefined,
-  seenAtMs: Number.NEGATIVE_INFINITY,
+  changeObservedAtMs: Number.NEGATIVE_INFINITY,
   renewedAtMs: undefined,
 }
 
 /** Returns the state after reading the Lease. Only a changed `spec` counts as a renewal by its holder. */
 export function observeLease(state: LeaseState, lease: Lease, nowMs: number): LeaseState {
   const isSame = JSON.stringify(lease.spec) === JSON.stringify(state.lease?.spec)
-  return isSame && state.lease !== undefined ? { ...state, lease } : { ...state, lease, seenAtMs: nowMs }
+  return isSame && state.lease !== undefined ? { ...state, lease } : { ...state, lease, changeObservedAtMs: nowMs }
 }
 
 /** Returns the last known holder, or `undefined` if there is none. */
@@ -63,7 +63,7 @@ export function canAcquire(state: LeaseState, candidate: LeaseCandidate, nowMs: 
   const holder = leaseHolder(state)
   if (holder === undefined || holder === candidate.identity) return true
   const durationMs = (state.lease?.spec?.leaseDurationSeconds ?? candidate.leaseDurationSeconds) * 1000
-  return nowMs >= state.seenAtMs + durationMs
+  return nowMs >= state.changeObservedAtMs + durationMs
 }
 
 /** Reports whether the candidate is the last known holder and its Lease has not expired at `nowMs`. */
@@ -73,30 +73,30 @@ export function holdsLease(state: LeaseState, candidate: LeaseCandidate, nowMs: 
 }
 
 /** Returns the Lease to write in order to acquire or renew it. `wallMs` is the current Unix time in milliseconds. */
-export function acquiredLease(state: LeaseState, candidate: LeaseCandidate, wallMs: number): Lease {
-  const before = state.lease?.spec
-  const isHolder = before?.holderIdentity === candidate.identity
+export function buildAcquiredLease(state: LeaseState, candidate: LeaseCandidate, wallMs: number): Lease {
+  const previousSpec = state.lease?.spec
+  const isHolder = previousSpec?.holderIdentity === candidate.identity
   // `leaseTransitions` counts changes of the holder. Creating the Lease is not one.
   const isTransition = state.lease !== undefined && !isHolder
-  const time = microTime(wallMs)
+  const time = printMicroTime(wallMs)
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
     metadata: { ...state.lease?.metadata, name: candidate.name, namespace: candidate.namespace },
     spec: {
-      ...before,
+      ...previousSpec,
       holderIdentity: candidate.identity,
       leaseDurationSeconds: candidate.leaseDurationSeconds,
-      acquireTime: isHolder ? (before?.acquireTime ?? time) : time,
+      acquireTime: isHolder ? (previousSpec?.acquireTime ?? time) : time,
       renewTime: time,
-      leaseTransitions: (before?.leaseTransitions ?? 0) + (isTransition ? 1 : 0),
+      leaseTransitions: (previousSpec?.leaseTransitions ?? 0) + (isTransition ? 1 : 0),
     },
   }
 }
 
 /** Returns the Lease to write in order to release it: no holder and a duration of one second (client-go `release`). */
-export function releasedLease(lease: Lease, wallMs: number): Lease {
-  const time = microTime(wallMs)
+export function buildReleasedLease(lease: Lease, wallMs: number): Lease {
+  const time = printMicroTime(wallMs)
   return {
     ...lease,
     spec: { ...lease.spec, holderIdentity: '', leaseDurationSeconds: 1, acquireTime: time, renewTime: time },
@@ -104,6 +104,6 @@ export function releasedLease(lease: Lease, wallMs: number): Lease {
 }
 
 /** Formats a time as the API's MicroTime, which is RFC 3339 with six fractional digits. */
-export function microTime(wallMs: number): string {
+export function printMicroTime(wallMs: number): string {
   return new Date(wallMs).toISOString().replace('Z', '000Z')
 }

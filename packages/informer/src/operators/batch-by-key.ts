@@ -27,9 +27,9 @@ export function batchByKey<T extends KubeObject>(options: {
       }
       const subscription = source.subscribe({
         next: (event) => {
-          const net = mergeEvents(batch.get(event.key), event)
-          if (net === undefined) batch.delete(event.key)
-          else batch.set(event.key, net)
+          const mergedEvent = mergeEvents(batch.get(event.key), event)
+          if (mergedEvent === undefined) batch.delete(event.key)
+          else batch.set(event.key, mergedEvent)
           timer ??= scheduler.schedule(flush, maxMs)
         },
         error: (error) => subscriber.error(error),

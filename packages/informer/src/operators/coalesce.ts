@@ -35,13 +35,13 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
   const { minMs, maxMs, scheduler = asyncScheduler } = options
   return (source) =>
     new Observable((subscriber) => {
-      let lastAtMs = Number.NEGATIVE_INFINITY
+      let lastEmittedAtMs = Number.NEGATIVE_INFINITY
       // True while a change is waiting for the end of the `minMs` interval.
       let isDirty = false
       let timer: Subscription | undefined
       const emit = (): void => {
         isDirty = false
-        lastAtMs = scheduler.now()
+        lastEmittedAtMs = scheduler.now()
         scheduleEmit(maxMs)
         subscriber.next()
       }
@@ -54,7 +54,7 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
         next: () => {
           if (isDirty) return
           isDirty = true
-          const remainingMs = lastAtMs + minMs - scheduler.now()
+          const remainingMs = lastEmittedAtMs + minMs - scheduler.now()
           if (remainingMs <= 0) emit()
           else scheduleEmit(remainingMs)
         },

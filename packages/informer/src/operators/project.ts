@@ -13,10 +13,13 @@ import type { ResourceEvent } from '../api/event.ts'
 export function project<T, S>(
   select: (object: T) => S | undefined,
 ): OperatorFunction<ResourceEvent<T>, ResourceEvent<S>> {
-  return concatMap((event) => projected(event, select))
+  return concatMap((event) => projectEvent(event, select))
 }
 
-function projected<T, S>(event: ResourceEvent<T>, select: (object: T) => S | undefined): readonly ResourceEvent<S>[] {
+function projectEvent<T, S>(
+  event: ResourceEvent<T>,
+  select: (object: T) => S | undefined,
+): readonly ResourceEvent<S>[] {
   if (!('object' in event)) return [event]
   const object = select(event.object)
   if (event.type === 'initApply') return object === undefined ? [] : [{ type: 'initApply', object }]

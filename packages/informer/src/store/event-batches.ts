@@ -1,4 +1,4 @@
-// Helpers for an informer's event streams. `flatten` delivers changes, `currentEvents` replays the store (the local
+// Helpers for an informer's event streams. `flattenBatches` delivers changes, `replayEvents` replays the store (the local
 // cache) to a new subscriber, and `resyncEvents` implements the periodic resync.
 //
 // One watch event can change many objects, as the end of a list does. The informer updates the store first, and then
@@ -14,7 +14,7 @@ import type { Store } from './store.ts'
  * Emits the events of each batch one by one. Unsubscribing takes effect immediately, even in the middle of a batch.
  * Errors are not forwarded, because an informer's streams never fail.
  */
-export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
+export function flattenBatches<T>(batches: Observable<readonly T[]>): Observable<T> {
   return new Observable((subscriber) =>
     batches.subscribe({
       next: (events) => {
@@ -29,7 +29,7 @@ export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
 }
 
 /** Yields an `added` event for each stored object. */
-export function* currentEvents<T extends KubeObject>(store: Store<T, string>): Iterable<InformerEvent<T>> {
+export function* replayEvents<T extends KubeObject>(store: Store<T, string>): Iterable<InformerEvent<T>> {
   // The keys are copied, because the consumer runs between yields and may cause the store to change.
   for (const key of [...store.keys()]) {
     const object = store.getByKey(key)

@@ -17,13 +17,13 @@ export type Indexers<T, Name extends string> = { readonly [N in Name]: IndexFunc
 
 /** A mutable index, which is private to the store. */
 export class IndexTable<T extends KubeObject> {
-  readonly #valuesOf: IndexFunction<T>
+  readonly #indexFunction: IndexFunction<T>
   readonly #onThrow: (error: unknown, object: T) => void
-  readonly #keys = new Map<string, ObjectKey | Set<ObjectKey>>()
+  readonly #keysByValue = new Map<string, ObjectKey | Set<ObjectKey>>()
 
-  /** If `valuesOf` throws for an object that is being stored, `onThrow` is called and the object is not indexed. */
-  constructor(valuesOf: IndexFunction<T>, onThrow: (error: unknown, object: T) => void) {
-    this.#valuesOf = valuesOf
+  /** If `indexFunction` throws for an object that is being stored, `onThrow` is called and the object is not indexed. */
+  constructor(indexFunction: IndexFunction<T>, onThrow: (error: unknown, object: T) => void) {
+    this.#indexFunction = indexFunction
     this.#onThrow = onThrow
   }
 
@@ -32,8 +32,8 @@ export class IndexTable<T extends KubeObject> {
    * deletion.
    */
   update(key: ObjectKey, before: T | undefined, after: T | undefined): void {
-    const oldValues = before === undefined ? none : this.#values(before, false)
-    const newValues = after === undefined ? none : this.#values(after, true)
+    const oldValues = before === undefined ? noValues : this.#computeValues(before, false)
+    const newValues = after === undefined ? noValues : this.#computeValues(after, true)
     if (oldValues.length === 1 && newValues.length === 1 && oldValues[0] === newValues[0]) return
     for (const value of oldValues) this.#remove(value, key)
     for (const value of newValues) this.#add(value, key)
@@ -41,43 +41,43 @@ export class IndexTable<T extends KubeObject> {
 
   /** Returns the keys indexed under `value`. */
   keys(value: string): Iterable<ObjectKey> {
-    const entry = this.#keys.get(value)
+    const entry = this.#keysByValue.get(value)
     if (entry === undefined) return []
     return typeof entry === 'string' ? [entry] : entry
   }
 
   /** Returns all values that have at least one key. */
   values(): Iterable<string> {
-    return this.#keys.keys()
+    return this.#keysByValue.keys()
   }
 
   #add(value: string, key: ObjectKey): void {
-    const entry = this.#keys.get(value)
-    if (entry === undefined || entry === key) this.#keys.set(value, key)
-    else if (typeof entry === 'string') this.#keys.set(value, new Set([entry, key]))
+    const entry = this.#keysByValue.get(value)
+    if (entry === undefined || entry === key) this.#keysByValue.set(value, key)
+    else if (typeof entry === 'string') this.#keysByValue.set(value, new Set([entry, key]))
     else entry.add(key)
   }
 
   #remove(value: string, key: ObjectKey): void {
-    const entry = this.#keys.get(value)
-    if (entry === key) this.#keys.delete(value)
+    const entry = this.#keysByValue.get(value)
+    if (entry === key) this.#keysByValue.delete(value)
     else if (typeof entry === 'object') {
       entry.delete(key)
-      if (entry.size === 0) this.#keys.delete(value)
+      if (entry.size === 0) this.#keysByValue.delete(value)
     }
   }
 
-  #values(object: T, isNew: boolean): readonly string[] {
+  #computeValues(object: T, reportsErrors: boolean): readonly string[] {
     try {
-      const values = this.#valuesOf(object)
-      if (values === undefined) return none
+      const values = this.#indexFunction(object)
+      if (values === undefined) return noValues
       return typeof values === 'string' ? [values] : values
     } catch (error) {
       // Only an error for the new object is reported. An error for the old one was reported when that was stored.
-      if (isNew) this.#onThrow(error, object)
-      return none
+      if (reportsErrors) this.#onThrow(error, object)
+      return noValues
     }
   }
 }
 
-const none: readonly string[] = []
+const noValues: readonly string[] = []

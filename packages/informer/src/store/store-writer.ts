@@ -21,48 +21,48 @@ import type { StoreContent } from './store-content.ts'
 const maxRememberedDeletions = 4096
 
 /** A mutable reference to the store's content, which a relist replaces. */
-export interface ContentCell<T extends KubeObject> {
+export interface StoreContentRef<T extends KubeObject> {
   content: StoreContent<T>
 }
 
 /** Updates the content of one store from list and watch events. */
 export class ContentWriter<T extends KubeObject> {
-  readonly #current: ContentCell<T>
-  readonly #emptyContent: () => StoreContent<T>
+  readonly #contentRef: StoreContentRef<T>
+  readonly #createEmptyContent: () => StoreContent<T>
   // The content that the current list is building, between `init` and `initDone`.
   #pendingContent: StoreContent<T> | undefined
   // Whether the server may have lost history before the current list, so that equal resourceVersions prove nothing.
   #isHistoryUncertain = false
   #hasSynced = false
   // Maps the uid of a deleted object to the resourceVersion of its deletion.
-  readonly #deletedUids = new Map<string, string | undefined>()
+  readonly #deletionVersionByUid = new Map<string, string | undefined>()
   // The keys of objects that are new or changed in the current list.
-  readonly #changed = new Set<ObjectKey>()
+  readonly #changedKeys = new Set<ObjectKey>()
   /** The number of events dropped as stale or duplicate. */
   staleFrames = 0
 
-  /** `emptyContent` must return an empty content that has all of the store's indexes. */
-  constructor(current: ContentCell<T>, emptyContent: () => StoreContent<T>) {
-    this.#current = current
-    this.#emptyContent = emptyContent
+  /** `createEmptyContent` must return an empty content that has all of the store's indexes. */
+  constructor(contentRef: StoreContentRef<T>, createEmptyContent: () => StoreContent<T>) {
+    this.#contentRef = contentRef
+    this.#createEmptyContent = createEmptyContent
   }
 
   /** Applies one event to the store and returns the changes, if any. */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[] {
     switch (event.type) {
       case 'init':
-        this.#pendingContent = this.#emptyContent()
-        this.#changed.clear()
+        this.#pendingContent = this.#createEmptyContent()
+        this.#changedKeys.clear()
         this.#isHistoryUncertain = event.isHistoryUncertain === true
         return []
       case 'initApply':
-        return this.#applyInitial(event.object)
+        return this.#applyListedObject(event.object)
       case 'initDone':
         return this.#finishList(event.resourceVersion)
       case 'apply':
-        return this.#applyLive(event.object)
+        return this.#applyWatchUpdate(event.object)
       case 'delete':
-        if (this.#pendingContent === undefined) return this.#deleteLive(event.object, event.isHidden === true)
+        if (this.#pendingContent === undefined) return this.#applyWatchDeletion(event.object, event.isHidden === true)
         // A streamed list can contain deletions. Setting a key to `undefined` removes the object.
         this.#pendingContent.set(keyOf(event.object), undefined)
         return []
@@ -77,36 +77,36 @@ export class ContentWriter<T extends KubeObject> {
     return this.#pendingContent
   }
 
-  #applyInitial(object: T): readonly InformerEvent<T>[] {
+  #applyListedObject(object: T): readonly InformerEvent<T>[] {
     const key = keyOf(object)
-    const before = this.#current.content.objects.get(key)
+    const before = this.#contentRef.content.objects.get(key)
     // Reuse the stored object if it is unchanged. The parsed copy can be collected at once, so a relist does not double
     // memory use.
     const isUnchanged = before !== undefined && isSameState(before, object, this.#isHistoryUncertain)
     this.#pendingContent?.set(key, isUnchanged ? before : object)
-    if (!isUnchanged) this.#changed.add(key)
+    if (!isUnchanged) this.#changedKeys.add(key)
     return []
   }
 
   #finishList(resourceVersion: string): readonly InformerEvent<T>[] {
     const listed = this.#pendingContent
     if (listed === undefined) return []
-    const events = relistEvents(this.#current.content.objects, listed.objects, this.#changed, !this.#hasSynced)
+    const events = relistEvents(this.#contentRef.content.objects, listed.objects, this.#changedKeys, !this.#hasSynced)
     listed.resourceVersion = resourceVersion
-    this.#current.content = listed
+    this.#contentRef.content = listed
     this.#pendingContent = undefined
     this.#hasSynced = true
-    this.#changed.clear()
+    this.#changedKeys.clear()
     // After a loss of history, such as an etcd restore, deleted objects may exist again with older versions.
-    if (this.#isHistoryUncertain) this.#deletedUids.clear()
+    if (this.#isHistoryUncertain) this.#deletionVersionByUid.clear()
     return events
   }
 
-  #applyLive(object: T): readonly InformerEvent<T>[] {
-    const { content } = this.#current
+  #applyWatchUpdate(object: T): readonly InformerEvent<T>[] {
+    const { content } = this.#contentRef
     const key = keyOf(object)
     const before = content.objects.get(key)
-    if (isStale(object, before, this.#deletedUids)) {
+    if (isStale(object, before, this.#deletionVersionByUid)) {
       this.staleFrames++
       return []
     }
@@ -121,8 +121,8 @@ export class ContentWriter<T extends KubeObject> {
    * now filters it out. Its uid is then not remembered as deleted. The event carries only the identity of such an
    * object, so the stored object is reported instead.
    */
-  #deleteLive(object: T, isHidden: boolean): readonly InformerEvent<T>[] {
-    const { content } = this.#current
+  #applyWatchDeletion(object: T, isHidden: boolean): readonly InformerEvent<T>[] {
+    const { content } = this.#contentRef
     const key = keyOf(object)
     const before = content.objects.get(key)
     if (before === undefined) {
@@ -141,7 +141,7 @@ export class ContentWriter<T extends KubeObject> {
   }
 
   #advanceVersion(resourceVersion: string | undefined): void {
-    const { content } = this.#current
+    const { content } = this.#contentRef
     content.resourceVersion = newerVersion(content.resourceVersion, resourceVersion)
   }
 
@@ -149,25 +149,25 @@ export class ContentWriter<T extends KubeObject> {
     if (metadata?.uid === undefined) return
     // A Map iterates in insertion order. Deleting first moves the uid to the end, so that the first key is always the
     // oldest.
-    this.#deletedUids.delete(metadata.uid)
-    this.#deletedUids.set(metadata.uid, metadata.resourceVersion)
-    if (this.#deletedUids.size <= maxRememberedDeletions) return
-    const [oldestUid] = this.#deletedUids.keys()
-    if (oldestUid !== undefined) this.#deletedUids.delete(oldestUid)
+    this.#deletionVersionByUid.delete(metadata.uid)
+    this.#deletionVersionByUid.set(metadata.uid, metadata.resourceVersion)
+    if (this.#deletionVersionByUid.size <= maxRememberedDeletions) return
+    const [oldestUid] = this.#deletionVersionByUid.keys()
+    if (oldestUid !== undefined) this.#deletionVersionByUid.delete(oldestUid)
   }
 }
 
 // Returns the events of a completed list: deletions first, then additions and updates in list order. Additions and
-// updates are found from `changed` alone. All of `before` is scanned only if something was deleted.
+// updates are found from `changedKeys` alone. All of `before` is scanned only if something was deleted.
 function relistEvents<T extends KubeObject>(
   before: ReadonlyMap<ObjectKey, T>,
   after: ReadonlyMap<ObjectKey, T>,
-  changed: ReadonlySet<ObjectKey>,
+  changedKeys: ReadonlySet<ObjectKey>,
   isInInitialList: boolean,
 ): InformerEvent<T>[] {
   const changes: InformerEvent<T>[] = []
   let additions = 0
-  for (const key of changed) {
+  for (const key of changedKeys) {
     const object = after.get(key)
     const previous = before.get(key)
     if (object === undefined || previous === object) continue
@@ -209,11 +209,11 @@ function isReplaced(before: KubeObject, after: KubeObject): boolean {
 function isStale(
   object: KubeObject,
   before: KubeObject | undefined,
-  deletedUids: ReadonlyMap<string, string | undefined>,
+  deletionVersionByUid: ReadonlyMap<string, string | undefined>,
 ): boolean {
   const { uid, resourceVersion } = object.metadata ?? {}
-  if (uid !== undefined && deletedUids.has(uid)) {
-    const sinceDeletion = compareVersions(resourceVersion, deletedUids.get(uid))
+  if (uid !== undefined && deletionVersionByUid.has(uid)) {
+    const sinceDeletion = compareVersions(resourceVersion, deletionVersionByUid.get(uid))
     if (sinceDeletion === undefined || sinceDeletion <= 0) return true
   }
   if (before === undefined) return false

@@ -63,43 +63,43 @@ export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {
   const indexFunctions = new Map<string, IndexFunction<T>>()
-  const createIndexTable = (name: string, valuesOf: IndexFunction<T>): IndexTable<T> =>
-    new IndexTable(valuesOf, (cause, object) => options.onError?.(indexError(name, cause, object)))
-  // A `StoreContent` holds the objects and their indexes. The writer replaces `current.content` after each list.
-  const current = { content: new StoreContent<T>() }
+  const createIndexTable = (name: string, indexFunction: IndexFunction<T>): IndexTable<T> =>
+    new IndexTable(indexFunction, (cause, object) => options.onError?.(indexError(name, cause, object)))
+  // A `StoreContent` holds the objects and their indexes. The writer replaces `contentRef.content` after each list.
+  const contentRef = { content: new StoreContent<T>() }
   const addIndexers = (indexers: { readonly [name: string]: IndexFunction<T> }): void => {
-    for (const [name, valuesOf] of Object.entries(indexers)) {
+    for (const [name, indexFunction] of Object.entries(indexers)) {
       const existing = indexFunctions.get(name)
-      if (existing === valuesOf) continue
+      if (existing === indexFunction) continue
       if (existing !== undefined) throw new Error(`expected a new index name, "${name}" is taken by another function`)
-      indexFunctions.set(name, valuesOf)
-      current.content.addIndex(name, createIndexTable(name, valuesOf))
+      indexFunctions.set(name, indexFunction)
+      contentRef.content.addIndex(name, createIndexTable(name, indexFunction))
     }
   }
   addIndexers(options.indexers ?? {})
   const addAllIndexes = (content: StoreContent<T>): void => {
-    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, createIndexTable(name, valuesOf))
+    for (const [name, indexFunction] of indexFunctions) content.addIndex(name, createIndexTable(name, indexFunction))
   }
-  const emptyContent = (): StoreContent<T> => {
+  const createEmptyContent = (): StoreContent<T> => {
     const content = new StoreContent<T>()
     addAllIndexes(content)
     return content
   }
-  // The writer calls `emptyContent` when a list starts, and holds the result as `pendingContent` until the list ends.
-  const contentWriter = new ContentWriter(current, emptyContent)
+  // The writer calls `createEmptyContent` when a list starts, and holds the result as `pendingContent` until the list ends.
+  const contentWriter = new ContentWriter(contentRef, createEmptyContent)
   const store: Store<T, Index> = {
     get size() {
-      return current.content.objects.size
+      return contentRef.content.objects.size
     },
     get resourceVersion() {
-      return current.content.resourceVersion
+      return contentRef.content.resourceVersion
     },
-    get: (name, namespace) => current.content.objects.get(objectKey(namespace, name)),
-    getByKey: (key) => current.content.objects.get(key),
-    keys: () => current.content.objects.keys(),
-    byIndex: (name, value) => current.content.byIndex(name, value),
-    indexValues: (name) => current.content.index(name).values(),
-    [Symbol.iterator]: () => current.content.objects.values(),
+    get: (name, namespace) => contentRef.content.objects.get(objectKey(namespace, name)),
+    getByKey: (key) => contentRef.content.objects.get(key),
+    keys: () => contentRef.content.objects.keys(),
+    byIndex: (name, value) => contentRef.content.byIndex(name, value),
+    indexValues: (name) => contentRef.content.index(name).values(),
+    [Symbol.iterator]: () => contentRef.content.objects.values(),
   }
   return {
     store,

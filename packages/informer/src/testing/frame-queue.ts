@@ -12,10 +12,10 @@ export interface FrameQueue<F> {
 
 /** Creates a queue. When `signal` aborts, the iteration ends without the remaining frames and without an error. */
 export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
-  const waiting: F[] = []
+  const queuedFrames: F[] = []
   let isEnded = false
   let failure: Error | undefined
-  let wake: (() => void) | undefined
+  let wakeReader: (() => void) | undefined
   let resolveClosed: () => void = () => undefined
   const closed = new Promise<void>((resolve) => {
     resolveClosed = resolve
@@ -23,7 +23,7 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   const end = (error?: Error): void => {
     isEnded = true
     failure ??= error
-    wake?.()
+    wakeReader?.()
   }
   let hasStartedReading = false
   signal.addEventListener('abort', () => {
@@ -33,18 +33,18 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   })
   return {
     push: (frame) => {
-      waiting.push(frame)
-      wake?.()
+      queuedFrames.push(frame)
+      wakeReader?.()
     },
     end,
     frames: async function* () {
       hasStartedReading = true
       try {
         for (;;) {
-          while (waiting.length > 0 && !signal.aborted) yield waiting.shift() as F
+          while (queuedFrames.length > 0 && !signal.aborted) yield queuedFrames.shift() as F
           if (isEnded) break
           await new Promise<void>((resolve) => {
-            wake = resolve
+            wakeReader = resolve
           })
         }
         if (failure !== undefined && !signal.aborted) throw failure

@@ -61,19 +61,19 @@ export function scriptedSource<T extends KubeObject>(
   objects: readonly T[] = [],
   options: ScriptedSourceOptions = {},
 ): ScriptedSource<T> {
-  return new Script(objects, options)
+  return new InMemorySource(objects, options)
 }
 
 type Verb = 'list' | 'watch'
 
-class Script<T extends KubeObject> implements ScriptedSource<T> {
+class InMemorySource<T extends KubeObject> implements ScriptedSource<T> {
   readonly requests: string[] = []
   readonly objects = new Map<ObjectKey, T>()
   version = 0
   readonly #hasWatchList: boolean
   readonly #watches = new Set<FrameQueue<WatchFrame<T>>>()
   readonly #pendingRejections: { readonly verb: Verb; readonly error: WatchError }[] = []
-  readonly #stalled = new Set<Verb>()
+  readonly #stalledVerbs = new Set<Verb>()
   // The changes made outside `silently`, which are replayed to a watch that starts from an older version. The initial
   // objects are not included.
   readonly #history: { readonly version: number; readonly frame: WatchFrame<T> }[] = []
@@ -162,8 +162,8 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   }
 
   stall(verb: Verb, isStalled = true): void {
-    if (isStalled) this.#stalled.add(verb)
-    else this.#stalled.delete(verb)
+    if (isStalled) this.#stalledVerbs.add(verb)
+    else this.#stalledVerbs.delete(verb)
   }
 
   #store(object: T): T {
@@ -183,8 +183,8 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   /** Records a request. It then hangs if the verb is stalled, or throws the next error that `refuse` queued for it. */
   async #receiveRequest(verb: Verb, query: object, signal: AbortSignal): Promise<void> {
     this.requests.push(`${verb} ${printOptions(query)}`.trim())
-    if (this.#stalled.has(verb)) {
-      await new Promise((_, reject) => signal.addEventListener('abort', () => reject(aborted(verb))))
+    if (this.#stalledVerbs.has(verb)) {
+      await new Promise((_, reject) => signal.addEventListener('abort', () => reject(abortedError(verb))))
     }
     const rejection = this.#pendingRejections.find((candidate) => candidate.verb === verb)
     if (rejection === undefined) return
@@ -197,7 +197,7 @@ function statusError(verb: 'list' | 'watch', status: Status): WatchError {
   return errorOfStatus(status, verb, `${verb} of the script`)
 }
 
-function aborted(step: 'list' | 'watch'): WatchError {
+function abortedError(step: 'list' | 'watch'): WatchError {
   return new WatchError({ code: 'INF_CONNECT', step, message: 'aborted' })
 }
 

@@ -17,13 +17,13 @@ export function landmarkOf({ metadata }: KubeObject): Landmark | undefined {
  * if `object` has no name or resourceVersion, it returns `landmark`. It runs for every listed object, so it compares
  * the versions before it allocates a new landmark.
  */
-export function laterLandmark(landmark: Landmark | undefined, object: KubeObject): Landmark | undefined {
+export function advanceLandmark(landmark: Landmark | undefined, object: KubeObject): Landmark | undefined {
   if (landmark !== undefined && !isOlder(landmark.version, object.metadata?.resourceVersion)) return landmark
   return landmarkOf(object) ?? landmark
 }
 
 /** Reports whether the object has the landmark's uid, name and namespace. It must have a version, but any will do. */
-export function isSameObject(landmark: Landmark, object: KubeObject): boolean {
+export function isLandmarkObject(landmark: Landmark, object: KubeObject): boolean {
   const other = landmarkOf(object)
   return other?.uid === landmark.uid && other.name === landmark.name && other.namespace === landmark.namespace
 }

@@ -15,10 +15,10 @@ it.each([
   ['a truncated response', undefined, 1000, [1000, 1600, 3200]],
 ])('waits as client-go does after %s', (_name, refusal, atLeastMs, expected) => {
   const delays = createRetryDelays(undefined, fakeClock(), () => 0)
-  expect(expected.map(() => delays.next(refusal, atLeastMs))).toEqual(expected)
+  expect(expected.map(() => delays.nextDelayMs(refusal, atLeastMs))).toEqual(expected)
 })
 
 it('uses a custom backoff even for the first retries after a reset', () => {
   const delays = createRetryDelays({ next: () => 5000, reset() {} }, fakeClock(), () => 0)
-  expect(delays.next(failure('ECONNRESET'), 0)).toBe(5000)
+  expect(delays.nextDelayMs(failure('ECONNRESET'), 0)).toBe(5000)
 })

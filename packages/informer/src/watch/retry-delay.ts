@@ -9,16 +9,16 @@ import type { Clock } from '../clock.ts'
 import { type Backoff, exponentialBackoff } from './backoff.ts'
 
 const maxQuickRetries = 10
-const afterLostConnectionMs = 1000
+const lostConnectionDelayMs = 1000
 const lostConnectionCodes: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT']
 
 /** The retry delays of one watch. */
 export interface RetryDelays {
   /**
    * Returns the next delay in milliseconds. Pass `requestError` only if the request failed before it got a successful
-   * response, because only such a failure can get a quick retry. `atLeastMs` is the server's Retry-After, or 0.
+   * response, because only such a failure can get a quick retry. `retryAfterMs` is the server's Retry-After, or 0.
    */
-  next(requestError: WatchError | undefined, atLeastMs: number): number
+  nextDelayMs(requestError: WatchError | undefined, retryAfterMs: number): number
   /** Forgets past failures. */
   reset(): void
 }
@@ -33,15 +33,15 @@ export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clo
   const withJitter = (ms: number): number => ms * (1 + 0.2 * random())
   let quickRetries = 0
   return {
-    next(requestError, atLeastMs) {
+    nextDelayMs(requestError, retryAfterMs) {
       const quickRetryMs =
-        customBackoff === undefined && requestError !== undefined ? quickRetryDelayMs(requestError, atLeastMs) : 0
+        customBackoff === undefined && requestError !== undefined ? quickRetryDelayMs(requestError, retryAfterMs) : 0
       if (quickRetryMs > 0 && quickRetries < maxQuickRetries) {
         quickRetries++
         return withJitter(quickRetryMs)
       }
       quickRetries = 0
-      return Math.max(backoff.next(), withJitter(atLeastMs))
+      return Math.max(backoff.next(), withJitter(retryAfterMs))
     },
     reset() {
       quickRetries = 0
@@ -53,5 +53,5 @@ export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clo
 /** Returns the delay of a quick retry, or 0 if there was neither a lost connection nor a Retry-After. */
 function quickRetryDelayMs({ cause }: WatchError, retryAfterMs: number): number {
   const isLost = cause instanceof Error && 'code' in cause && lostConnectionCodes.includes(cause.code)
-  return isLost ? afterLostConnectionMs : retryAfterMs
+  return isLost ? lostConnectionDelayMs : retryAfterMs
 }

@@ -18,8 +18,8 @@ function run(source: ResourceSource<KubeObject>, options: WatchResourceOptions =
     source,
     { clock, random: () => 0, initialList: 'paged', ...options },
     {
-      event: (event) => told.push('object' in event ? `${event.type} ${event.object.metadata?.name}` : event.type),
-      error: (error) => told.push(error.retryInMs === undefined ? error.code : `${error.code} ${error.retryInMs}`),
+      onEvent: (event) => told.push('object' in event ? `${event.type} ${event.object.metadata?.name}` : event.type),
+      onError: (error) => told.push(error.retryInMs === undefined ? error.code : `${error.code} ${error.retryInMs}`),
     },
   )
   return { clock, told, watch }
@@ -280,8 +280,8 @@ describe('reading a list', () => {
         source,
         { clock, initialList: 'paged' },
         {
-          event: (event) => event.type === 'initDone' && resolve(),
-          error: () => undefined,
+          onEvent: (event) => event.type === 'initDone' && resolve(),
+          onError: () => undefined,
         },
       )
     })

@@ -3,7 +3,7 @@
 // a request or waiting, and passes responses, errors and timeouts back to it as inputs (`WatchSignal`).
 //
 // A "frame" is one event of a watch response, and a "streamed list" is a watch with `sendInitialEvents`. The "sink" is
-// the caller's `WatchOutput`. Listed objects need no decision, so they go straight to the sink as `initApply` events.
+// the caller's `WatchHandlers`. Listed objects need no decision, so they go straight to the sink as `initApply` events.
 //
 // The "landmark" is the object that changed last. Before an interrupted watch resumes, the state machine lists just
 // that object (a "probe"). An older version of it reveals that the server lost changes, as in an etcd restore.
@@ -11,9 +11,9 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, ResourceSource, WatchFrame, WatchOptions } from '../api/source.ts'
-import { asWatchError, type WatchError, type WatchStep, withRetry } from '../api/watch-error.ts'
-import { type Clock, nextTurn, systemClock } from '../clock.ts'
-import { laterLandmark } from './landmark.ts'
+import { asWatchError, type WatchError, type WatchStep, withRetryDelay } from '../api/watch-error.ts'
+import { type Clock, nextEventLoopTurn, systemClock } from '../clock.ts'
+import { advanceLandmark } from './landmark.ts'
 import { createRetryDelays, type RetryDelays } from './retry-delay.ts'
 import { watchStep } from './watch-machine.ts'
 import type { WatchResourceOptions } from './watch-options.ts'
@@ -27,11 +27,11 @@ import {
 } from './watch-state.ts'
 
 /** Receives the output of a running watch. */
-export interface WatchOutput<T> {
-  event(event: ResourceEvent<T>): void
-  error(error: WatchError): void
+export interface WatchHandlers<T> {
+  onEvent(onEvent: ResourceEvent<T>): void
+  onError(onError: WatchError): void
   /** Called after each step that changed the state. */
-  state?(state: WatchState): void
+  onStateChange?(onStateChange: WatchState): void
 }
 
 /** The handle that `runWatch` returns. */
@@ -40,13 +40,13 @@ export interface RunningWatch {
   close(): Promise<void>
 }
 
-/** Starts a watch that delivers to `sink` until `close`. */
+/** Starts a watch that delivers to `handlers` until `close`. */
 export function runWatch<T extends KubeObject>(
   source: ResourceSource<T>,
   options: WatchResourceOptions,
-  sink: WatchOutput<T>,
+  handlers: WatchHandlers<T>,
 ): RunningWatch {
-  return new WatchRun(source, options, sink)
+  return new ListWatchLoop(source, options, handlers)
 }
 
 /**
@@ -59,22 +59,22 @@ const healthyWatchMs = 5000
 /** The reader yields to the event loop after this much synchronous work. */
 const timeSliceMs = 5
 
-class WatchRun<T extends KubeObject> implements RunningWatch {
+class ListWatchLoop<T extends KubeObject> implements RunningWatch {
   readonly #source: ResourceSource<T>
-  readonly #sink: WatchOutput<T>
+  readonly #handlers: WatchHandlers<T>
   readonly #settings: WatchSettings
   readonly #clock: Clock
   readonly #random: () => number
-  readonly #delays: RetryDelays
+  readonly #retryDelays: RetryDelays
   readonly #lifetime = new AbortController()
   #currentRequest = new AbortController()
   #state = initialWatchState
   // The most recently changed object that the current request has listed so far.
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
-  readonly #pending = new Set<Promise<void>>()
-  // `#wake` interrupts the sleep of `#tickAtDeadlines`, which would otherwise last until `#asleepUntilMs`.
-  #wake = new AbortController()
+  readonly #pendingTasks = new Set<Promise<void>>()
+  // `#deadlineSleep` interrupts the sleep of `#tickAtDeadlines`, which would otherwise last until `#asleepUntilMs`.
+  #deadlineSleep = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
   // When an object of the current streamed list last went through the state machine.
   #lastKeepAliveAtMs = Number.NEGATIVE_INFINITY
@@ -83,14 +83,14 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   // Whether the current request has received successful response headers.
   #hasResponse = false
 
-  constructor(source: ResourceSource<T>, options: WatchResourceOptions, sink: WatchOutput<T>) {
+  constructor(source: ResourceSource<T>, options: WatchResourceOptions, handlers: WatchHandlers<T>) {
     const { clock = systemClock, random = Math.random } = options
     this.#source = source
-    this.#sink = sink
+    this.#handlers = handlers
     this.#clock = clock
     this.#random = random
-    this.#delays = createRetryDelays(options.backoff, clock, random)
-    this.#settings = settingsOf(options)
+    this.#retryDelays = createRetryDelays(options.backoff, clock, random)
+    this.#settings = resolveWatchSettings(options)
     this.#track(this.#tickAtDeadlines())
     this.#dispatch({ kind: 'start' })
   }
@@ -98,8 +98,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   async close(): Promise<void> {
     this.#lifetime.abort()
     this.#currentRequest.abort()
-    this.#wake.abort()
-    await Promise.allSettled([...this.#pending])
+    this.#deadlineSleep.abort()
+    await Promise.allSettled([...this.#pendingTasks])
   }
 
   /** Passes an input to the state machine, and executes the resulting commands. */
@@ -111,11 +111,11 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#state = state
     if (input.kind === 'opened') this.#hasResponse = true
     this.#resetBackoffIfRecovered(before, input, context.nowMs)
-    const delayMs = this.#nextDelayMs(input, commands)
+    const delayMs = this.#advanceBackoff(input, commands)
     for (const command of commands) this.#execute(command, delayMs)
-    if (state !== before) this.#sink.state?.(state)
+    if (state !== before) this.#handlers.onStateChange?.(state)
     // If the deadline moved earlier, the timer must be set again.
-    if (state.deadlineMs !== undefined && state.deadlineMs < this.#asleepUntilMs) this.#wake.abort()
+    if (state.deadlineMs !== undefined && state.deadlineMs < this.#asleepUntilMs) this.#deadlineSleep.abort()
   }
 
   #execute(command: WatchCommand<T>, delayMs: number | undefined): void {
@@ -123,10 +123,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     if (this.#lifetime.signal.aborted) return
     switch (command.kind) {
       case 'emit':
-        this.#sink.event(command.event)
+        this.#handlers.onEvent(command.event)
         break
       case 'report':
-        this.#sink.error(delayMs === undefined ? command.error : withRetry(command.error, delayMs))
+        this.#handlers.onError(delayMs === undefined ? command.error : withRetryDelay(command.error, delayMs))
         break
       case 'disconnect':
         this.#currentRequest.abort()
@@ -150,22 +150,22 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const hasWatchEnded = before.phase === 'watching' && this.#state.phase !== 'watching'
     if (hasWatchEnded && before.connection !== undefined) {
       const lastedMs = nowMs - before.connection.openedAtMs
-      if (lastedMs > Math.max(healthyWatchMs, this.#lastDelayMs)) this.#delays.reset()
+      if (lastedMs > Math.max(healthyWatchMs, this.#lastDelayMs)) this.#retryDelays.reset()
     }
     // So does a retried page that succeeds. Otherwise each throttled page of a long list would wait twice as long as
     // the previous one.
     const pageRetries = before.listing?.repeats ?? 0
-    if (input.kind === 'page' && pageRetries > 0) this.#delays.reset()
+    if (input.kind === 'page' && pageRetries > 0) this.#retryDelays.reset()
   }
 
   /** If the commands include `wait`, advances the backoff and returns its delay, which a reported error also states. */
-  #nextDelayMs(input: WatchSignal<T>, commands: readonly WatchCommand<T>[]): number | undefined {
+  #advanceBackoff(input: WatchSignal<T>, commands: readonly WatchCommand<T>[]): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
     // Only an error before the response headers is passed on. If it is a lost connection or has a Retry-After header,
-    // `#delays` by default allows a few quick retries before the exponential backoff starts.
+    // `#retryDelays` by default allows a few quick retries before the exponential backoff starts.
     const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
-    this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
+    this.#lastDelayMs = this.#retryDelays.nextDelayMs(requestError, wait.atLeastMs)
     return this.#lastDelayMs
   }
 
@@ -199,12 +199,12 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const timeSlice = createTimeSlice(this.#clock)
     for await (const object of page.items) {
       if (signal.aborted) return
-      this.#landmark = laterLandmark(this.#landmark, object)
-      if (!isProbe) this.#sink.event({ type: 'initApply', object })
+      this.#landmark = advanceLandmark(this.#landmark, object)
+      if (!isProbe) this.#handlers.onEvent({ type: 'initApply', object })
       if (timeSlice.isOver()) await timeSlice.pause()
     }
     if (signal.aborted) return
-    if (!isProbe) for (const error of page.problems ?? []) this.#sink.error(error)
+    if (!isProbe) for (const error of page.problems ?? []) this.#handlers.onError(error)
     this.#dispatch({
       kind: 'page',
       resourceVersion: page.resourceVersion,
@@ -222,7 +222,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const timeSlice = createTimeSlice(this.#clock)
     for await (const frame of frames) {
       if (signal.aborted) return
-      if (this.#isInitial(frame)) this.#emitInitialObject(frame.object)
+      if (this.#isInitialObject(frame)) this.#emitInitialObject(frame.object)
       else this.#dispatch({ kind: 'frame', frame, landmark: this.#landmark })
       if (timeSlice.isOver()) await timeSlice.pause()
     }
@@ -230,17 +230,17 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   }
 
   /** Reports whether a frame is one of the existing objects that a streamed list (`sendInitialEvents`) starts with. */
-  #isInitial(frame: WatchFrame<T>): frame is Extract<WatchFrame<T>, { readonly type: 'ADDED' | 'MODIFIED' }> {
+  #isInitialObject(frame: WatchFrame<T>): frame is Extract<WatchFrame<T>, { readonly type: 'ADDED' | 'MODIFIED' }> {
     return this.#state.phase === 'streaming' && (frame.type === 'ADDED' || frame.type === 'MODIFIED')
   }
 
   // Emits an event of a streamed list directly, since it needs no decision. One event per `keepAliveIntervalMs` goes
   // through the state machine, to show that the connection is alive.
   #emitInitialObject(object: T): void {
-    this.#landmark = laterLandmark(this.#landmark, object)
+    this.#landmark = advanceLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
     if (nowMs - this.#lastKeepAliveAtMs < keepAliveIntervalMs) {
-      this.#sink.event({ type: 'initApply', object })
+      this.#handlers.onEvent({ type: 'initApply', object })
       return
     }
     this.#lastKeepAliveAtMs = nowMs
@@ -251,16 +251,16 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   // `tick`, so a watch event can postpone the deadline without restarting the timer.
   async #tickAtDeadlines(): Promise<void> {
     while (!this.#lifetime.signal.aborted) {
-      this.#wake = new AbortController()
+      this.#deadlineSleep = new AbortController()
       this.#asleepUntilMs = this.#state.deadlineMs ?? Number.POSITIVE_INFINITY
-      await this.#clock.sleep(this.#asleepUntilMs - this.#clock.nowMs(), this.#wake.signal)
+      await this.#clock.sleep(this.#asleepUntilMs - this.#clock.nowMs(), this.#deadlineSleep.signal)
       this.#dispatch({ kind: 'tick' })
     }
   }
 
   #track(work: Promise<void>): void {
-    this.#pending.add(work)
-    void work.finally(() => this.#pending.delete(work))
+    this.#pendingTasks.add(work)
+    void work.finally(() => this.#pendingTasks.delete(work))
   }
 }
 
@@ -270,13 +270,13 @@ function createTimeSlice(clock: Clock): { isOver(): boolean; pause(): Promise<vo
   return {
     isOver: () => clock.nowMs() - startedAtMs >= timeSliceMs,
     pause: async () => {
-      await nextTurn()
+      await nextEventLoopTurn()
       startedAtMs = clock.nowMs()
     },
   }
 }
 
-function settingsOf(options: WatchResourceOptions): WatchSettings {
+function resolveWatchSettings(options: WatchResourceOptions): WatchSettings {
   return {
     initialList: options.initialList ?? 'auto',
     pageSize: options.pageSize ?? 500,

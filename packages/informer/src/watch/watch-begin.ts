@@ -20,7 +20,7 @@ const endBookmarkTimeoutMs = 10_000
  * Returns the idle timeout of a streamed list. With `initialList: 'auto'` it is short, so that the watch soon falls
  * back to a paged list if the server never marks the end.
  */
-export function streamingIdleMs({ settings }: WatchContext): number {
+export function streamedListIdleTimeoutMs({ settings }: WatchContext): number {
   return settings.initialList === 'auto'
     ? endBookmarkTimeoutMs
     : Math.max(endBookmarkTimeoutMs, settings.connectTimeoutMs)
@@ -29,15 +29,15 @@ export function streamingIdleMs({ settings }: WatchContext): number {
 /**
  * Starts a list of all objects. The list is streamed unless the settings, or a recent failure to stream, require pages.
  */
-export function beginFullSync<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+export function beginStreamedOrOrdinaryList<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
   // `hasWaited` lets one relist skip its backoff delay, because a delay has just elapsed. This list uses that up.
   const next: WatchState = { ...state, hasWaited: false }
-  return canStream ? beginStreaming(next, context) : beginList(next, context)
+  return canStream ? beginStreamedList(next, context) : beginOrdinaryList(next, context)
 }
 
-function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function beginStreamedList<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const timeoutSeconds = pickTimeoutSeconds(context)
   const options: WatchOptions = {
     resourceVersion: state.isVersionUnavailable ? '' : (state.lastVersion ?? ''),
@@ -46,11 +46,11 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
     allowWatchBookmarks: true,
     timeoutSeconds,
   }
-  return connect(state, 'streaming', options, context)
+  return beginWatchRequest(state, 'streaming', options, context)
 }
 
 /** Starts an ordinary list at its first page. `isFull` turns pagination off, whatever the settings. */
-export function beginList<T>(
+export function beginOrdinaryList<T>(
   state: WatchState,
   context: WatchContext,
   { isFull = false }: { readonly isFull?: boolean } = {},
@@ -123,15 +123,15 @@ export function beginWatch<T>(state: WatchState, context: WatchContext): WatchTr
     allowWatchBookmarks: true,
     timeoutSeconds: pickTimeoutSeconds(context),
   }
-  return connect(state, 'connecting', options, context)
+  return beginWatchRequest(state, 'connecting', options, context)
 }
 
 /** Returns a transition to `state` without commands. */
-export function stay<T>(state: WatchState): WatchTransition<T> {
+export function withoutCommands<T>(state: WatchState): WatchTransition<T> {
   return { state, commands: [] }
 }
 
-function connect<T>(
+function beginWatchRequest<T>(
   state: WatchState,
   phase: 'streaming' | 'connecting',
   options: WatchOptions,

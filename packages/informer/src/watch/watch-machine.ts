@@ -3,7 +3,7 @@
 // `tools/cache/reflector.go` and kube-rs `watcher.rs`, and also detects stalled watches and etcd restores.
 //
 // A frame is one event of a watch response. A streamed list is a watch with `sendInitialEvents`. Either kind of list is
-// emitted as `init`, one `initApply` for each object, and `initDone`. `stay` returns a state without commands.
+// emitted as `init`, one `initApply` for each object, and `initDone`. `withoutCommands` returns a state without commands.
 //
 // After an etcd restore, a resumed watch could miss changes without any error. To detect such lost history:
 //
@@ -26,9 +26,16 @@ import { isOlder, newerVersion } from '../api/resource-version.ts'
 import type { WatchFrame } from '../api/source.ts'
 import { isExpired } from '../api/status.ts'
 import { errorOfStatus, WatchError } from '../api/watch-error.ts'
-import { isSameObject, landmarkOf } from './landmark.ts'
-import { beginFullSync, beginPage, beginProbe, beginWatch, stay, streamingIdleMs } from './watch-begin.ts'
-import { recover, relistAfterLostHistory } from './watch-recovery.ts'
+import { isLandmarkObject, landmarkOf } from './landmark.ts'
+import {
+  beginPage,
+  beginProbe,
+  beginStreamedOrOrdinaryList,
+  beginWatch,
+  streamedListIdleTimeoutMs,
+  withoutCommands,
+} from './watch-begin.ts'
+import { onRequestEnd, relistAfterLostHistory } from './watch-recovery.ts'
 import type {
   Landmark,
   WatchCommand,
@@ -58,39 +65,41 @@ const activityPrecisionMs = 1000
 export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context: WatchContext): WatchTransition<T> {
   switch (signal.kind) {
     case 'start':
-      return state.phase === 'idle' ? beginFullSync(state, context) : stay(state)
+      return state.phase === 'idle' ? beginStreamedOrOrdinaryList(state, context) : withoutCommands(state)
     case 'elapsed':
-      return state.phase === 'waiting' ? resume(state, context) : stay(state)
+      return state.phase === 'waiting' ? resumeAfterBackoff(state, context) : withoutCommands(state)
     case 'opened':
-      return onOpened(state, context)
+      return onResponseHeaders(state, context)
     case 'page':
       return onPageRead(state, signal, context)
     case 'frame':
       return onFrame(state, signal, context)
     case 'ended':
-      return recover(state, { kind: 'ended' }, context)
+      return onRequestEnd(state, { kind: 'ended' }, context)
     case 'failed':
-      return state.phase === 'idle' || state.phase === 'waiting' ? stay(state) : recover(state, signal, context)
+      return state.phase === 'idle' || state.phase === 'waiting'
+        ? withoutCommands(state)
+        : onRequestEnd(state, signal, context)
     case 'tick':
       return onTick(state, context)
   }
 }
 
 /** Continues after a backoff delay. */
-function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function resumeAfterBackoff<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   // `state.listing` tracks a paged list in progress. After a failure, it is still set only if a page is to be retried.
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
   const mustRelist = state.resumeWith === 'state'
-  if (mustRelist) return beginFullSync(state, context)
+  if (mustRelist) return beginStreamedOrOrdinaryList(state, context)
   // `hasWaited` records this delay. If resuming fails with 410 Gone or lost history, the relist does not wait again.
   const waited: WatchState = { ...state, hasWaited: true }
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
 
 /** Handles the response headers of a request. Only a watch keeps a deadline while its body is read. */
-function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function onResponseHeaders<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { phase, connection, listing } = state
-  if (phase === 'probing') return stay({ ...state, deadlineMs: undefined })
+  if (phase === 'probing') return withoutCommands({ ...state, deadlineMs: undefined })
   if (phase === 'listing') {
     const isFirstPage = listing?.page === 1
     const commands: readonly WatchCommand<T>[] = isFirstPage ? [{ kind: 'emit', event: initEvent(state) }] : []
@@ -101,13 +110,13 @@ function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<
       commands,
     }
   }
-  if (!connection || (phase !== 'streaming' && phase !== 'connecting')) return stay(state)
+  if (!connection || (phase !== 'streaming' && phase !== 'connecting')) return withoutCommands(state)
   const open: WatchState = { ...state, connection: { ...connection, openedAtMs: context.nowMs } }
   if (phase === 'streaming') {
-    const next: WatchState = { ...open, deadlineMs: context.nowMs + streamingIdleMs(context) }
+    const next: WatchState = { ...open, deadlineMs: context.nowMs + streamedListIdleTimeoutMs(context) }
     return { state: next, commands: [{ kind: 'emit', event: initEvent(state) }] }
   }
-  return stay(withWatchDeadline({ ...open, phase: 'watching' }, context))
+  return withoutCommands(withWatchDeadline({ ...open, phase: 'watching' }, context))
 }
 
 // Returns the `init` event. If the last version was rejected or the landmark is missing, the server may have lost
@@ -148,7 +157,7 @@ function recordActivity(
     hasWaited: false,
   }
   return state.phase === 'streaming'
-    ? { ...alive, deadlineMs: nowMs + streamingIdleMs(context) }
+    ? { ...alive, deadlineMs: nowMs + streamedListIdleTimeoutMs(context) }
     : withWatchDeadline(alive, context)
 }
 
@@ -159,7 +168,7 @@ function onPageRead<T>(
 ): WatchTransition<T> {
   if (state.phase === 'probing') return onProbeResult(state, page, context)
   const { listing } = state
-  if (state.phase !== 'listing' || !listing) return stay(state)
+  if (state.phase !== 'listing' || !listing) return withoutCommands(state)
   if (page.continue) {
     // resourceVersion "0" allows a response from the watch cache, which normally is not paginated. If this server
     // paginates it anyway, `isPaginated` makes later lists request pages too.
@@ -168,7 +177,7 @@ function onPageRead<T>(
   }
   if (!page.resourceVersion) {
     const message = 'expected a list with metadata.resourceVersion, got none'
-    return recover(
+    return onRequestEnd(
       state,
       { kind: 'failed', error: new WatchError({ code: 'INF_BAD_LIST', step: 'list', message }) },
       context,
@@ -216,15 +225,16 @@ function onProbeResult<T>(
 ): WatchTransition<T> {
   const { landmark, lastVersion } = state
   // The object that the probe returned, if any.
-  const probed = page.landmark
+  const probedObject = page.landmark
   // Every change up to `lastVersion` was seen, so a legitimate change of the landmark must be newer than that. If the
   // last version seen is 100, a landmark that went from 90 to 105 was updated, but one now at 80 or 95 was restored.
-  const hasNewerVersion = isOlder(lastVersion, probed?.version)
-  const isHistoryRewritten = differsFromLandmark(probed, landmark) && !hasNewerVersion
+  const hasNewerVersion = isOlder(lastVersion, probedObject?.version)
+  const isHistoryRewritten = differsFromLandmark(probedObject, landmark) && !hasNewerVersion
   const isServerBehind = isOlder(page.resourceVersion, lastVersion)
-  if (isHistoryRewritten || isServerBehind) return beginFullSync({ ...state, isVersionUnavailable: true }, context)
+  if (isHistoryRewritten || isServerBehind)
+    return beginStreamedOrOrdinaryList({ ...state, isVersionUnavailable: true }, context)
 
-  const isLandmarkMissing = landmark !== undefined && landmark.uid !== probed?.uid
+  const isLandmarkMissing = landmark !== undefined && landmark.uid !== probedObject?.uid
   if (!isLandmarkMissing) return beginWatch({ ...state, listing: undefined }, context)
   // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
   // `lastVersion`. If it was deleted, the resumed watch will deliver that event. Until then, `isLandmarkGone` makes any
@@ -234,9 +244,9 @@ function onProbeResult<T>(
 }
 
 /** Reports whether the probe found the landmark's name with another uid or resourceVersion. */
-function differsFromLandmark(probed: Landmark | undefined, landmark: Landmark | undefined): boolean {
-  if (probed === undefined || landmark === undefined) return false
-  return probed.uid !== landmark.uid || probed.version !== landmark.version
+function differsFromLandmark(probedObject: Landmark | undefined, landmark: Landmark | undefined): boolean {
+  if (probedObject === undefined || landmark === undefined) return false
+  return probedObject.uid !== landmark.uid || probedObject.version !== landmark.version
 }
 
 function rollbackError(before: string | undefined, after: string): WatchError {
@@ -250,32 +260,32 @@ function onFrame<T>(
   context: WatchContext,
 ): WatchTransition<T> {
   const { phase, connection } = state
-  if (!connection || (phase !== 'watching' && phase !== 'streaming')) return stay(state)
+  if (!connection || (phase !== 'watching' && phase !== 'streaming')) return withoutCommands(state)
   if (frame.type === 'ERROR') {
     const error = errorOfStatus(frame.status, 'watch', isExpired(frame.status) ? 'watch resume' : 'watch')
-    return recover(state, { kind: 'failed', error }, context)
+    return onRequestEnd(state, { kind: 'failed', error }, context)
   }
   // A bookmark during a streamed list does not show that the server sends periodic ones.
   const isPeriodicBookmark = phase === 'watching' && frame.type === 'BOOKMARK'
   const active = recordActivity(state, connection, isPeriodicBookmark, context)
-  if (phase === 'streaming') return onInitialFrame(active, frame, landmark, context)
+  if (phase === 'streaming') return onStreamedListFrame(active, frame, landmark, context)
   if (active.awaitedDeletion === undefined) return onWatchFrame(active, frame)
   return onFrameAwaitingDeletion(active, frame, active.awaitedDeletion, context)
 }
 
 /** A frame that does not end the watch. `INVALID` is one that could not be read, and is reported and skipped. */
-type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
+type NonErrorFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
 
 /** Handles a frame of a streamed list. `landmark` is the most recently changed object of that list so far. */
-function onInitialFrame<T>(
+function onStreamedListFrame<T>(
   state: WatchState,
-  frame: UsableFrame<T>,
+  frame: NonErrorFrame<T>,
   landmark: Landmark | undefined,
   context: WatchContext,
 ): WatchTransition<T> {
   if (frame.type === 'BOOKMARK') {
     // Ignore an end bookmark without a version, because the watch could not resume from it.
-    if (!frame.isInitialEventsEnd || !frame.resourceVersion) return stay(state)
+    if (!frame.isInitialEventsEnd || !frame.resourceVersion) return withoutCommands(state)
     const synced = completeList<T>(state, frame.resourceVersion, landmark)
     return { state: withWatchDeadline({ ...synced.state, phase: 'watching' }, context), commands: synced.commands }
   }
@@ -291,12 +301,12 @@ function onInitialFrame<T>(
  */
 function onFrameAwaitingDeletion<T>(
   state: WatchState,
-  frame: UsableFrame<T>,
+  frame: NonErrorFrame<T>,
   { landmark, byVersion }: NonNullable<WatchState['awaitedDeletion']>,
   context: WatchContext,
 ): WatchTransition<T> {
   const transition = onWatchFrame(state, frame)
-  if (frame.type === 'DELETED' && isSameObject(landmark, frame.object as KubeObject)) {
+  if (frame.type === 'DELETED' && isLandmarkObject(landmark, frame.object as KubeObject)) {
     const confirmed: WatchState = { ...transition.state, isLandmarkGone: false, awaitedDeletion: undefined }
     return { ...transition, state: withWatchDeadline(confirmed, context) }
   }
@@ -304,13 +314,13 @@ function onFrameAwaitingDeletion<T>(
   return mayStillArrive ? transition : relistAfterLostHistory(state, context)
 }
 
-function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransition<T> {
+function onWatchFrame<T>(state: WatchState, frame: NonErrorFrame<T>): WatchTransition<T> {
   const next = advanceVersion(state, frame)
   switch (frame.type) {
     case 'INVALID':
       return { state: next, commands: [{ kind: 'report', error: frame.error }] }
     case 'BOOKMARK': {
-      if (!frame.resourceVersion) return stay(next)
+      if (!frame.resourceVersion) return withoutCommands(next)
       const event: ResourceEvent<T> = { type: 'bookmark', resourceVersion: frame.resourceVersion }
       return { state: next, commands: [{ kind: 'emit', event }] }
     }
@@ -322,18 +332,18 @@ function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransit
 }
 
 /** Advances `lastVersion` and the landmark for one watch event. */
-function advanceVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState {
+function advanceVersion<T>(state: WatchState, frame: NonErrorFrame<T>): WatchState {
   if (frame.type === 'BOOKMARK' || frame.type === 'INVALID') {
     const lastVersion = newerVersion(state.lastVersion, frame.resourceVersion)
     return lastVersion === state.lastVersion ? state : { ...state, lastVersion }
   }
-  const changed = landmarkOf(frame.object as KubeObject)
+  const changedObject = landmarkOf(frame.object as KubeObject)
   // A late event does not move the version or the landmark back.
-  if (changed === undefined || isOlder(changed.version, state.lastVersion)) return state
+  if (changedObject === undefined || isOlder(changedObject.version, state.lastVersion)) return state
   // A deleted object cannot be the landmark. A deletion keeps the previous landmark, unless that is the deleted object.
-  const survivor = state.landmark?.uid === changed.uid ? undefined : state.landmark
-  const landmark = frame.type === 'DELETED' ? survivor : changed
-  return { ...state, lastVersion: newerVersion(state.lastVersion, changed.version), landmark }
+  const landmarkAfterDeletion = state.landmark?.uid === changedObject.uid ? undefined : state.landmark
+  const landmark = frame.type === 'DELETED' ? landmarkAfterDeletion : changedObject
+  return { ...state, lastVersion: newerVersion(state.lastVersion, changedObject.version), landmark }
 }
 
 /** `isHidden` means that the object still exists, but the informer's transform has filtered it out. */
@@ -342,6 +352,6 @@ function deleteEvent<T>(frame: { readonly object: T; readonly isHidden?: true })
 }
 
 function onTick<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  if (state.deadlineMs === undefined || context.nowMs < state.deadlineMs) return stay(state)
-  return recover(state, { kind: 'silent' }, context)
+  if (state.deadlineMs === undefined || context.nowMs < state.deadlineMs) return withoutCommands(state)
+  return onRequestEnd(state, { kind: 'silent' }, context)
 }

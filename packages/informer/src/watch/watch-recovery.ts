@@ -4,7 +4,7 @@
 //
 // Before an interrupted watch resumes, a "probe" checks that the server has not lost history, as in an etcd restore. It
 // lists only the object that changed last, the "landmark". A streamed list is a watch with `sendInitialEvents`.
-// `beginFullSync` starts a streamed or a paged list, whereas `beginList` never streams. `stay` returns a state without
+// `beginStreamedOrOrdinaryList` starts a streamed or a paged list, whereas `beginOrdinaryList` never streams. `withoutCommands` returns a state without
 // commands. `INF_EXPIRED` is the API server's 410 Gone, and `INF_TOO_LARGE_VERSION` means that the server has not yet
 // reached the requested resourceVersion.
 //
@@ -17,7 +17,13 @@
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
 import { WatchError } from '../api/watch-error.ts'
-import { beginFullSync, beginList, beginProbe, beginWatch, stay } from './watch-begin.ts'
+import {
+  beginOrdinaryList,
+  beginProbe,
+  beginStreamedOrOrdinaryList,
+  beginWatch,
+  withoutCommands,
+} from './watch-begin.ts'
 import type { WatchCommand, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
 
 /** How a request ended: the server closed it (`ended`), it failed (`failed`), or the client timed out (`silent`). */
@@ -27,7 +33,7 @@ export type RequestEnd =
   | { readonly kind: 'silent' }
 
 /** How long paged lists are used after a server turns out not to support streamed lists. */
-const pagedForMs = 3_600_000
+const streamingDisabledForMs = 3_600_000
 /** A watch that ends sooner than this without any event is retried with backoff (client-go: "very short watch"). */
 const shortWatchMs = 1000
 /** A watch that ends this close to its `timeoutSeconds` is considered to have ended normally. */
@@ -41,31 +47,31 @@ const maxPageRetries = 10
 const maxFailedResumes = 3
 
 /** Returns the transition after a request has ended, failed or timed out, in any phase. */
-export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
-  if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
+export function onRequestEnd<T>(state: WatchState, requestEnd: RequestEnd, context: WatchContext): WatchTransition<T> {
+  if (requestEnd.kind === 'failed' && requestEnd.error.code === 'INF_EXPIRED') {
     const isWatch = state.phase === 'connecting' || state.phase === 'watching'
     // After a 410 the watch can no longer deliver the landmark's deletion, so history must be assumed lost.
     if (isWatch && state.awaitedDeletion) return relistAfterLostHistory(state, context)
-    if (state.hasWaited) return relistWithoutBackoff(state, ending.error, context)
+    if (state.hasWaited) return relistWithoutBackoff(state, requestEnd.error, context)
   }
   switch (state.phase) {
     case 'listing':
       // Only a watch request can have `ended`, so that is ignored here and during a probe.
-      if (ending.kind === 'ended') return stay(state)
-      return listFailed(dropVersionAfterTimeout(state, ending), errorOf(state, ending), context)
+      if (requestEnd.kind === 'ended') return withoutCommands(state)
+      return onListFailed(dropVersionAfterTimeout(state, requestEnd), errorOf(state, requestEnd), context)
     case 'probing':
-      if (ending.kind === 'ended') return stay(state)
-      return resumeFailed(state, errorOf(state, ending))
+      if (requestEnd.kind === 'ended') return withoutCommands(state)
+      return onResumeFailed(state, errorOf(state, requestEnd))
     case 'streaming':
-      return streamingFailed(dropVersionAfterTimeout(state, ending), ending, context)
+      return onStreamedListFailed(dropVersionAfterTimeout(state, requestEnd), requestEnd, context)
     case 'connecting':
-      return resumeFailed(state, errorOf(state, ending))
+      return onResumeFailed(state, errorOf(state, requestEnd))
     case 'watching':
-      if (ending.kind === 'ended') return watchEnded(state, context)
-      if (ending.kind === 'silent') return watchTimedOut(state, context)
-      return watchBroke(state, ending.error, context)
+      if (requestEnd.kind === 'ended') return onWatchEnded(state, context)
+      if (requestEnd.kind === 'silent') return onWatchTimedOut(state, context)
+      return onWatchError(state, requestEnd.error, context)
     default:
-      return stay(state)
+      return withoutCommands(state)
   }
 }
 
@@ -74,7 +80,7 @@ export function recover<T>(state: WatchState, ending: RequestEnd, context: Watch
  * history. All clients notice this together, so the list is preceded by one backoff delay, unless one has just elapsed.
  */
 export function relistAfterLostHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  if (state.hasWaited) return withDisconnect(beginFullSync(state, context))
+  if (state.hasWaited) return withDisconnect(beginStreamedOrOrdinaryList(state, context))
   const next: WatchState = {
     ...state,
     phase: 'waiting',
@@ -88,82 +94,83 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
 // Relists immediately after a 410 that follows a backoff delay (`hasWaited`), as when a restarted server has no
 // history. That delay has already spread out the clients.
 function relistWithoutBackoff<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
-  const list = beginFullSync<T>(state, context)
+  const list = beginStreamedOrOrdinaryList<T>(state, context)
   return withDisconnect({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
 // Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
 // delays its error, possibly beyond the client's timeout.
-function dropVersionAfterTimeout(state: WatchState, ending: RequestEnd): WatchState {
-  return ending.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
+function dropVersionAfterTimeout(state: WatchState, requestEnd: RequestEnd): WatchState {
+  return requestEnd.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
 }
 
-function listFailed<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
+function onListFailed<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   const isRejectedVersion = error.code === 'INF_EXPIRED' || error.code === 'INF_TOO_LARGE_VERSION'
   const { listing } = state
   if (isRejectedVersion && listing) {
     // The continue token has expired. List again without pagination, which cannot expire midway (client-go
     // `pager.List`).
     if (listing.page > 1 && error.code === 'INF_EXPIRED')
-      return withDisconnect(beginList(state, context, { isFull: true }))
+      return withDisconnect(beginOrdinaryList(state, context, { isFull: true }))
     // The version is too old or too new. Retry immediately, once, at the most recent version.
-    if (listing.version !== '') return withDisconnect(beginList({ ...state, isVersionUnavailable: true }, context))
+    if (listing.version !== '')
+      return withDisconnect(beginOrdinaryList({ ...state, isVersionUnavailable: true }, context))
   }
-  const backoff = relistAfterBackoff<T>(state, error)
+  const relistTransition = relistAfterBackoff<T>(state, error)
   const retries = (listing?.repeats ?? 0) + 1
   // A page must not be retried once its objects may have been emitted. The state machine records that by clearing
   // `listing.continue` when the response starts.
   const canRetryPage = listing?.continue !== undefined && isTransient(error) && retries <= maxPageRetries
-  if (!canRetryPage) return backoff
+  if (!canRetryPage) return relistTransition
   // If the state still has a `listing` after the delay, that page is requested again instead of the whole list.
-  return { ...backoff, state: { ...backoff.state, listing: { ...listing, repeats: retries } } }
+  return { ...relistTransition, state: { ...relistTransition.state, listing: { ...listing, repeats: retries } } }
 }
 
-function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
+function onStreamedListFailed<T>(state: WatchState, requestEnd: RequestEnd, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canFallBack = initialList === 'auto'
-  if (ending.kind !== 'failed') {
+  if (requestEnd.kind !== 'failed') {
     // The request ended or timed out before the end of the initial events, as with an old server or some proxies.
-    return canFallBack ? disableStreaming(state, context) : relistAfterBackoff(state, errorOf(state, ending))
+    return canFallBack ? disableStreaming(state, context) : relistAfterBackoff(state, errorOf(state, requestEnd))
   }
-  const { error } = ending
+  const { error } = requestEnd
   switch (error.code) {
     case 'INF_EXPIRED':
     case 'INF_TOO_LARGE_VERSION':
       // The version is too old or too new. Retry immediately, once, at the most recent version.
       if (state.isVersionUnavailable) return relistAfterBackoff(state, error)
-      return withDisconnect(beginFullSync({ ...state, isVersionUnavailable: true }, context))
+      return withDisconnect(beginStreamedOrOrdinaryList({ ...state, isVersionUnavailable: true }, context))
     case 'INF_SERVER': {
       if (!canFallBack) return relistAfterBackoff(state, error)
       // A status below 500, such as 422, is taken to mean that streaming is unsupported.
       const isUnsupported = (error.status?.code ?? 500) < 500
-      return isUnsupported ? disableStreaming(state, context) : listInPages(state, context)
+      return isUnsupported ? disableStreaming(state, context) : fallBackToOrdinaryList(state, context)
     }
     // After a 403, a 404 or an unreadable event, try an ordinary list once. Later lists try streaming again.
     case 'INF_FORBIDDEN':
     case 'INF_NOT_FOUND':
     case 'INF_BAD_FRAME':
-      return canFallBack ? listInPages(state, context) : relistAfterBackoff(state, error)
+      return canFallBack ? fallBackToOrdinaryList(state, context) : relistAfterBackoff(state, error)
     default:
       return relistAfterBackoff(state, error)
   }
 }
 
 /** Replaces the current streamed list with a paged one. */
-function listInPages<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  return withDisconnect(beginList(state, context))
+function fallBackToOrdinaryList<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  return withDisconnect(beginOrdinaryList(state, context))
 }
 
-/** Like `listInPages`, but later lists are paged too, for `pagedForMs`. */
+/** Like `fallBackToOrdinaryList`, but later lists are paged too, for `streamingDisabledForMs`. */
 function disableStreaming<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  return listInPages({ ...state, pagedUntilMs: context.nowMs + pagedForMs }, context)
+  return fallBackToOrdinaryList({ ...state, pagedUntilMs: context.nowMs + streamingDisabledForMs }, context)
 }
 
 // Handles a watch that the server closed. There are three cases: it closed immediately and without events, at its
 // timeout, or before its timeout.
-function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function onWatchEnded<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { connection } = state
-  if (!connection) return stay(state)
+  if (!connection) return withoutCommands(state)
   const lastedMs = context.nowMs - connection.openedAtMs
   if (lastedMs < shortWatchMs && connection.lastFrameAtMs === undefined) {
     const message = `the watch closed after ${lastedMs} ms without any event`
@@ -175,10 +182,10 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
 }
 
 /** Handles an open watch that has been silent until its deadline. */
-function watchTimedOut<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+function onWatchTimedOut<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   if (state.awaitedDeletion) return relistAfterLostHistory(state, context)
   // An idle server may send no bookmarks, so silence is an error only if this watch has received one.
-  if (state.connection?.hasBookmark) return watchBroke(state, errorOf(state, { kind: 'silent' }), context)
+  if (state.connection?.hasBookmark) return onWatchError(state, errorOf(state, { kind: 'silent' }), context)
   return withDisconnect(beginProbe({ ...state, failedResumes: 0 }, context))
 }
 
@@ -186,8 +193,8 @@ function watchTimedOut<T>(state: WatchState, context: WatchContext): WatchTransi
  * Handles an error of an open watch. After a lost or idle connection it probes at once, and the watch then resumes. It
  * backs off first only if the watch broke within `shortWatchMs` and without any event.
  */
-function watchBroke<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
-  if (error.code !== 'INF_CONNECT' && error.code !== 'INF_IDLE') return resumeFailed(state, error)
+function onWatchError<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
+  if (error.code !== 'INF_CONNECT' && error.code !== 'INF_IDLE') return onResumeFailed(state, error)
   const { connection } = state
   const lastedMs = connection ? context.nowMs - connection.openedAtMs : 0
   if (lastedMs < shortWatchMs && connection?.lastFrameAtMs === undefined) return backOff(state, error, 'probe')
@@ -197,11 +204,11 @@ function watchBroke<T>(state: WatchState, error: WatchError, context: WatchConte
 
 // Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes, up to
 // `maxFailedResumes` times. Any other error causes a relist.
-function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
+function onResumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<T> {
   if (!isTransient(error)) return relistAfterBackoff(state, error)
   // An outage does not count as a failed resume, because a list would fail too. That includes a 5xx on the probe, as
   // from a load balancer without backends.
-  const isOutage = isUnreachable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
+  const isOutage = isServerUnavailable(error) || (state.phase === 'probing' && error.code === 'INF_SERVER')
   const failedResumes = (state.failedResumes ?? 0) + (isOutage ? 0 : 1)
   const next = { ...state, failedResumes }
   return failedResumes > maxFailedResumes ? relistAfterBackoff(next, error) : backOff(next, error, 'probe')
@@ -211,13 +218,13 @@ function resumeFailed<T>(state: WatchState, error: WatchError): WatchTransition<
 // RBAC rules.
 function isTransient(error: WatchError): boolean {
   if (error.code === 'INF_SERVER') return error.isRetryable
-  return isUnreachable(error) || error.code === 'INF_FORBIDDEN'
+  return isServerUnavailable(error) || error.code === 'INF_FORBIDDEN'
 }
 
 /**
  * Reports whether the server cannot take requests at the moment. That includes throttling and failed authentication.
  */
-function isUnreachable({ code, status }: WatchError): boolean {
+function isServerUnavailable({ code, status }: WatchError): boolean {
   if (code === 'INF_SERVER') return status?.retryAfterSeconds !== undefined
   return code === 'INF_CONNECT' || code === 'INF_TLS' || code === 'INF_THROTTLED' || code === 'INF_UNAUTHORIZED'
 }
@@ -249,10 +256,10 @@ function withDisconnect<T>({ state, commands }: WatchTransition<T>): WatchTransi
   return { state, commands: [{ kind: 'disconnect' } satisfies WatchCommand<T>, ...commands] }
 }
 
-function errorOf(state: WatchState, ending: RequestEnd): WatchError {
-  if (ending.kind === 'failed') return ending.error
+function errorOf(state: WatchState, requestEnd: RequestEnd): WatchError {
+  if (requestEnd.kind === 'failed') return requestEnd.error
   const step = state.phase === 'listing' || state.phase === 'probing' ? 'list' : 'watch'
-  if (ending.kind === 'ended') {
+  if (requestEnd.kind === 'ended') {
     return new WatchError({
       code: 'INF_CONNECT',
       step,

@@ -23,8 +23,8 @@ export function watchResource<T extends KubeObject>(
 ): Observable<ResourceEvent<T>> {
   return new Observable((subscriber) => {
     const watch = runWatch(source, options, {
-      event: (event) => subscriber.next(event),
-      error: (error) => options.onError?.(error),
+      onEvent: (event) => subscriber.next(event),
+      onError: (error) => options.onError?.(error),
     })
     const unregister = source.onClose?.(() => subscriber.complete())
     return () => {

@@ -41,8 +41,8 @@ export const rateLimiters: {
 } = { exponential, bucket, fastSlow, maxOf, capped, controllerDefault }
 
 function exponential<K>({ baseMs = 5, maxMs = 1_000_000 }: ExponentialLimiterOptions = {}): RateLimiter<K> {
-  const failures = failureCounter<K>()
-  return { ...failures, when: (key) => Math.min(baseMs * 2 ** failures.count(key), maxMs) }
+  const failures = createFailureCounter<K>()
+  return { ...failures, when: (key) => Math.min(baseMs * 2 ** failures.getAndIncrement(key), maxMs) }
 }
 
 function bucket<K>(options: {
@@ -52,12 +52,12 @@ function bucket<K>(options: {
 }): RateLimiter<K> {
   const { perSecond, burst, clock = systemClock } = options
   let tokens = burst
-  let lastMs = clock.nowMs()
+  let lastRefillAtMs = clock.nowMs()
   return {
     when: () => {
       const nowMs = clock.nowMs()
-      tokens = Math.min(burst, tokens + ((nowMs - lastMs) * perSecond) / 1000)
-      lastMs = nowMs
+      tokens = Math.min(burst, tokens + ((nowMs - lastRefillAtMs) * perSecond) / 1000)
+      lastRefillAtMs = nowMs
       // The balance may become negative. The delay is then the time that refilling takes to bring it back to zero.
       tokens -= 1
       return tokens >= 0 ? 0 : (-tokens * 1000) / perSecond
@@ -72,8 +72,11 @@ function fastSlow<K>(options: {
   readonly slowMs: number
   readonly fastTries: number
 }): RateLimiter<K> {
-  const failures = failureCounter<K>()
-  return { ...failures, when: (key) => (failures.count(key) < options.fastTries ? options.fastMs : options.slowMs) }
+  const failures = createFailureCounter<K>()
+  return {
+    ...failures,
+    when: (key) => (failures.getAndIncrement(key) < options.fastTries ? options.fastMs : options.slowMs),
+  }
 }
 
 function maxOf<K>(...limiters: readonly RateLimiter<K>[]): RateLimiter<K> {
@@ -98,11 +101,11 @@ function controllerDefault<K>({ clock = systemClock }: { readonly clock?: Clock 
   return maxOf(exponential<K>(), bucket<K>({ perSecond: 10, burst: 100, clock }))
 }
 
-/** Counts failures per key. `count` records one more failure, and returns the number of earlier ones. */
-function failureCounter<K>(): Omit<RateLimiter<K>, 'when'> & { count(key: K): number } {
+/** Counts failures per key. `getAndIncrement` records one more failure, and returns the number of earlier ones. */
+function createFailureCounter<K>(): Omit<RateLimiter<K>, 'when'> & { getAndIncrement(key: K): number } {
   const failures = new Map<K, number>()
   return {
-    count: (key) => {
+    getAndIncrement: (key) => {
       const before = failures.get(key) ?? 0
       failures.set(key, before + 1)
       return before

@@ -96,9 +96,9 @@ class KeyedQueue<K> implements WorkQueue<K> {
     }
     const key = this.#keyOf(item)
     const dueMs = this.#clock.nowMs() + delayMs
-    const waiting = this.#delayed.get(key)
-    if (waiting !== undefined && waiting.dueMs <= dueMs) return
-    waiting?.cancel.abort()
+    const existingDelay = this.#delayed.get(key)
+    if (existingDelay !== undefined && existingDelay.dueMs <= dueMs) return
+    existingDelay?.cancel.abort()
     const cancel = new AbortController()
     this.#delayed.set(key, { dueMs, cancel })
     void this.#clock.sleep(delayMs, cancel.signal).then(() => {

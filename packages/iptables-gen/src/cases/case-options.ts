@@ -38,8 +38,8 @@ export function machineOf(config: CaseConfig): Machine {
 
 /** Returns the Node in `cluster` that is named `config.nodeName`, or else builds one from `nodeName` and `nodeIPs`. */
 export function nodeOf(config: CaseConfig, cluster: readonly Manifest[]): Manifest {
-  const given = cluster.find((object) => object.kind === 'Node' && object.metadata.name === config.nodeName)
-  if (given !== undefined) return given
+  const declaredNode = cluster.find((object) => object.kind === 'Node' && object.metadata.name === config.nodeName)
+  if (declaredNode !== undefined) return declaredNode
   const addresses = (config.nodeIPs ?? []).map((address) => ({ type: 'InternalIP', address }))
   const metadata = {
     name: config.nodeName ?? 'node-a',

@@ -3,7 +3,7 @@
 
 import type { CaseDriver, CaseTracked } from './case-driver.ts'
 import { differ } from './differ.ts'
-import type { Probes } from './probes.ts'
+import type { ProbeRecorder } from './probes.ts'
 import type { CaseStep, CaseTrackedFlow } from './proxy-case.ts'
 
 /** Creates the step's conntrack entries. Scenario files have two formats for them: `seed` and `conntrackTable`. */
@@ -19,16 +19,21 @@ export async function seedConntrack(driver: CaseDriver, step: CaseStep): Promise
  * Checks which conntrack entries survived the step. `step.remaining` lists the IDs of all survivors, and
  * `step.conntrack` says of single entries whether they must be kept (`op: keep`) or deleted.
  */
-export async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, probes: Probes): Promise<void> {
+export async function checkConntrack(
+  driver: CaseDriver,
+  step: CaseStep,
+  stepPath: string,
+  probes: ProbeRecorder,
+): Promise<void> {
   const remaining = new Set(await driver.remaining())
   if (step.remaining !== undefined)
-    await probes.check(`${name}.remaining`, () =>
+    await probes.check(`${stepPath}.remaining`, () =>
       differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
     )
   for (const [i, expected] of (step.conntrack ?? []).entries()) {
     // Without an ID, the expectation identifies a `seed` entry by its protocol, addresses and ports.
     const id = expected['id'] === undefined ? fromSeedEntry(expected).id : String(expected['id'])
-    await probes.check(`${name}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
+    await probes.check(`${stepPath}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
       const isKept = remaining.has(id)
       const mustBeKept = expected['op'] === 'keep'
       return isKept === mustBeKept ? undefined : `the flow is ${isKept ? 'still there' : 'gone'}`

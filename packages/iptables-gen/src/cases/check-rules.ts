@@ -12,25 +12,27 @@ import {
   toSaveForm,
 } from './compare-saved.ts'
 import { compareTables } from './compare-tables.ts'
-import type { Probes } from './probes.ts'
+import type { ProbeRecorder } from './probes.ts'
 import type { ProxyCase, SavedState } from './proxy-case.ts'
 
 /**
  * Checks the installed iptables rules against whole `chains`, single `rules`, chains or text that must be `absent`, and
- * a complete `ruleset`. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`.
+ * a complete `ruleset`. `probeNamePrefix` starts the probe names: empty at the top level, or such as `steps[1].`.
  */
 export async function checkRules(
   driver: CaseDriver,
   scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
-  prefix: string,
-  probes: Probes,
+  probeNamePrefix: string,
+  probes: ProbeRecorder,
 ): Promise<void> {
   for (const [i, expected] of (scenario.chains ?? []).entries())
-    await probes.check(`${prefix}chains[${i}] ${expected.table} ${expected.chain}`, () => checkChain(driver, expected))
+    await probes.check(`${probeNamePrefix}chains[${i}] ${expected.table} ${expected.chain}`, () =>
+      checkChain(driver, expected),
+    )
   for (const [i, expected] of (scenario.rules ?? []).entries())
-    await probes.check(`${prefix}rules[${i}] ${expected.table}`, () => checkRule(driver, expected))
+    await probes.check(`${probeNamePrefix}rules[${i}] ${expected.table}`, () => checkRule(driver, expected))
   for (const [i, absence] of (scenario.absent ?? []).entries())
-    await probes.check(`${prefix}absent[${i}]`, () => checkAbsence(driver, absence))
+    await probes.check(`${probeNamePrefix}absent[${i}]`, () => checkAbsence(driver, absence))
   for (const [family, text] of Object.entries(scenario.ruleset ?? {}))
     await probes.check(`ruleset ${family}`, async () => {
       const ipFamily = parseFamily(family)
@@ -70,19 +72,19 @@ async function checkAbsence(driver: CaseDriver, absence: EntryOf<'absent'>): Pro
 
 // Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the
 // installed ones. Both missing and extra chains count.
-function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
+function rulesetDifference(expected: SavedTables, installed: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {
-    const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
+    const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(installed.get(table)?.keys() ?? [])])
     for (const chain of chains) {
-      const rules = found.get(table)?.get(chain)
+      const installedRules = installed.get(table)?.get(chain)
       // `isListedChain` excludes KUBE-PROXY-CANARY and the kubelet's chains.
-      if (!chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])) continue
+      if (!chain.startsWith('KUBE-') || !isListedChain(chain, installedRules ?? [])) continue
       const expectedRules = expected.get(table)?.get(chain)
       // kube-proxy creates KUBE-FIREWALL outside the iptables-restore input, so `ruleset` may lack it if it is empty.
-      const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
+      const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (installedRules?.length ?? 0) === 0
       if (isEmptyFirewall && expectedRules === undefined) continue
-      const difference = chainDifference(table, chain, expectedRules, rules)
+      const difference = chainDifference(table, chain, expectedRules, installedRules)
       if (difference !== undefined) differences.push(difference)
     }
   }
@@ -93,20 +95,22 @@ function rulesetDifference(expected: SavedTables, found: SavedTables): string | 
  * Compares the expected chains with the installed ones, both in the form that iptables-save prints. It ignores
  * KUBE-PROXY-CANARY, the kubelet's chains, and empty chains other than KUBE-* among those installed (`isListedChain`).
  */
-export async function checkSaved(
+export async function checkSavedRules(
   driver: CaseDriver,
   expectedRules: SavedState,
-  name: string,
-  probes: Probes,
+  probeName: string,
+  probes: ProbeRecorder,
 ): Promise<void> {
   for (const [family, tables] of Object.entries(expectedRules)) {
-    const found = await driver.saved(parseFamily(family))
+    const installed = await driver.saved(parseFamily(family))
     for (const [table, chains] of Object.entries(tables)) {
-      await probes.check(`${name} ${family} ${table}`, () => {
-        const existing = new Map([...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules)))
-        const names = new Set([...Object.keys(chains), ...existing.keys()])
+      await probes.check(`${probeName} ${family} ${table}`, () => {
+        const installedChains = new Map(
+          [...(installed.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules)),
+        )
+        const names = new Set([...Object.keys(chains), ...installedChains.keys()])
         const differences = [...names].flatMap(
-          (chain) => chainDifference(table, chain, chains[chain] ?? undefined, existing.get(chain)) ?? [],
+          (chain) => chainDifference(table, chain, chains[chain] ?? undefined, installedChains.get(chain)) ?? [],
         )
         return differences.length === 0 ? undefined : differences.join('\n')
       })
@@ -114,16 +118,16 @@ export async function checkSaved(
   }
 }
 
-export async function checkTables(
+export async function checkNftTables(
   driver: CaseDriver,
   tables: NonNullable<ProxyCase['tables']>,
-  name: string,
-  probes: Probes,
+  probeName: string,
+  probes: ProbeRecorder,
 ): Promise<void> {
   for (const [family, expected] of Object.entries(tables)) {
-    if (driver.tables === undefined) probes.skip(`${name} ${family}`, 'nftables mode is not run by this driver')
+    if (driver.tables === undefined) probes.skip(`${probeName} ${family}`, 'nftables mode is not run by this driver')
     else
-      await probes.check(`${name} ${family}`, async () =>
+      await probes.check(`${probeName} ${family}`, async () =>
         compareTables(expected, (await driver.tables?.(parseFamily(family))) ?? {}),
       )
   }

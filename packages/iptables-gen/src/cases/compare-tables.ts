@@ -53,7 +53,7 @@ export function applyTableChanges(tables: NftTables, changes: NftTables): NftTab
       table[part] = target
       for (const [name, change] of Object.entries(entries)) {
         if (change === null) delete target[name]
-        else target[name] = isSetChange(change) ? changedSet(target[name], change) : change
+        else target[name] = isSetChange(change) ? applySetChange(target[name], change) : change
       }
     }
   }
@@ -64,7 +64,7 @@ function isSetChange(change: unknown): change is SetChange {
   return typeof change === 'object' && change !== null && ('added' in change || 'removed' in change)
 }
 
-function changedSet(before: unknown, { added = [], removed = [] }: SetChange): unknown {
+function applySetChange(before: unknown, { added = [], removed = [] }: SetChange): unknown {
   const set = (before ?? { elements: [] }) as { readonly elements: readonly string[] }
   return { ...set, elements: [...set.elements.filter((element) => !removed.includes(element)), ...added].sort() }
 }

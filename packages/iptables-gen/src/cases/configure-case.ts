@@ -30,7 +30,7 @@ export const configureCase: CaseConfigurator = (config) => {
 }
 
 // The fields that do not affect rules, matched by name at any depth. `maxPerCore` and `min` are under `conntrack`.
-const irrelevantField =
+const irrelevantFieldPattern =
   /(?:Period|Timeout|BindAddress)$|^(?:logging|clientConnection|ipvs|winkernel|oomScoreAdj|maxPerCore|min)$/
 
 /**
@@ -39,7 +39,7 @@ const irrelevantField =
  */
 function readRuleFields(config: CaseConfig): ProxyConfiguration {
   const fields = { ...configurationOf(config), clusterCIDR: config.clusterCIDR?.replaceAll(' ', '') }
-  const text = JSON.stringify(fields, (key, value: unknown) => (irrelevantField.test(key) ? undefined : value))
+  const text = JSON.stringify(fields, (key, value: unknown) => (irrelevantFieldPattern.test(key) ? undefined : value))
   const { values, problems } = parseConfiguration(text, 'config')
   if (values === undefined) throw new Error(problems.map(printProblem).join('\n'))
   return withDefaults(values)

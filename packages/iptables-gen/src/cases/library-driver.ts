@@ -42,14 +42,14 @@ import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './prox
 export type CaseConfigurator = (config: CaseConfig) => (node: Node | undefined, family: 4 | 6) => ProxyOptions
 
 /** The state of the running scenario. */
-interface State {
+interface ScenarioState {
   readonly config: CaseConfig
-  readonly optionsOf: ReturnType<CaseConfigurator>
+  readonly buildOptions: ReturnType<CaseConfigurator>
   /** The objects by `KIND NAMESPACE/NAME`, such as `Service shop/web`, or `Node /node-1` without a namespace. */
   readonly objects: Map<string, Manifest>
-  readonly builders: ReadonlyMap<4 | 6, RulesetBuilder>
-  readonly built: Map<4 | 6, BuiltRuleset>
-  readonly options: Map<4 | 6, ProxyOptions>
+  readonly builderByFamily: ReadonlyMap<4 | 6, RulesetBuilder>
+  readonly rulesetByFamily: Map<4 | 6, BuiltRuleset>
+  readonly optionsByFamily: Map<4 | 6, ProxyOptions>
   /** The entries that `seed` added. */
   conntrackEntries: readonly CaseTracked[]
 }
@@ -59,13 +59,13 @@ interface State {
  * the table: kube-proxy's chains for each Service, or (`flat`) maps that all Services share.
  */
 export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayout = 'kube-proxy'): CaseDriver {
-  let state: State | undefined
-  const current = (): State => {
+  let state: ScenarioState | undefined
+  const currentState = (): ScenarioState => {
     if (state === undefined) throw new Error('no case has begun')
     return state
   }
-  const builtFor = (family: 4 | 6): BuiltRuleset => {
-    const found = current().built.get(family)
+  const rulesetFor = (family: 4 | 6): BuiltRuleset => {
+    const found = currentState().rulesetByFamily.get(family)
     if (found === undefined) throw new Error(`the case does not look at family ${family}`)
     return found
   }
@@ -78,45 +78,45 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
       const families = familiesOf(config)
       state = {
         config,
-        optionsOf: configure(config),
+        buildOptions: configure(config),
         objects,
-        builders: new Map(families.map((family) => [family, createRulesetBuilder()])),
-        built: new Map(),
-        options: new Map(),
+        builderByFamily: new Map(families.map((family) => [family, createRulesetBuilder()])),
+        rulesetByFamily: new Map(),
+        optionsByFamily: new Map(),
         conntrackEntries: [],
       }
-      sync(state, { rewritesAll: true })
+      rebuildRulesets(state, { rewritesAll: true })
     },
     async step(step) {
-      applyStep(current(), step)
+      applyStep(currentState(), step)
     },
     // Returns the rules as iptables-save would show them.
     async saved(family): Promise<SavedTables> {
-      return readSaved(printSave(builtFor(family).ruleset))
+      return readSaved(printSave(rulesetFor(family).ruleset))
     },
     async tables(family) {
-      return listNftTable(nftTable(current(), family, layout)) as unknown as NftTables[string]
+      return listNftTable(buildScenarioNftTable(currentState(), family, layout)) as unknown as NftTables[string]
     },
     // Simulates the first packet of a new connection.
     async flow(flow) {
       const family = flow.to.ip.includes(':') ? 6 : 4
-      if (current().config.mode === 'nftables')
-        return simulateNftFlow(current(), nftTable(current(), family, layout), flow)
-      return simulateIptablesFlow(current(), builtFor(family), flow)
+      if (currentState().config.mode === 'nftables')
+        return simulateNftFlow(currentState(), buildScenarioNftTable(currentState(), family, layout), flow)
+      return simulateIptablesFlow(currentState(), rulesetFor(family), flow)
     },
     async rulesTotal(family) {
-      const { tables } = builtFor(family).ruleset
+      const { tables } = rulesetFor(family).ruleset
       return { filter: countRules(tables.filter), nat: countRules(tables.nat) }
     },
     async noLocalEndpoints(family) {
-      return builtFor(family).noLocalEndpoints
+      return rulesetFor(family).noLocalEndpoints
     },
     async isLargeCluster() {
-      return builtFor(4).isLargeCluster
+      return rulesetFor(4).isLargeCluster
     },
     // Answers an HTTP request to a Service's health check node port. Scenarios send these only over IPv4.
     async request({ port }) {
-      const check = [...healthChecks(builtFor(4).ports).values()].find((candidate) => candidate.port === port)
+      const check = [...healthChecks(rulesetFor(4).ports).values()].find((candidate) => candidate.port === port)
       if (check === undefined) throw new Error(`health check node port ${port} is not open`)
       const isProxyHealthy = true
       const { status, headers, body } = healthCheckAnswer(check, check.localEndpoints, isProxyHealthy)
@@ -124,16 +124,16 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
       return { status, headers: Object.fromEntries(lowerCaseHeaders), text: body }
     },
     async openPorts() {
-      return [...healthChecks(builtFor(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
+      return [...healthChecks(rulesetFor(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
     },
     // Sets the contents of the simulated conntrack table.
     async seed(entries) {
-      current().conntrackEntries = entries
+      currentState().conntrackEntries = entries
     },
     // Returns the IDs of the conntrack entries that the proxy would not delete.
     async remaining() {
-      const { conntrackEntries } = current()
-      const ports = [...current().built.values()].flatMap((ruleset) => ruleset.ports)
+      const { conntrackEntries } = currentState()
+      const ports = [...currentState().rulesetByFamily.values()].flatMap((ruleset) => ruleset.ports)
       const staleIds = new Set(staleFlows(conntrackEntries, ports).map((stale) => stale.flow.id))
       return conntrackEntries.filter(({ id }) => !staleIds.has(id)).map(({ id }) => id)
     },
@@ -148,15 +148,17 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
 // its ranges in the clusters on which the expected results were recorded.
 const defaultServiceCidrs = ['10.96.0.0/12', 'fd00:10:96::/112']
 
-function nftTable(state: State, family: 4 | 6, layout: NftLayout): NftTable {
-  const built = state.built.get(family)
-  const options = state.options.get(family)
+function buildScenarioNftTable(state: ScenarioState, family: 4 | 6, layout: NftLayout): NftTable {
+  const built = state.rulesetByFamily.get(family)
+  const options = state.optionsByFamily.get(family)
   if (built === undefined || options === undefined) throw new Error(`the case does not look at family ${family}`)
   const serviceCidrObjects = [...state.objects.values()].filter((object) => object.kind === 'ServiceCIDR')
-  const texts = serviceCidrObjects.flatMap(
+  const declaredCidrs = serviceCidrObjects.flatMap(
     (object) => (object['spec'] as { readonly cidrs?: readonly string[] }).cidrs ?? [],
   )
-  const cidrs = (texts.length > 0 ? texts : defaultServiceCidrs).flatMap((text) => parseCidr(text) ?? [])
+  const cidrs = (declaredCidrs.length > 0 ? declaredCidrs : defaultServiceCidrs).flatMap(
+    (text) => parseCidr(text) ?? [],
+  )
   return buildNftTable(built.ports, {
     ...options,
     layout,
@@ -164,25 +166,25 @@ function nftTable(state: State, family: 4 | 6, layout: NftLayout): NftTable {
   })
 }
 
-function applyStep(state: State, step: CaseStep): void {
+function applyStep(state: ScenarioState, step: CaseStep): void {
   for (const { kind, namespace, name } of step.delete ?? [])
     state.objects.delete(manifestKey({ kind, metadata: { name, ...(namespace === undefined ? {} : { namespace }) } }))
   for (const object of step.apply ?? []) {
     // An unchanged object keeps its identity, as it does in an informer's store.
-    const known = state.objects.get(manifestKey(object))
-    if (!deepEqual(known, object)) state.objects.set(manifestKey(object), object)
+    const storedObject = state.objects.get(manifestKey(object))
+    if (!deepEqual(storedObject, object)) state.objects.set(manifestKey(object), object)
   }
-  sync(state, { rewritesAll: step.forceFullSync === true })
+  rebuildRulesets(state, { rewritesAll: step.forceFullSync === true })
 }
 
 /** Rebuilds the ruleset of each IP family. With `rewritesAll`, unchanged Services are recomputed too. */
-function sync(state: State, { rewritesAll }: { readonly rewritesAll: boolean }): void {
+function rebuildRulesets(state: ScenarioState, { rewritesAll }: { readonly rewritesAll: boolean }): void {
   const node = state.objects.get(`Node /${state.config.nodeName}`) as unknown as Node | undefined
   const snapshot = snapshotOf([...state.objects.values()] as unknown as KubeObject[])
-  for (const [family, builder] of state.builders) {
-    const options = state.optionsOf(node, family)
-    state.options.set(family, options)
-    state.built.set(family, builder.build(snapshot, options, { rewritesAll }))
+  for (const [family, builder] of state.builderByFamily) {
+    const options = state.buildOptions(node, family)
+    state.optionsByFamily.set(family, options)
+    state.rulesetByFamily.set(family, builder.build(snapshot, options, { rewritesAll }))
   }
 }
 
@@ -200,14 +202,14 @@ function packetOf({ from, to }: CaseFlow): Packet {
   }
 }
 
-function simulateNftFlow(state: State, table: NftTable, flow: CaseFlow): FlowResult {
+function simulateNftFlow(state: ScenarioState, table: NftTable, flow: CaseFlow): FlowResult {
   const outcomes = simulateNftPacket(table, packetOf(flow), machineOf(state.config))
 
   const trace = outcomes.map(({ verdict, chains }) => `${chains.join(' > ')}: ${verdict}`).join('\n')
   return { verdict: outcomes[0]?.verdict ?? 'accept', targets: dnatTargets(outcomes), trace }
 }
 
-function simulateIptablesFlow(state: State, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
+function simulateIptablesFlow(state: ScenarioState, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
   const trace = simulatePacket(ruleset, packetOf(flow), machineOf(state.config))
   // There is one outcome for each path through the rules, such as each endpoint that a random match can pick.
   const verdicts = new Set(trace.outcomes.map((outcome) => outcome.verdict))

@@ -4,7 +4,7 @@
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 
 /** Collects probe results. A probe fails if it returns a message or throws. */
-export class Probes {
+export class ProbeRecorder {
   readonly results: ProbeResult[] = []
 
   async check(probe: string, body: () => Promise<string | undefined> | string | undefined): Promise<void> {

@@ -185,7 +185,7 @@ export interface ProxyCase {
 // `anyOf('a b')` allows the keys `a` and `b`, with any value.
 
 /** The keys allowed in a flow's `expect`. */
-export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
+export const flowExpectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
 
 // The runner ignores `note` and `beyondOriginal`. The latter marks an expectation that differs from the behaviour of
 // upstream kube-proxy.
@@ -193,7 +193,7 @@ const flowKeys: CaseKeys = {
   ...anyOf('note beyondOriginal'),
   from: anyOf('kind ip iface'),
   to: anyOf('ip port protocol'),
-  expect: expectKeys,
+  expect: flowExpectKeys,
 }
 const syncKeys: CaseKeys = {
   ...anyOf('mode chainsWritten chainsWrittenCount chainsDeleted note'),
@@ -204,7 +204,7 @@ const familyKeys: CaseKeys = anyOf('IPv4 IPv6')
 const tableKeys: CaseKeys = { IPv4: anyOf('chains sets maps'), IPv6: anyOf('chains sets maps') }
 
 /** The keys of the expectations that are allowed both at the top level and in each step. */
-const stateKeys: { readonly [key: string]: CaseKeys } = {
+const sharedExpectationKeys: { readonly [key: string]: CaseKeys } = {
   ...anyOf('openPorts healthCounts note beyondOriginal'),
   flows: flowKeys,
   chains: anyOf('table chain family rules saved note'),
@@ -223,7 +223,7 @@ const stateKeys: { readonly [key: string]: CaseKeys } = {
  * values.
  */
 export const proxyCaseKeys: CaseKeys = {
-  ...stateKeys,
+  ...sharedExpectationKeys,
   ...anyOf('scenario about cluster'),
   config: {
     ...anyOf('nodeName nodeIPs localAddresses clusterCIDR mode bindAddress healthzBindAddress metricsBindAddress'),
@@ -234,7 +234,7 @@ export const proxyCaseKeys: CaseKeys = {
   },
   ruleset: familyKeys,
   steps: {
-    ...stateKeys,
+    ...sharedExpectationKeys,
     ...anyOf('apply forceFullSync restoreContains restoreLacks largeClusterMode remaining savedChanges'),
     delete: anyOf('apiVersion kind namespace name'),
     sync: syncKeys,

@@ -9,19 +9,19 @@
 // and `flows` are new connections with their expected results. A "sync" is one update of the rules by the proxy.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
-import { expectProblem } from '@kubewire/kube-model/internal'
+import { checkExpectBlock } from '@kubewire/kube-model/internal'
 import type { CaseDriver, FlowResult } from './case-driver.ts'
 import { familiesOf, flowName } from './case-options.ts'
 import { checkConntrack, seedConntrack } from './check-conntrack.ts'
-import { applySavedChanges, checkRules, checkSaved, checkTables } from './check-rules.ts'
+import { applySavedChanges, checkNftTables, checkRules, checkSavedRules } from './check-rules.ts'
 import { applyTableChanges } from './compare-tables.ts'
 import { differ } from './differ.ts'
-import { Probes } from './probes.ts'
+import { ProbeRecorder } from './probes.ts'
 import {
   type CaseFlow,
   type CaseRequest,
   type CaseStep,
-  expectKeys,
+  flowExpectKeys,
   type NftTables,
   type ProxyCase,
   type SavedState,
@@ -29,7 +29,7 @@ import {
 
 /** Runs a scenario, including its steps, and returns one result for each probe. */
 export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Promise<readonly ProbeResult[]> {
-  const probes = new Probes()
+  const probes = new ProbeRecorder()
   try {
     await driver.begin(scenario.config, scenario.cluster ?? [])
     await checkInitialState(driver, scenario, probes)
@@ -39,7 +39,7 @@ export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Pro
     for (const [i, step] of (scenario.steps ?? []).entries()) {
       if (step.savedChanges !== undefined) expectedRules = applySavedChanges(expectedRules ?? {}, step.savedChanges)
       if (step.tableChanges !== undefined) expectedTables = applyTableChanges(expectedTables ?? {}, step.tableChanges)
-      await runStep(driver, scenario, step, { name: `steps[${i}]`, expectedRules, expectedTables, probes })
+      await runStep(driver, scenario, step, { stepPath: `steps[${i}]`, expectedRules, expectedTables, probes })
     }
   } finally {
     await driver.end()
@@ -48,70 +48,72 @@ export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Pro
 }
 
 /** Checks the scenario's top-level expectations, which describe the state after the first sync. */
-async function checkInitialState(driver: CaseDriver, scenario: ProxyCase, probes: Probes): Promise<void> {
+async function checkInitialState(driver: CaseDriver, scenario: ProxyCase, probes: ProbeRecorder): Promise<void> {
   await checkRules(driver, scenario, '', probes)
   for (const [i, flow] of (scenario.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
-  if (scenario.saved !== undefined) await checkSaved(driver, scenario.saved, 'saved', probes)
-  if (scenario.tables !== undefined) await checkTables(driver, scenario.tables, 'tables', probes)
+  if (scenario.saved !== undefined) await checkSavedRules(driver, scenario.saved, 'saved', probes)
+  if (scenario.tables !== undefined) await checkNftTables(driver, scenario.tables, 'tables', probes)
   await checkHealth(driver, scenario, '', probes)
 }
 
 /**
  * Checks the health check node ports, and the counts of Service ports with a Local traffic policy but no local
- * endpoint. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`.
+ * endpoint. `probeNamePrefix` starts the probe names: empty at the top level, or such as `steps[1].`.
  */
 async function checkHealth(
   driver: CaseDriver,
-  scenario: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
-  prefix: string,
-  probes: Probes,
+  expectations: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
+  probeNamePrefix: string,
+  probes: ProbeRecorder,
 ): Promise<void> {
-  for (const [i, request] of (scenario.requests ?? []).entries())
-    await checkRequest(driver, request, `${prefix}requests[${i}]`, probes)
-  if (scenario.openPorts !== undefined)
-    await probes.check(`${prefix}openPorts`, async () => differ(scenario.openPorts, await driver.openPorts()))
-  for (const [port, count] of Object.entries(scenario.healthCounts ?? {}))
-    await probes.check(`${prefix}healthCounts ${port}`, async () => {
+  for (const [i, request] of (expectations.requests ?? []).entries())
+    await checkRequest(driver, request, `${probeNamePrefix}requests[${i}]`, probes)
+  if (expectations.openPorts !== undefined)
+    await probes.check(`${probeNamePrefix}openPorts`, async () =>
+      differ(expectations.openPorts, await driver.openPorts()),
+    )
+  for (const [port, count] of Object.entries(expectations.healthCounts ?? {}))
+    await probes.check(`${probeNamePrefix}healthCounts ${port}`, async () => {
       const answer = await driver.request({ port: Number(port), path: '/healthz' })
       return differ(String(count), answer.headers['x-load-balancing-endpoint-weight'])
     })
-  if (scenario.noLocalEndpoints !== undefined)
-    await probes.check(`${prefix}noLocalEndpoints`, async () =>
+  if (expectations.noLocalEndpoints !== undefined)
+    await probes.check(`${probeNamePrefix}noLocalEndpoints`, async () =>
       // Scenarios state these counts for IPv4 only.
-      differ(scenario.noLocalEndpoints, await driver.noLocalEndpoints(4)),
+      differ(expectations.noLocalEndpoints, await driver.noLocalEndpoints(4)),
     )
 }
 
 interface StepContext {
   /** The step's path in the scenario file, such as `steps[1]`. */
-  readonly name: string
+  readonly stepPath: string
   /** The scenario's `saved` and `tables`, with the changes of this step and all earlier ones applied. */
   readonly expectedRules: SavedState | undefined
   readonly expectedTables: NftTables | undefined
-  readonly probes: Probes
+  readonly probes: ProbeRecorder
 }
 
 /** Creates the step's conntrack entries, applies its changes to the cluster, and then checks its expectations. */
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
-  const { name, expectedRules, expectedTables, probes } = context
+  const { stepPath, expectedRules, expectedTables, probes } = context
   await seedConntrack(driver, step)
   await driver.step(step)
-  await checkRules(driver, step, `${name}.`, probes)
-  if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, name, probes)
-  for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${name}.flows[${i}]`, probes)
+  await checkRules(driver, step, `${stepPath}.`, probes)
+  if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, stepPath, probes)
+  for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${stepPath}.flows[${i}]`, probes)
   if (expectedRules !== undefined && step.savedChanges !== undefined)
-    await checkSaved(driver, expectedRules, `${name}.savedChanges`, probes)
-  if (step.saved !== undefined) await checkSaved(driver, step.saved, `${name}.saved`, probes)
+    await checkSavedRules(driver, expectedRules, `${stepPath}.savedChanges`, probes)
+  if (step.saved !== undefined) await checkSavedRules(driver, step.saved, `${stepPath}.saved`, probes)
   if (expectedTables !== undefined && step.tableChanges !== undefined)
-    await checkTables(driver, expectedTables, `${name}.tableChanges`, probes)
-  if (step.tables !== undefined) await checkTables(driver, step.tables, `${name}.tables`, probes)
+    await checkNftTables(driver, expectedTables, `${stepPath}.tableChanges`, probes)
+  if (step.tables !== undefined) await checkNftTables(driver, step.tables, `${stepPath}.tables`, probes)
   for (const family of familiesOf(scenario.config)) await checkSync(driver, step, family, context)
   await checkRestoreInput(driver, step, context)
   if (step.largeClusterMode !== undefined && driver.isLargeCluster !== undefined)
-    await probes.check(`${name}.largeClusterMode`, async () =>
+    await probes.check(`${stepPath}.largeClusterMode`, async () =>
       differ(step.largeClusterMode, await driver.isLargeCluster?.()),
     )
-  await checkHealth(driver, step, `${name}.`, probes)
+  await checkHealth(driver, step, `${stepPath}.`, probes)
 }
 
 /** Checks the statistics of the step's sync in one IP family: `sync` for IPv4, and `sync6` for IPv6. */
@@ -119,13 +121,13 @@ async function checkSync(
   driver: CaseDriver,
   step: CaseStep,
   family: 4 | 6,
-  { name, probes }: StepContext,
+  { stepPath, probes }: StepContext,
 ): Promise<void> {
   const key = family === 4 ? 'sync' : 'sync6'
   const expected = step[key]
   if (!expected) return
   if (expected.rulesTotal !== undefined)
-    await probes.check(`${name}.${key}.rulesTotal`, async () =>
+    await probes.check(`${stepPath}.${key}.rulesTotal`, async () =>
       differ(expected.rulesTotal, await driver.rulesTotal(family)),
     )
   // The remaining expectations describe what a sync writes. Only the driver for upstream kube-proxy reports that,
@@ -134,28 +136,28 @@ async function checkSync(
   const found = await driver.sync(family)
   for (const field of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
     if (expected[field] !== undefined)
-      await probes.check(`${name}.${key}.${field}`, () => differ(expected[field], found[field]))
+      await probes.check(`${stepPath}.${key}.${field}`, () => differ(expected[field], found[field]))
   if (expected.chainsWrittenCount !== undefined)
-    await probes.check(`${name}.${key}.chainsWrittenCount`, () =>
+    await probes.check(`${stepPath}.${key}.chainsWrittenCount`, () =>
       differ(expected.chainsWrittenCount, found.chainsWritten?.length),
     )
 }
 
 /** Checks the text that upstream kube-proxy passed to iptables-restore for IPv4. */
-async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { name, probes }: StepContext): Promise<void> {
+async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { stepPath, probes }: StepContext): Promise<void> {
   if (driver.sync === undefined) return
   const { restoreText } = await driver.sync(4)
   for (const text of step.restoreContains ?? [])
-    await probes.check(`${name}.restoreContains`, () => (restoreText.includes(text) ? undefined : `no ${text}`))
+    await probes.check(`${stepPath}.restoreContains`, () => (restoreText.includes(text) ? undefined : `no ${text}`))
   for (const text of step.restoreLacks ?? [])
-    await probes.check(`${name}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
+    await probes.check(`${stepPath}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
 }
 
-async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probes: Probes): Promise<void> {
-  await probes.check(`${name} ${flowName(flow)}`, async () => {
+async function checkFlow(driver: CaseDriver, flow: CaseFlow, probeName: string, probes: ProbeRecorder): Promise<void> {
+  await probes.check(`${probeName} ${flowName(flow)}`, async () => {
     // Fail on a malformed `expect`, which would otherwise check less than its author intended.
-    const malformed = expectProblem(flow.expect, expectKeys)
-    if (malformed !== undefined) return malformed
+    const expectError = checkExpectBlock(flow.expect, flowExpectKeys)
+    if (expectError !== undefined) return expectError
     const result = await driver.flow(flow)
     const mismatches = flowMismatches(flow.expect, result)
     return mismatches.length === 0 ? undefined : `${mismatches.join('; ')}\n${result.trace}`
@@ -192,10 +194,10 @@ function flowMismatches(expect: CaseFlow['expect'], { verdict, targets }: FlowRe
 async function checkRequest(
   driver: CaseDriver,
   { port, path, expect }: CaseRequest,
-  name: string,
-  probes: Probes,
+  probeName: string,
+  probes: ProbeRecorder,
 ): Promise<void> {
-  await probes.check(`${name} :${port}${path}`, async () => {
+  await probes.check(`${probeName} :${port}${path}`, async () => {
     const { status, headers, text } = await driver.request({ port, path })
     const foundHeaders = Object.fromEntries(Object.keys(expect.headers).map((header) => [header, headers[header]]))
     return differ(

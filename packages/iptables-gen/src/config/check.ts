@@ -6,9 +6,9 @@ import { type Problem, parseCidrSloppy, parseIpSloppy, printGoDuration } from '@
 import type { ProxyConfiguration } from './defaults.ts'
 
 // Error paths use the names of kube-proxy's Go structs, not the keys of the configuration file.
-const root = 'KubeProxyConfiguration'
+const rootPath = 'KubeProxyConfiguration'
 const conntrackPath = 'KubeProxyLinuxConfiguration.KubeProxyConntrackConfiguration'
-const detectPath = 'DetectLocalConfiguration'
+const detectLocalPath = 'DetectLocalConfiguration'
 
 const defaultMasqueradeBit = 14
 
@@ -16,13 +16,13 @@ const defaultMasqueradeBit = 14
 export function checkConfiguration(configuration: ProxyConfiguration): readonly Problem[] {
   const problems: Problem[] = []
   const addError: AddError = (path, value, reason, errorType = 'Invalid') => {
-    const object = { kind: 'File', name: root }
+    const object = { kind: 'File', name: rootPath }
     const message = `${errorType} value: ${value}${reason === '' ? '' : `: ${reason}`}`
     problems.push({
       code: 'IPT_CONFIG_VALUE',
       severity: 'error',
       object,
-      path: `${root}.${path}`,
+      path: `${rootPath}.${path}`,
       message,
       fallback: '',
     })
@@ -100,7 +100,11 @@ function checkPeriods(
     addError('MinSyncPeriod', quotedDuration(minSyncPeriodMs), 'must be greater than or equal to 0')
   // COMPAT: kube-proxy reports the value of `minSyncPeriod` under the path `SyncPeriod`.
   if (minSyncPeriodMs > syncPeriodMs)
-    addError('SyncPeriod', quotedDuration(minSyncPeriodMs), `must be greater than or equal to ${root}.MinSyncPeriod`)
+    addError(
+      'SyncPeriod',
+      quotedDuration(minSyncPeriodMs),
+      `must be greater than or equal to ${rootPath}.MinSyncPeriod`,
+    )
 }
 
 function checkAddresses(
@@ -120,12 +124,12 @@ function checkHostPort(path: string, text: string, addError: AddError): void {
     addError(path, JSON.stringify(text), 'must be IP:port')
     return
   }
-  const [, bracketed, plain, port = ''] = match
-  const host = bracketed ?? plain ?? ''
+  const [, bracketedHost, bareHost, port = ''] = match
+  const host = bracketedHost ?? bareHost ?? ''
   if (parseIpSloppy(host) === undefined) addError(path, JSON.stringify(host), 'must be a valid IP')
   // A malformed port counts as 0, so that it fails the range check.
-  const number = /^[0-9]{1,6}$/.test(port) ? Number(port) : 0
-  if (number < 1 || number > 65_535) addError(path, JSON.stringify(port), 'must be a valid port')
+  const portNumber = /^[0-9]{1,6}$/.test(port) ? Number(port) : 0
+  if (portNumber < 1 || portNumber > 65_535) addError(path, JSON.stringify(port), 'must be a valid port')
 }
 
 function checkNodePortAddresses(list: readonly string[], addError: AddError): void {
@@ -165,21 +169,21 @@ function checkDetectLocalMode(configuration: ProxyConfiguration, addError: AddEr
 }
 
 /** The minor version before 1.37, the kube-proxy release that this validation mirrors. */
-const previousMinor = '1.36'
+const previousMinorVersion = '1.36'
 
 /** Validates `showHiddenMetricsForVersion`, which must be empty or name the previous minor version. */
 function checkHiddenMetrics({ values }: ProxyConfiguration, addError: AddError): void {
   const version = String(values.get('showHiddenMetricsForVersion') ?? '')
-  if (version === '' || version === previousMinor) return
+  if (version === '' || version === previousMinorVersion) return
   const value = JSON.stringify(version)
-  const reason = `must be omitted or have the value '${previousMinor}'; only the previous minor version is allowed`
+  const reason = `must be omitted or have the value '${previousMinorVersion}'; only the previous minor version is allowed`
   // kube-proxy's message nests one error in another, so it repeats the name.
   const name = 'showHiddenMetricsForVersion'
   addError('ShowHiddenMetricsForVersion', value, `invalid ${name}: ${name}: Invalid value: ${value}: ${reason}`)
 }
 
 function checkInterface(name: string, value: string, addError: AddError): void {
-  if (value === '') addError(`${detectPath}.${name}`, '""', 'must not be empty')
+  if (value === '') addError(`${detectLocalPath}.${name}`, '""', 'must not be empty')
 }
 
 function checkClusterCidrs(cidrs: readonly string[], addError: AddError): void {
@@ -188,7 +192,7 @@ function checkClusterCidrs(cidrs: readonly string[], addError: AddError): void {
   parsed.forEach((cidr, i) => {
     if (cidr === undefined)
       addError(
-        `${detectPath}.ClusterCIDRs[${i}]`,
+        `${detectLocalPath}.ClusterCIDRs[${i}]`,
         JSON.stringify(cidrs[i] ?? ''),
         'must be a valid CIDR block (e.g. 10.100.0.0/16 or fde4:8dba:82e1::/48)',
       )
@@ -196,7 +200,7 @@ function checkClusterCidrs(cidrs: readonly string[], addError: AddError): void {
   const isDualStackPair = cidrs.length === 2 && parsed[0]?.family !== parsed[1]?.family
   if (cidrs.length > 1 && !isDualStackPair)
     addError(
-      `${detectPath}.ClusterCIDRs`,
+      `${detectLocalPath}.ClusterCIDRs`,
       JSON.stringify(cidrs),
       'must be a either a single CIDR or dual-stack pair of CIDRs (e.g. [10.100.0.0/16, fde4:8dba:82e1::/48]',
     )

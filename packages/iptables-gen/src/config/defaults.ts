@@ -2,7 +2,7 @@
 // daemon runs with. Source: kube-proxy 1.37 pkg/proxy/apis/config/v1alpha1/defaults.go.
 
 import { parseIp } from '@kubewire/kube-model'
-import { type FieldValue, fields } from './fields.ts'
+import { configFields, type FieldValue } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
 /** The KubeProxyConfiguration fields that affect a node, with defaults applied. Durations are in milliseconds. */
@@ -68,10 +68,10 @@ export interface DefaultsOptions {
  *
  * @param given - the values that the user set, by field path, such as `iptables.syncPeriod`
  */
-export function withDefaults(given: GivenValues, { isOfFlags = false }: DefaultsOptions = {}): ProxyConfiguration {
+export function withDefaults(userValues: GivenValues, { isOfFlags = false }: DefaultsOptions = {}): ProxyConfiguration {
   const values = new Map<string, FieldValue>()
-  for (const field of fields) {
-    const value = given.get(field.path)
+  for (const field of configFields) {
+    const value = userValues.get(field.path)
     // Upstream kube-proxy is written in Go, where an unset field reads as 0, '' or nil. For the fields marked
     // `zeroIsDefault`, it therefore replaces such a value with the default, even if the user set it.
     const isZero = (value === 0 && !isOfFlags) || value === '' || value === null
@@ -80,16 +80,16 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
   }
   completeServerAddresses(values, { isOfFlags })
   const configuredMode = textAt(values, 'mode')
-  const isModeDefaulted = configuredMode === '' || given.get('mode') === undefined
+  const isModeDefaulted = configuredMode === '' || userValues.get('mode') === undefined
   if (configuredMode === '') values.set('mode', 'iptables')
   const mode = textAt(values, 'mode')
-  moveSettingsToActiveMode(mode, values, given, { isOfFlags })
+  moveSettingsToActiveMode(mode, values, userValues, { isOfFlags })
   // In nftables mode, NodePorts are by default served only on the node's primary addresses.
-  const addressList = (given.get('nodePortAddresses') ?? []) as readonly string[]
+  const addressList = (userValues.get('nodePortAddresses') ?? []) as readonly string[]
   if (mode === 'nftables' && addressList.length === 0) values.set('nodePortAddresses', ['primary'])
   // `portRange` is accepted, but kube-proxy has long ignored it.
   values.set('portRange', '')
-  return configurationOf(values, isModeDefaulted)
+  return buildProxyConfiguration(values, isModeDefaulted)
 }
 
 function textAt(values: GivenValues, path: string): string {
@@ -118,7 +118,7 @@ function completeServerAddresses(values: Map<string, FieldValue>, { isOfFlags }:
 function moveSettingsToActiveMode(
   mode: string,
   values: Map<string, FieldValue>,
-  given: GivenValues,
+  userValues: GivenValues,
   { isOfFlags }: Required<DefaultsOptions>,
 ): void {
   const activeSection = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
@@ -126,7 +126,7 @@ function moveSettingsToActiveMode(
   const sourceSection = isOfFlags && activeSection === 'nftables' ? 'iptables' : activeSection
   // Sets a period in the active mode's section, and zeroes it in the other two.
   const setPeriod = (name: string, defaultMs: number): void => {
-    const value = given.get(`${sourceSection}.${name}`)
+    const value = userValues.get(`${sourceSection}.${name}`)
     const isUnset = value === undefined || (value === 0 && !isOfFlags)
     for (const section of ['iptables', 'ipvs', 'nftables']) values.set(`${section}.${name}`, 0)
     values.set(`${activeSection}.${name}`, isUnset ? defaultMs : value)
@@ -148,7 +148,10 @@ export function withPort(address: string, port: number): string {
   return ip.family === 6 ? `[${address}]:${port}` : `${address}:${port}`
 }
 
-function configurationOf(values: ReadonlyMap<string, FieldValue>, isModeDefaulted: boolean): ProxyConfiguration {
+function buildProxyConfiguration(
+  values: ReadonlyMap<string, FieldValue>,
+  isModeDefaulted: boolean,
+): ProxyConfiguration {
   const text = (path: string): string => textAt(values, path)
   const number = (path: string): number => Number(values.get(path) ?? 0)
   const flag = (path: string): boolean => values.get(path) === true

@@ -33,7 +33,7 @@ export function familyOptions(configuration: ProxyConfiguration, nodeState: Node
     [nodeIps.v4, nodeIps.v6],
     nodeState.interfaceAddresses,
   )
-  const detector = localDetector(configuration, node, family)
+  const detector = buildLocalDetector(configuration, node, family)
   const zone = node?.metadata?.labels?.[zoneLabel]
   return proxyOptions({
     family,
@@ -57,7 +57,7 @@ export function familyOptions(configuration: ProxyConfiguration, nodeState: Node
  * Returns the detector of local (Pod) traffic, or `undefined` if `detectLocalMode` needs a CIDR and this family has
  * none.
  */
-function localDetector(
+function buildLocalDetector(
   configuration: ProxyConfiguration,
   node: Node | undefined,
   family: IpFamily,

@@ -1,8 +1,8 @@
 // The feature gates of Kubernetes 1.37.2, against which `loadConfiguration` checks `featureGates`. Few of them affect
-// kube-proxy. A gate is either settable, or locked to true (`lockedOn`) or to false (`lockedOff`).
+// kube-proxy. A gate is either settable, or locked to true (`gatesLockedToTrue`) or to false (`gatesLockedToFalse`).
 
 // biome-ignore format: a table of names
-const settable: ReadonlySet<string> = new Set([
+const settableGates: ReadonlySet<string> = new Set([
   'APIResponseCompression', 'APIServerIdentity', 'APIServerWebhookAuthenticationToken', 'APIServingWithRoutine',
   'AllAlpha', 'AllBeta', 'AllowDNSOnlyNodeCSR', 'AllowInsecureKubeletCertificateSigningRequests',
   'AllowParsingUserUIDFromCertAuth', 'AllowServiceExternalIPs', 'AllowUnsafeMalformedObjectDeletion', 'AtomicFIFO',
@@ -61,7 +61,7 @@ const settable: ReadonlySet<string> = new Set([
 ])
 
 // biome-ignore format: a table of names
-const lockedOn: ReadonlySet<string> = new Set([
+const gatesLockedToTrue: ReadonlySet<string> = new Set([
   'AggregatedDiscoveryRemoveBetaType', 'CPUManagerPolicyOptions', 'CRDValidationRatcheting',
   'CSIServiceAccountTokenSecrets', 'CustomResourceFieldSelectors', 'DRAAdminAccess', 'DRAExtendedResource',
   'DRAPrioritizedList', 'DRAResourceClaimDeviceStatus', 'DeclarativeValidation', 'DisableAllocatorDualWrite',
@@ -82,18 +82,18 @@ const lockedOn: ReadonlySet<string> = new Set([
 ])
 
 // biome-ignore format: a table of names
-const lockedOff: ReadonlySet<string> = new Set([
+const gatesLockedToFalse: ReadonlySet<string> = new Set([
   'AllowOverwriteTerminationGracePeriodSeconds', 'DeclarativeValidationTakeover', 'GitRepoVolumeDriver',
   'SeparateCacheWatchRPC',
 ])
 
 /** Returns kube-proxy 1.37's error message for each gate that is unknown or locked to the other value. */
-export function gateErrors(gates: Readonly<Record<string, unknown>>): readonly string[] {
+export function featureGateErrors(gates: Readonly<Record<string, unknown>>): readonly string[] {
   const errors: string[] = []
   for (const [name, value] of Object.entries(gates)) {
-    if (settable.has(name)) continue
-    const isLocked = lockedOn.has(name) || lockedOff.has(name)
-    const lockedValue = lockedOn.has(name)
+    if (settableGates.has(name)) continue
+    const isLocked = gatesLockedToTrue.has(name) || gatesLockedToFalse.has(name)
+    const lockedValue = gatesLockedToTrue.has(name)
     if (!isLocked) errors.push(`unrecognized feature gate: ${name}`)
     else if (Boolean(value) !== lockedValue)
       errors.push(`cannot set feature gate ${name} to ${value}, feature is locked to ${lockedValue}`)

@@ -24,7 +24,7 @@ export interface ConfigField {
    * Whether a file may give this duration as a number of nanoseconds, as kubeadm does, instead of a string such as `5s`
    * (component-base TimeOrMetaDuration).
    */
-  readonly takesNanoseconds?: boolean
+  readonly acceptsNanoseconds?: boolean
   /** The name of the command-line flag, without the leading dashes. */
   readonly flag?: string
   /** The default that `--help` shows for the flag, if it differs from `default`. */
@@ -35,7 +35,7 @@ export interface ConfigField {
 const hour = 3_600_000
 
 /** All fields, sorted by path. */
-export const fields: readonly ConfigField[] = [
+export const configFields: readonly ConfigField[] = [
   {
     path: 'bindAddress',
     kind: 'string',
@@ -292,7 +292,7 @@ export const fields: readonly ConfigField[] = [
     flag: 'ipvs-udp-timeout',
     help: 'Ignored: IPVS mode is not supported.',
   },
-  { path: 'logging.flushFrequency', kind: 'duration', default: 5000, zeroIsDefault: true, takesNanoseconds: true },
+  { path: 'logging.flushFrequency', kind: 'duration', default: 5000, zeroIsDefault: true, acceptsNanoseconds: true },
   {
     path: 'logging.format',
     kind: 'string',
@@ -354,14 +354,14 @@ export const fields: readonly ConfigField[] = [
   { path: 'winkernel.sourceVip', kind: 'string', default: '' },
 ]
 
-const byPath = new Map(fields.map((field) => [field.path, field]))
+const fieldsByPath = new Map(configFields.map((field) => [field.path, field]))
 
 /** Looks up a field by its dotted path. */
-export function fieldAt(path: string): ConfigField | undefined {
-  return byPath.get(path)
+export function findConfigField(path: string): ConfigField | undefined {
+  return fieldsByPath.get(path)
 }
 
 /** Reports whether a path names a group of fields, such as `conntrack`. */
-export function isSection(path: string): boolean {
-  return fields.some((field) => field.path.startsWith(`${path}.`))
+export function isConfigSection(path: string): boolean {
+  return configFields.some((field) => field.path.startsWith(`${path}.`))
 }

@@ -4,7 +4,7 @@
 
 import { type Problem, parseIpSloppy } from '@kubewire/kube-model'
 import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
-import { type ConfigField, type FieldValue, fields } from './fields.ts'
+import { type ConfigField, configFields, type FieldValue } from './fields.ts'
 import type { GivenValues } from './parse.ts'
 
 /** The interpreted command line, which is the input of `loadConfiguration`. */
@@ -119,12 +119,14 @@ const nonFieldFlags = {
 
 /** The definitions of all flags, for parsing and for the usage text. */
 export const flagTable: FlagTable = {
-  ...Object.fromEntries(fields.flatMap((field) => (field.flag === undefined ? [] : [[field.flag, flagOf(field)]]))),
+  ...Object.fromEntries(
+    configFields.flatMap((field) => (field.flag === undefined ? [] : [[field.flag, buildFlagDefinition(field)]])),
+  ),
   ...nonFieldFlags,
 }
 
 /** Defines the flag for a configuration field. The flag has the field's default, unless `flagDefault` overrides it. */
-function flagOf(field: ConfigField): FlagTable[string] {
+function buildFlagDefinition(field: ConfigField): FlagTable[string] {
   const { help = '', flagDefault: defaultValue = field.default } = field
   switch (field.kind) {
     case 'bool':
@@ -147,59 +149,59 @@ function flagOf(field: ConfigField): FlagTable[string] {
 /** Interprets a command line that was parsed with `flagTable`. */
 export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   // Returns a flag's value only if the user set it, so that a flag's default is not mistaken for a setting.
-  const given = (name: string): unknown => (parsed.given.has(name) ? parsed.values[name] : undefined)
+  const explicitFlagValue = (name: string): unknown => (parsed.given.has(name) ? parsed.values[name] : undefined)
   const values = new Map<string, FieldValue>()
-  for (const field of fields) {
-    const value = field.flag === undefined ? undefined : given(field.flag)
+  for (const field of configFields) {
+    const value = field.flag === undefined ? undefined : explicitFlagValue(field.flag)
     if (value === undefined) continue
-    const fieldValue = field.kind === 'gates' ? gatesOf(value as Readonly<Record<string, string>>) : value
+    const fieldValue = field.kind === 'gates' ? parseFeatureGates(value as Readonly<Record<string, string>>) : value
     values.set(field.path, fieldValue as FieldValue)
   }
-  const problems = [...parsed.problems, ...valueProblems(given)]
-  const hostname = given('hostname-override')
+  const problems = [...parsed.problems, ...validateFlagValues(explicitFlagValue)]
+  const hostname = explicitFlagValue('hostname-override')
   // An empty value means no override. Only a value that consists of whitespace is an error.
   if (typeof hostname === 'string' && /^\s+$/.test(hostname))
     problems.push(flagProblem('hostname-override', 'empty hostname-override is invalid'))
   if (parsed.args.some((argument) => argument !== ''))
     problems.push(flagProblem('', `"kube-proxy" does not take any arguments, got ${JSON.stringify(parsed.args)}`))
   return {
-    config: String(given('config') ?? ''),
-    writeConfigTo: String(given('write-config-to') ?? ''),
-    cleanup: given('cleanup') === true,
-    initOnly: given('init-only') === true,
-    master: String(given('master') ?? ''),
-    nftablesLayout: given('nftables-layout') === 'flat' ? 'flat' : 'kube-proxy',
-    modeOverride: String(given('proxy-mode-override') ?? ''),
-    version: given('version') === true,
+    config: String(explicitFlagValue('config') ?? ''),
+    writeConfigTo: String(explicitFlagValue('write-config-to') ?? ''),
+    cleanup: explicitFlagValue('cleanup') === true,
+    initOnly: explicitFlagValue('init-only') === true,
+    master: String(explicitFlagValue('master') ?? ''),
+    nftablesLayout: explicitFlagValue('nftables-layout') === 'flat' ? 'flat' : 'kube-proxy',
+    modeOverride: String(explicitFlagValue('proxy-mode-override') ?? ''),
+    version: explicitFlagValue('version') === true,
     help: parsed.isHelp,
     hostnameOverride: typeof hostname === 'string' ? hostname : undefined,
-    verbosity: given('v') as number | undefined,
+    verbosity: explicitFlagValue('v') as number | undefined,
     values,
-    healthzPort: Number(given('healthz-port') ?? 10_256),
-    metricsPort: Number(given('metrics-port') ?? 10_249),
-    logging: loggingOf(given),
+    healthzPort: Number(explicitFlagValue('healthz-port') ?? 10_256),
+    metricsPort: Number(explicitFlagValue('metrics-port') ?? 10_249),
+    logging: readLoggingFlags(explicitFlagValue),
     problems,
   }
 }
 
 // Validates the flag values that need more than the type check of `flagTable`.
-function valueProblems(given: (name: string) => unknown): readonly Problem[] {
+function validateFlagValues(explicitFlagValue: (name: string) => unknown): readonly Problem[] {
   const problems: Problem[] = []
   const reject = (flag: string, value: string, reason: string): void => {
     problems.push(flagProblem(flag, `invalid argument ${JSON.stringify(value)} for "--${flag}" flag: ${reason}`))
   }
-  const mode = String(given('proxy-mode-override') ?? '')
+  const mode = String(explicitFlagValue('proxy-mode-override') ?? '')
   if (!['', 'iptables', 'nftables'].includes(mode)) reject('proxy-mode-override', mode, 'must be iptables or nftables')
 
-  const layout = String(given('nftables-layout') ?? 'kube-proxy')
+  const layout = String(explicitFlagValue('nftables-layout') ?? 'kube-proxy')
   if (!nftLayouts.some((name) => name === layout))
     reject('nftables-layout', layout, `must be ${nftLayouts.join(' or ')}`)
 
-  const bindAddress = String(given('bind-address') ?? '')
+  const bindAddress = String(explicitFlagValue('bind-address') ?? '')
   if (bindAddress !== '' && parseIpSloppy(bindAddress) === undefined)
     reject('bind-address', bindAddress, `${JSON.stringify(bindAddress)} is not a valid IP address`)
 
-  const gates = (given('feature-gates') ?? {}) as Readonly<Record<string, string>>
+  const gates = (explicitFlagValue('feature-gates') ?? {}) as Readonly<Record<string, string>>
   for (const [name, value] of Object.entries(gates)) {
     if (parseGoBool(value) !== undefined) continue
     // Upstream kube-proxy is written in Go, so its message for this mistake includes Go's error text.
@@ -207,14 +209,14 @@ function valueProblems(given: (name: string) => unknown): readonly Problem[] {
     reject('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${goError}`)
   }
 
-  for (const pattern of vmodulePatterns(given))
+  for (const pattern of vmodulePatterns(explicitFlagValue))
     if (!/^[^=]+=[0-9]+$/.test(pattern))
       reject('vmodule', pattern, `${JSON.stringify(pattern)} does not have the pattern=N format`)
   return problems
 }
 
-function vmodulePatterns(given: (name: string) => unknown): readonly string[] {
-  const text = given('vmodule')
+function vmodulePatterns(explicitFlagValue: (name: string) => unknown): readonly string[] {
+  const text = explicitFlagValue('vmodule')
   return typeof text === 'string' && text !== '' ? text.split(',') : []
 }
 
@@ -235,15 +237,15 @@ function flagProblem(name: string, message: string): Problem {
   }
 }
 
-function loggingOf(given: (name: string) => unknown): GivenValues {
+function readLoggingFlags(explicitFlagValue: (name: string) => unknown): GivenValues {
   const values = new Map<string, FieldValue>()
-  const verbosity = given('v')
-  const flushMs = given('log-flush-frequency')
-  const format = given('logging-format')
+  const verbosity = explicitFlagValue('v')
+  const flushMs = explicitFlagValue('log-flush-frequency')
+  const format = explicitFlagValue('logging-format')
   if (typeof format === 'string') values.set('logging.format', format)
   if (typeof verbosity === 'number') values.set('logging.verbosity', verbosity)
   if (typeof flushMs === 'number') values.set('logging.flushFrequency', flushMs)
-  const vmodule = vmodulePatterns(given).map((pattern) => {
+  const vmodule = vmodulePatterns(explicitFlagValue).map((pattern) => {
     const [filePattern = '', level = '0'] = pattern.split('=')
     return { filePattern, verbosity: Number(level) }
   })
@@ -251,7 +253,7 @@ function loggingOf(given: (name: string) => unknown): GivenValues {
   return values
 }
 
-/** Converts the values of `--feature-gates` to booleans. An invalid one becomes false; `valueProblems` reports it. */
-function gatesOf(map: Readonly<Record<string, string>>): { readonly [name: string]: boolean } {
+/** Converts the values of `--feature-gates` to booleans. An invalid one becomes false; `validateFlagValues` reports it. */
+function parseFeatureGates(map: Readonly<Record<string, string>>): { readonly [name: string]: boolean } {
   return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, parseGoBool(value) === true]))
 }

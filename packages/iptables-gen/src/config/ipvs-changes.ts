@@ -6,7 +6,7 @@ import { printGoDuration } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
 
 /** One difference from IPVS mode, and what the user should do about it. */
-export interface IpvsChange {
+export interface IpvsMigrationNote {
   /** The path of the KubeProxyConfiguration field. */
   readonly field: string
   readonly change: string
@@ -21,8 +21,11 @@ export interface IpvsChange {
  * @param asIpvs - the same file loaded in IPVS mode; if given, the result includes settings that the new mode reads
  * from a different field
  */
-export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyConfiguration): readonly IpvsChange[] {
-  const moved = asIpvs === undefined ? [] : movedFields(asIpvs, configuration)
+export function listIpvsMigrationNotes(
+  configuration: ProxyConfiguration,
+  ipvsConfiguration?: ProxyConfiguration,
+): readonly IpvsMigrationNote[] {
+  const moved = ipvsConfiguration === undefined ? [] : movedFieldChanges(ipvsConfiguration, configuration)
   return [
     ...nodePortAddressChanges(configuration),
     ...localhostChanges(configuration),
@@ -35,8 +38,8 @@ export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyCon
 }
 
 /** Reports settings whose value changes because the new mode reads them from another section of the file. */
-function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): readonly IpvsChange[] {
-  const changes: IpvsChange[] = []
+function movedFieldChanges(before: ProxyConfiguration, after: ProxyConfiguration): readonly IpvsMigrationNote[] {
+  const changes: IpvsMigrationNote[] = []
   const compare = (oldSection: string, name: string, oldValue: string, newValue: string): void => {
     if (oldValue === newValue) return
     changes.push({
@@ -55,7 +58,7 @@ function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): rea
   return changes
 }
 
-function nodePortAddressChanges({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
+function nodePortAddressChanges({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsMigrationNote[] {
   // nftables mode defaults the list to `primary`, so this value usually means that the field was not set.
   if (mode !== 'nftables' || list.join() !== 'primary') return []
   return [
@@ -71,7 +74,7 @@ function localhostChanges({
   mode,
   localhostNodePorts,
   nodePortAddresses: list,
-}: ProxyConfiguration): readonly IpvsChange[] {
+}: ProxyConfiguration): readonly IpvsMigrationNote[] {
   // An empty list selects all addresses. An entry may cover 127.0.0.1 if it is the keyword `all` or `localhost`, or a
   // CIDR that starts with `127.` or `0.0.0.0/`.
   const mayIncludeLoopback =
@@ -90,7 +93,7 @@ function localhostChanges({
 const hashingSchedulers = ['sh', 'mh']
 const roundRobinSchedulers = ['rr', 'wrr']
 
-function schedulerChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function schedulerChanges({ values }: ProxyConfiguration): readonly IpvsMigrationNote[] {
   // `rr` (round robin) is the default scheduler.
   const name = String(values.get('ipvs.scheduler') || 'rr')
   const change = `Each connection goes to a random endpoint; the scheduler ${name} no longer applies.`
@@ -104,7 +107,7 @@ function schedulerAdvice(name: string): string {
   return 'Long-lived connections may be spread less evenly: watch the load of your Pods.'
 }
 
-function strictArpChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function strictArpChanges({ values }: ProxyConfiguration): readonly IpvsMigrationNote[] {
   if (values.get('ipvs.strictARP') !== true) return []
   return [
     {
@@ -116,14 +119,14 @@ function strictArpChanges({ values }: ProxyConfiguration): readonly IpvsChange[]
 }
 
 /** For each IPVS timeout, the closest setting in the other modes. */
-const timeoutSuccessors = {
+const timeoutReplacements = {
   'ipvs.tcpTimeout': 'conntrack.tcpEstablishedTimeout',
   'ipvs.tcpFinTimeout': 'conntrack.tcpCloseWaitTimeout',
   'ipvs.udpTimeout': 'conntrack.udpTimeout and conntrack.udpStreamTimeout',
 }
 
-function timeoutChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
-  return Object.entries(timeoutSuccessors).flatMap(([field, successor]) => {
+function timeoutChanges({ values }: ProxyConfiguration): readonly IpvsMigrationNote[] {
+  return Object.entries(timeoutReplacements).flatMap(([field, successor]) => {
     const ms = Number(values.get(field))
     // Zero means that the timeout is not configured.
     if (ms === 0) return []
@@ -133,7 +136,7 @@ function timeoutChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
 }
 
 /** Reports that `ipvs.excludeCIDRs` still protects virtual servers when the leftover IPVS state is deleted. */
-function excludeCidrChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function excludeCidrChanges({ values }: ProxyConfiguration): readonly IpvsMigrationNote[] {
   const cidrs = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   if (cidrs.length === 0) return []
   return [

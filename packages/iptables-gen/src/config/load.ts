@@ -6,9 +6,9 @@
 import { type ObjectRef, type Problem, printGoDuration } from '@kubewire/kube-model'
 import { checkConfiguration } from './check.ts'
 import { type ProxyConfiguration, withDefaults, withPort } from './defaults.ts'
-import { gateErrors } from './feature-gates.ts'
+import { featureGateErrors } from './feature-gates.ts'
 import type { ProxyFlags } from './flags.ts'
-import { loopbackWarnings } from './loopback-warnings.ts'
+import { loopbackNodePortWarnings } from './loopback-warnings.ts'
 import { type GivenValues, parseConfiguration } from './parse.ts'
 
 /** The result of `loadConfiguration`. `configuration` is `undefined` if `problems` contains an error. */
@@ -32,7 +32,7 @@ export async function loadConfiguration(
   try {
     text = await readText(flags.config)
   } catch (error) {
-    return { configuration: undefined, problems: [unreadable(flags.config, error)] }
+    return { configuration: undefined, problems: [unreadableFileProblem(flags.config, error)] }
   }
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
@@ -89,10 +89,12 @@ function validateConfiguration(
     flags.config === '' ? { kind: 'Flag', name: flag } : { kind: 'File', name: flags.config }
   // kube-proxy 1.37 rejects invalid feature gates. Here they cause only warnings, because a gate may be valid in the
   // cluster's version.
-  const gates = gateErrors(configuration.featureGates).map((message) => gateWarning(sourceOf('feature-gates'), message))
+  const gateWarnings = featureGateErrors(configuration.featureGates).map((message) =>
+    gateWarning(sourceOf('feature-gates'), message),
+  )
   const errors = [...checkConfiguration(configuration), ...loggingErrors(configuration)]
-  const loopback = loopbackWarnings(configuration, sourceOf('nodeport-addresses'))
-  const problems = [...parseProblems, ...errors, ...gates, ...loopback]
+  const loopback = loopbackNodePortWarnings(configuration, sourceOf('nodeport-addresses'))
+  const problems = [...parseProblems, ...errors, ...gateWarnings, ...loopback]
   return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
@@ -129,7 +131,7 @@ function loggingError(name: string, value: string, reason: string): Problem {
   }
 }
 
-function unreadable(path: string, error: unknown): Problem {
+function unreadableFileProblem(path: string, error: unknown): Problem {
   const message = `expected a readable file: ${error instanceof Error ? error.message : String(error)}`
   return {
     code: 'IPT_CONFIG_TEXT',

@@ -12,10 +12,10 @@ import type { ProxyConfiguration } from './defaults.ts'
  *
  * @param source - where the configuration came from, which the warning names
  */
-export function loopbackWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
+export function loopbackNodePortWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
   const { mode, featureGates, nodePortAddresses } = configuration
   if (mode !== 'nftables' || featureGates['KubeProxyNFTablesLocalhostNodePorts'] === false) return []
-  const entries = nodePortAddresses.filter(namesLoopback)
+  const entries = nodePortAddresses.filter(isLoopbackEntry)
   if (entries.length === 0) return []
   return [
     {
@@ -30,7 +30,7 @@ export function loopbackWarnings(configuration: ProxyConfiguration, source: Obje
 }
 
 /** Reports whether an entry is the keyword `localhost`, or a CIDR with a loopback address, such as `127.0.0.0/8`. */
-function namesLoopback(entry: string): boolean {
+function isLoopbackEntry(entry: string): boolean {
   const cidr = parseCidrSloppy(entry)
   return cidr === undefined ? entry === 'localhost' : isLoopback(cidr.address)
 }

@@ -5,7 +5,7 @@
 import { type Problem, parseGoDuration, quoteFound } from '@kubewire/kube-model'
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { isMap, isSeq, parseDocument } from 'yaml'
-import { type ConfigField, type FieldValue, fieldAt, isSection } from './fields.ts'
+import { type ConfigField, type FieldValue, findConfigField, isConfigSection } from './fields.ts'
 
 /** Configuration values by dotted field path, such as `iptables.syncPeriod`. */
 export type GivenValues = ReadonlyMap<string, FieldValue>
@@ -63,12 +63,12 @@ function readDocument(text: string, addProblem: AddProblem): Readonly<Record<str
 function duplicateKeys(node: unknown): readonly string[] {
   if (isSeq(node)) return node.items.flatMap(duplicateKeys)
   if (!isMap(node)) return []
-  const seen = new Set<string>()
+  const seenKeys = new Set<string>()
   const duplicates: string[] = []
   for (const { key, value } of node.items) {
     const name = String(key)
-    if (seen.has(name)) duplicates.push(name)
-    seen.add(name)
+    if (seenKeys.has(name)) duplicates.push(name)
+    seenKeys.add(name)
     for (const nested of duplicateKeys(value)) duplicates.push(nested)
   }
   return duplicates
@@ -98,8 +98,8 @@ function readSection(
     const path = prefix === '' ? key : `${prefix}.${key}`
     if (path === 'apiVersion' || path === 'kind') continue
     // A known path is either a field, such as `iptables.syncPeriod`, or a section of fields, such as `iptables`.
-    const field = fieldAt(path)
-    if (field === undefined && !isSection(path)) {
+    const field = findConfigField(path)
+    if (field === undefined && !isConfigSection(path)) {
       addProblem('IPT_CONFIG_FIELD', 'warning', path, `unknown field ${quoteFound(path)}`)
       continue
     }
@@ -147,7 +147,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
       return typeof value === 'number' ? value : undefined
     case 'duration':
       // `logging.flushFrequency` accepts an integer number of nanoseconds as well as a string such as `5s`.
-      if (field.takesNanoseconds && Number.isInteger(value)) return Number(value) / 1e6
+      if (field.acceptsNanoseconds && Number.isInteger(value)) return Number(value) / 1e6
       return typeof value === 'string' ? parseGoDuration(value) : undefined
     case 'strings':
       return Array.isArray(value) && value.every((item) => typeof item === 'string')

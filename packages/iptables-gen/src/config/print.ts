@@ -4,7 +4,7 @@
 import { printGoDuration } from '@kubewire/kube-model'
 import { stringify } from 'yaml'
 import type { ProxyConfiguration } from './defaults.ts'
-import { type FieldValue, fields } from './fields.ts'
+import { configFields, type FieldValue } from './fields.ts'
 
 /**
  * Returns the configuration as a nested object. For example, 30,000 milliseconds at the path `iptables.syncPeriod`
@@ -15,7 +15,7 @@ export function configurationData(configuration: ProxyConfiguration): { readonly
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
     kind: 'KubeProxyConfiguration',
   }
-  for (const field of fields) {
+  for (const field of configFields) {
     const value = configuration.values.get(field.path) ?? null
     // kube-proxy omits a few fields when they are empty.
     if (isOmitted(field.path, value)) continue

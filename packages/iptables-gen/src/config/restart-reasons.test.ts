@@ -1,7 +1,7 @@
 import type { Node } from '@kubewire/kube-model'
 import { node } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { nodeBaseline, nodeRestartReason } from './restart-reasons.ts'
+import { captureNodeState, nodeRestartReason } from './restart-reasons.ts'
 
 const here = node('edge-1', ['192.0.2.11'], { 'topology.kubernetes.io/zone': 'a' })
 const withCidrs = (podCIDRs: readonly string[]): Node => ({ ...here, spec: { podCIDRs } })
@@ -28,12 +28,12 @@ describe('a proxy that watches its Node', () => {
     ['restarts when the Node is deleted', here, undefined, 'node-deleted'],
     ['restarts when the Pod CIDRs change', withCidrs(['10.1.0.0/24']), withCidrs(['10.2.0.0/24']), 'pod-cidrs-changed'],
   ] as const)('%s', (_what, before, after, wanted) =>
-    expect(nodeRestartReason(nodeBaseline(before), after, true)).toBe(wanted),
+    expect(nodeRestartReason(captureNodeState(before), after, true)).toBe(wanted),
   )
 
   it('keeps running when the Pod CIDRs change but are not used', () => {
     expect(
-      nodeRestartReason(nodeBaseline(withCidrs(['10.1.0.0/24'])), withCidrs(['10.2.0.0/24']), false),
+      nodeRestartReason(captureNodeState(withCidrs(['10.1.0.0/24'])), withCidrs(['10.2.0.0/24']), false),
     ).toBeUndefined()
   })
 })

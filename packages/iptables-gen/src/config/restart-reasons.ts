@@ -17,17 +17,17 @@ export const nodeRestartMessages: Readonly<Record<NodeRestartReason, string>> = 
 }
 
 /** The Node's state when the proxy started. If that state changes, the process exits so that it is restarted. */
-export interface NodeBaseline {
+export interface NodeStateAtStartup {
   /** Whether the Node existed. */
-  readonly isKnown: boolean
+  readonly nodeExists: boolean
   readonly ips: readonly string[]
   readonly podCidrs: readonly string[]
 }
 
 /** Records the parts of a Node that the proxy's setup depends on. `node` is `undefined` if the Node does not exist. */
-export function nodeBaseline(node: Node | undefined): NodeBaseline {
+export function captureNodeState(node: Node | undefined): NodeStateAtStartup {
   const ips = nodeAddresses(node).map((ip) => ip.text)
-  return { isKnown: node !== undefined, ips, podCidrs: node?.spec?.podCIDRs ?? [] }
+  return { nodeExists: node !== undefined, ips, podCidrs: node?.spec?.podCIDRs ?? [] }
 }
 
 /**
@@ -37,21 +37,21 @@ export function nodeBaseline(node: Node | undefined): NodeBaseline {
  * @param usesPodCidrs - true with `detectLocalMode: NodeCIDR`; otherwise a change of the Pod CIDRs is ignored
  */
 export function nodeRestartReason(
-  baseline: NodeBaseline,
+  stateAtStartup: NodeStateAtStartup,
   node: Node | undefined,
   usesPodCidrs: boolean,
 ): NodeRestartReason | undefined {
-  if (node === undefined) return baseline.isKnown ? 'node-deleted' : undefined
-  const now = nodeBaseline(node)
-  if (!deepEqual(now.ips, baseline.ips)) return 'node-ips-changed'
-  return usesPodCidrs && !deepEqual(now.podCidrs, baseline.podCidrs) ? 'pod-cidrs-changed' : undefined
+  if (node === undefined) return stateAtStartup.nodeExists ? 'node-deleted' : undefined
+  const currentState = captureNodeState(node)
+  if (!deepEqual(currentState.ips, stateAtStartup.ips)) return 'node-ips-changed'
+  return usesPodCidrs && !deepEqual(currentState.podCidrs, stateAtStartup.podCidrs) ? 'pod-cidrs-changed' : undefined
 }
 
 /**
  * Returns the changed fields that could make the next start fail and that cannot be tested in advance: the conntrack
  * settings, which the kernel may reject, and the bind addresses if `bindAddressHardFail` makes a failed bind fatal.
  */
-export function untestableChanges(
+export function findRiskyConfigChanges(
   before: ProxyConfiguration,
   after: ProxyConfiguration,
 ): readonly (keyof ProxyConfiguration)[] {

@@ -1,13 +1,19 @@
 import { describe, expect, it } from 'vitest'
 import { withDefaults } from './defaults.ts'
 import type { FieldValue } from './fields.ts'
-import { checkStart } from './start-checks.ts'
+import { checkStartupConfig } from './start-checks.ts'
 
 const check = (
   values: Readonly<Record<string, FieldValue>>,
   families: readonly (4 | 6)[] = [4],
   podCidrs: readonly string[] = [],
-) => checkStart({ configuration: withDefaults(new Map(Object.entries(values))), podCidrs, families, primaryFamily: 4 })
+) =>
+  checkStartupConfig({
+    configuration: withDefaults(new Map(Object.entries(values))),
+    podCidrs,
+    families,
+    primaryFamily: 4,
+  })
 const primary = { nodePortAddresses: ['primary'] }
 
 describe('the startup checks on an IPv4-primary node', () => {
@@ -73,10 +79,10 @@ describe('the startup checks on an IPv4-primary node', () => {
     ],
   ] as const)('%s', (_what, values, families, warnings, fatal) => {
     const found = check(values, families)
-    expect([found.warnings.length, found.fatal.length]).toEqual([warnings, fatal])
+    expect([found.warnings.length, found.fatalErrors.length]).toEqual([warnings, fatal])
   })
 
   it('fail for IPv6-only Pod CIDRs with detectLocalMode NodeCIDR', () => {
-    expect(check({ ...primary, detectLocalMode: 'NodeCIDR' }, [4], ['fd00::/64']).fatal).toHaveLength(1)
+    expect(check({ ...primary, detectLocalMode: 'NodeCIDR' }, [4], ['fd00::/64']).fatalErrors).toHaveLength(1)
   })
 })

@@ -6,8 +6,8 @@ import { type IpFamily, parseCidrSloppy, parseIpSloppy } from '@kubewire/kube-mo
 import type { ProxyConfiguration } from './defaults.ts'
 import { splitHostPort } from './split-host-port.ts'
 
-/** The configuration and the node state that `checkStart` compares. */
-export interface StartCheckInput {
+/** The configuration and the node state that `checkStartupConfig` compares. */
+export interface StartupConfigCheckInput {
   readonly configuration: ProxyConfiguration
   readonly podCidrs: readonly string[]
   /** The IP families that the proxy serves: both if it is dual-stack, and otherwise only `primaryFamily`. */
@@ -15,37 +15,37 @@ export interface StartCheckInput {
   readonly primaryFamily: IpFamily
 }
 
-/** The messages of `checkStart`. Warnings are logged, and any `fatal` message stops the process. */
-export interface StartFindings {
+/** The messages of `checkStartupConfig`. Warnings are logged, and any `fatalErrors` message stops the process. */
+export interface StartupConfigFindings {
   readonly warnings: readonly string[]
-  readonly fatal: readonly string[]
+  readonly fatalErrors: readonly string[]
 }
 
 /** Returns an error message if the proxy mode is not supported. */
-export function whyUnsupported({ mode }: ProxyConfiguration): string | undefined {
+export function unsupportedModeError({ mode }: ProxyConfiguration): string | undefined {
   if (mode === 'iptables' || mode === 'nftables') return undefined
   return `Proxy mode ${mode} is not supported; set the mode, or --proxy-mode-override, to iptables or nftables`
 }
 
 /** Reports CIDRs and addresses that do not match the node's IP families, and warns if NodePorts are unrestricted. */
-export function checkStart(input: StartCheckInput): StartFindings {
+export function checkStartupConfig(input: StartupConfigCheckInput): StartupConfigFindings {
   const { configuration, podCidrs, families, primaryFamily } = input
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
   const isDualStack = families.length > 1
   const clusterDescription = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
   const otherFamily = primaryFamily === 4 ? 6 : 4
   const warnings = [...nodePortWarnings(input)]
-  const fatal: string[] = []
+  const fatalErrors: string[] = []
   const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
   // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic. For
   // `clusterCIDRs`, the cluster must also be single-stack.
   if (hasOnlyOtherFamily(clusterCidrs)) {
-    const messages = detectLocalMode === 'ClusterCIDR' && !isDualStack ? fatal : warnings
+    const messages = detectLocalMode === 'ClusterCIDR' && !isDualStack ? fatalErrors : warnings
     messages.push(`${clusterDescription} but clusterCIDRs contains only IPv${otherFamily} addresses`)
   }
   if (hasOnlyOtherFamily(podCidrs)) {
-    const messages = detectLocalMode === 'NodeCIDR' ? fatal : warnings
+    const messages = detectLocalMode === 'NodeCIDR' ? fatalErrors : warnings
     messages.push(`${clusterDescription} but node.spec.podCIDRs contains only IPv${otherFamily} addresses`)
   }
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
@@ -56,12 +56,12 @@ export function checkStart(input: StartCheckInput): StartFindings {
     if (!isDualStack && ip.family !== primaryFamily)
       warnings.push(`${clusterDescription} but ${name} is IPv${otherFamily}`)
   }
-  return { warnings, fatal }
+  return { warnings, fatalErrors }
 }
 
 // Warns if NodePorts are served on all addresses of a family that the cluster uses. That happens if `nodePortAddresses`
 // is empty, or lists only CIDRs of the other family.
-function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheckInput): readonly string[] {
+function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartupConfigCheckInput): readonly string[] {
   const { nodePortAddresses, clusterCidrs } = configuration
   if (nodePortAddresses.length === 0)
     return [

@@ -2,10 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { withDefaults } from './defaults.ts'
 import type { FieldValue } from './fields.ts'
 import { detectNodeIps } from './node-ips.ts'
-import { conntrackSettings, countCpus, needsRouteLocalnet, planSysctls, wantedHashSize } from './sysctls.ts'
+import {
+  buildConntrackSysctls,
+  countCpus,
+  desiredConntrackHashSize,
+  needsRouteLocalnet,
+  planSysctls,
+} from './sysctls.ts'
 
 const settings = (values: Readonly<Record<string, FieldValue>>, cpus: number) =>
-  conntrackSettings(withDefaults(new Map(Object.entries(values))).conntrack, cpus)
+  buildConntrackSysctls(withDefaults(new Map(Object.entries(values))).conntrack, cpus)
 const timeouts = { nf_conntrack_tcp_timeout_established: 86_400, nf_conntrack_tcp_timeout_close_wait: 3600 }
 
 describe('conntrackSettings', () => {
@@ -40,7 +46,10 @@ describe('conntrackSettings', () => {
   ])('%s', (_what, values, cpus, wanted) => expect(settings(values as never, cpus)).toEqual(wanted))
 
   it('grows the hash table only if it is below a quarter of the limit', () => {
-    expect([wantedHashSize(262_144, 65_535), wantedHashSize(262_144, 65_536)]).toEqual([65_536, undefined])
+    expect([desiredConntrackHashSize(262_144, 65_535), desiredConntrackHashSize(262_144, 65_536)]).toEqual([
+      65_536,
+      undefined,
+    ])
   })
 })
 

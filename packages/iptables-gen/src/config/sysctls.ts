@@ -7,20 +7,20 @@ import { familyOptions } from './family-options.ts'
 import type { NodeIps } from './node-ips.ts'
 
 /** Caps the table size that is computed from the number of CPUs. `conntrack.min` may still exceed it. */
-const maxEntries = 1_048_576
+const maxScaledConntrackEntries = 1_048_576
 
 /**
  * Returns the conntrack sysctls by their names under `net/netfilter/`, in the order in which to write them. A timeout
  * or `maxPerCore` of zero leaves its sysctl unchanged.
  */
-export function conntrackSettings(
+export function buildConntrackSysctls(
   configuration: ConntrackConfiguration,
   cpus: number,
 ): Readonly<Record<string, number>> {
   const settings: Record<string, number> = {}
   if (configuration.maxPerCore > 0) {
     const scaled = configuration.maxPerCore * cpus
-    settings['nf_conntrack_max'] = Math.max(Math.min(scaled, maxEntries), configuration.min)
+    settings['nf_conntrack_max'] = Math.max(Math.min(scaled, maxScaledConntrackEntries), configuration.min)
   }
   const setTimeoutSysctl = (name: string, ms: number): void => {
     if (ms > 0) settings[name] = Math.floor(ms / 1000)
@@ -34,7 +34,7 @@ export function conntrackSettings(
 }
 
 /**
- * Converts the result of `conntrackSettings` to the sysctl paths and values to write. `currentMax` is the kernel's
+ * Converts the result of `buildConntrackSysctls` to the sysctl paths and values to write. `currentMax` is the kernel's
  * current `nf_conntrack_max`, which is never lowered, because an administrator may have raised it.
  */
 export function planSysctls(
@@ -85,6 +85,6 @@ export function countCpus(list: string): number | undefined {
  * Returns the conntrack hash table size to set, or `undefined` if `currentSize` is sufficient. As in kube-proxy, the
  * size is a quarter of `maximum`, the value of `nf_conntrack_max`.
  */
-export function wantedHashSize(maximum: number, currentSize: number): number | undefined {
+export function desiredConntrackHashSize(maximum: number, currentSize: number): number | undefined {
   return currentSize < maximum / 4 ? Math.floor(maximum / 4) : undefined
 }

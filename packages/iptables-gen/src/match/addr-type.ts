@@ -2,9 +2,9 @@
 // such as LOCAL.
 
 import { type Cidr, contains, parseCidr } from '@kubewire/kube-model'
-import { isLocalAddress, type PacketState, presuming } from '../packet.ts'
+import { isLocalAddress, type PacketState, resultIfPresumed } from '../packet.ts'
 import { quoteArgument } from '../words.ts'
-import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, negationPrefix } from './define.ts'
 
 /** `-m addrtype [!] --src-type TYPE [!] --dst-type TYPE`. */
 export interface AddrTypeMatch {
@@ -16,14 +16,14 @@ export interface AddrTypeMatch {
 const multicastRanges = { 4: parseCidr('224.0.0.0/4') as Cidr, 6: parseCidr('ff00::/8') as Cidr }
 
 /** The definition of `-m addrtype`, for the match registry. */
-export const addrType: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatch>({
+export const addrTypeDefinition: MatchDefinition<AddrTypeMatch> = defineMatch<AddrTypeMatch>({
   kind: 'addr-type',
   syntax: 'module',
   modules: ['addrtype'],
-  options: { '--src-type': 1, '--dst-type': 1 },
+  valueCountByOption: { '--src-type': 1, '--dst-type': 1 },
   print: ({ source, destination }) => {
-    const from = source ? `${not(source.negated)}--src-type ${quoteArgument(source.type)}` : ''
-    const to = destination ? `${not(destination.negated)}--dst-type ${quoteArgument(destination.type)}` : ''
+    const from = source ? `${negationPrefix(source.negated)}--src-type ${quoteArgument(source.type)}` : ''
+    const to = destination ? `${negationPrefix(destination.negated)}--dst-type ${quoteArgument(destination.type)}` : ''
     return from !== '' && to !== '' ? `${from} ${to}` : from + to
   },
   parse: (options) => {
@@ -64,8 +64,12 @@ function evaluateSide(
  * Reports whether the packet's source or destination has one of the comma-separated types. Returns `undefined` if that
  * depends on the routing table.
  */
-export function hasAddressType(packet: PacketState, end: 'source' | 'destination', list: string): boolean | undefined {
-  const types = list.toUpperCase().split(',')
+export function hasAddressType(
+  packet: PacketState,
+  end: 'source' | 'destination',
+  commaSeparatedTypes: string,
+): boolean | undefined {
+  const types = commaSeparatedTypes.toUpperCase().split(',')
   const ip = packet[end]
   if (contains(multicastRanges[ip.family], ip)) return types.includes('MULTICAST')
   if (ip.text === '255.255.255.255' || ip.text === '0.0.0.0') return types.includes('BROADCAST')
@@ -81,5 +85,5 @@ export function hasAddressType(packet: PacketState, end: 'source' | 'destination
   if (types.every((type) => impossibleTypes.includes(type))) return false
   // The remaining cases depend on the routing table. The result is `undefined`, unless the simulator was told to assume
   // that such addresses are unicast.
-  return presuming(packet, 'unicast', types.includes('UNICAST'))
+  return resultIfPresumed(packet, 'unicast', types.includes('UNICAST'))
 }

@@ -1,7 +1,7 @@
 // Prints, parses and simulates the iptables matches `-s` and `-d`, which test the source and destination address.
 
 import { type Cidr, cidrOf, contains, familyBits, parseCidr, parseIp } from '@kubewire/kube-model'
-import { defineMatch, type MatchDefinition, not, type PrintStyle, type RuleOption } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix, type PrintStyle, type RuleOption } from './define.ts'
 
 /** `[!] -s CIDR`. */
 export interface SourceMatch {
@@ -24,24 +24,24 @@ export interface DestinationMatch {
   readonly asPrefix?: boolean
 }
 
-/** Defines `-s`. Its syntax is `header` because it needs no `-m` module, and `options` says that it takes one value. */
-export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
+/** Defines `-s`. Its syntax is `header` because it needs no `-m` module, and `valueCountByOption` says that it takes one value. */
+export const sourceDefinition: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   kind: 'source',
   syntax: 'header',
   modules: [],
-  options: { '-s': 1 },
-  print: (match, style) => `${not(match.negated)}-s ${printPrefix(match, style)}`,
+  valueCountByOption: { '-s': 1 },
+  print: (match, style) => `${negationPrefix(match.negated)}-s ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('source', option),
   evaluate: (match, packet) => contains(match.cidr, packet.source) !== (match.negated === true),
   describe: (match) => `source ${match.negated ? 'not ' : ''}${printShortPrefix(match)}`,
 })
 
-export const destination: MatchDefinition<DestinationMatch> = defineMatch<DestinationMatch>({
+export const destinationDefinition: MatchDefinition<DestinationMatch> = defineMatch<DestinationMatch>({
   kind: 'destination',
   syntax: 'header',
   modules: [],
-  options: { '-d': 1 },
-  print: (match, style) => `${not(match.negated)}-d ${printPrefix(match, style)}`,
+  valueCountByOption: { '-d': 1 },
+  print: (match, style) => `${negationPrefix(match.negated)}-d ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('destination', option),
   // The destination is unknown after a REDIRECT that may have chosen any of several local addresses.
   evaluate: (match, packet) =>

@@ -9,19 +9,19 @@ export interface CommentMatch {
   readonly text: string
 }
 
-const bareText = /^[\w.:/-]+$/
+const unquotedCommentPattern = /^[\w.:/-]+$/
 
-export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>({
+export const commentDefinition: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>({
   kind: 'comment',
   syntax: 'module',
   modules: ['comment'],
   // The option takes one value.
-  options: { '--comment': 1 },
+  valueCountByOption: { '--comment': 1 },
   print: ({ text }, { form }) => {
     // The `save` form imitates iptables-save, which quotes a comment that contains `/` or a space. All of kube-proxy's
     // comments do, so this form always quotes. The `restore` form imitates kube-proxy's input to iptables-restore,
     // which has no quotes around a single word, such as `shop/tea:http`.
-    const needsQuotes = form === 'save' || !bareText.test(text)
+    const needsQuotes = form === 'save' || !unquotedCommentPattern.test(text)
     return `--comment ${needsQuotes ? forceQuotes(text) : text}`
   },
   // A missing or negated option (`! --comment`) is not supported.

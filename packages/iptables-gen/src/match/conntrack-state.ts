@@ -1,8 +1,8 @@
 // Prints, parses and simulates the iptables matches on connection state: `-m conntrack --ctstate` and its predecessor
 // `-m state`.
 
-import { isInState } from '../packet.ts'
-import { defineMatch, type MatchDefinition, not } from './define.ts'
+import { matchesConntrackState } from '../packet.ts'
+import { defineMatch, type MatchDefinition, negationPrefix } from './define.ts'
 
 /** `-m conntrack [!] --ctstate A,B`. The states are NEW, ESTABLISHED, RELATED, INVALID, UNTRACKED, SNAT and DNAT. */
 export interface ConntrackStateMatch {
@@ -18,14 +18,14 @@ export interface StateMatch extends Omit<ConntrackStateMatch, 'kind'> {
 
 const commonStates = ['NEW', 'ESTABLISHED', 'RELATED', 'INVALID', 'UNTRACKED']
 
-export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStateMatch(
+export const conntrackStateDefinition: MatchDefinition<ConntrackStateMatch> = defineStateMatch(
   'conntrack-state',
   'conntrack',
   '--ctstate',
   [...commonStates, 'SNAT', 'DNAT'],
 )
 
-export const state: MatchDefinition<StateMatch> = defineStateMatch('state', 'state', '--state', commonStates)
+export const stateDefinition: MatchDefinition<StateMatch> = defineStateMatch('state', 'state', '--state', commonStates)
 
 /** Defines how to print, parse and evaluate a match that is true if the connection is in any of the listed states. */
 function defineStateMatch<K extends string>(
@@ -39,8 +39,8 @@ function defineStateMatch<K extends string>(
     syntax: 'module',
     modules: [module],
     // The option takes one value, a comma-separated list of states.
-    options: { [optionName]: 1 },
-    print: (match) => `${not(match.negated)}${optionName} ${match.states.join(',')}`,
+    valueCountByOption: { [optionName]: 1 },
+    print: (match) => `${negationPrefix(match.negated)}${optionName} ${match.states.join(',')}`,
     // Only a single option with known states is supported. Anything else gives `undefined`.
     parse: ([option, ...rest]) => {
       const states = option?.values[0]?.split(',') ?? []
@@ -49,7 +49,7 @@ function defineStateMatch<K extends string>(
       return option.negated ? { kind, negated: true, states } : { kind, states }
     },
     evaluate: (match, packet) => {
-      const isInAnyState = match.states.some((stateName) => isInState(packet, stateName))
+      const isInAnyState = match.states.some((stateName) => matchesConntrackState(packet, stateName))
       return match.negated ? !isInAnyState : isInAnyState
     },
     describe: (match) => `connection is ${match.negated ? 'not ' : ''}${match.states.join(' or ')}`,

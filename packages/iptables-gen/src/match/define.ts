@@ -34,11 +34,11 @@ export interface MatchDefinition<M extends { readonly kind: string }> {
   /** The module names after `-m` that this definition parses. Empty for header matches. */
   readonly modules: readonly string[]
   /** The number of values that each option takes, by option name. */
-  readonly options: { readonly [name: string]: number }
+  readonly valueCountByOption: { readonly [name: string]: number }
   /** Prints the match's options, quoted where necessary and without `-m NAME`. */
   print(match: M, style: PrintStyle): string
   /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
-  parse(options: readonly RuleOption[], module: string): M | undefined
+  parse(valueCountByOption: readonly RuleOption[], module: string): M | undefined
   /** Evaluates the match against a simulated packet, including any negation. */
   evaluate(match: M, packet: PacketState): MatchEvaluation
   /** Describes the condition in English, for traces. */
@@ -51,6 +51,6 @@ export function defineMatch<M extends { readonly kind: string }>(definition: Mat
 }
 
 /** Returns the `! ` that precedes a negated option, or an empty string. */
-export function not(negated: boolean | undefined): '! ' | '' {
+export function negationPrefix(negated: boolean | undefined): '! ' | '' {
   return negated === true ? '! ' : ''
 }

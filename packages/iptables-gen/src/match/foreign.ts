@@ -3,37 +3,37 @@
 // Source: iptables-extensions(8).
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
-import { hasSourcePortIn, isInState, type PacketState, presuming } from '../packet.ts'
+import { hasSourcePortIn, matchesConntrackState, type PacketState, resultIfPresumed } from '../packet.ts'
 import { valueAfter } from '../words.ts'
 import { hasAddressType } from './addr-type.ts'
 import type { MatchEvaluation } from './define.ts'
 
 /** Evaluates match arguments against a packet. Returns `undefined` if the result cannot be determined. */
-type Test = (args: readonly string[], packet: PacketState) => boolean | undefined
+type MatchEvaluator = (args: readonly string[], packet: PacketState) => boolean | undefined
 
 /**
  * Tests for options that are independent conditions, by `module option`. Each test receives the arguments after its
  * option.
  */
-const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
+const optionEvaluators: ReadonlyMap<string, MatchEvaluator> = new Map<string, MatchEvaluator>([
   // `-f` needs no module, so the module part of its key is empty. It matches only the second and later fragments, so
   // never a first packet.
   [' -f', () => false],
   ['tcp --syn', () => true],
   // The first packet of a TCP connection has only SYN set, so masking its flags gives SYN or nothing.
   ['tcp --tcp-flags', ([mask = '', set = '']) => set.toUpperCase() === (/SYN|ALL/i.test(mask) ? 'SYN' : 'NONE')],
-  ['tcp --dport', ([range], packet) => hasPort(range, packet.destinationPort)],
-  ['tcp --sport', ([range], packet) => testRange(range, (first, last) => hasSourcePortIn(packet, first, last))],
-  ['iprange --src-range', ([range], packet) => hasAddress(range, packet.source)],
+  ['tcp --dport', ([range], packet) => isPortInRange(range, packet.destinationPort)],
+  ['tcp --sport', ([range], packet) => testPortRange(range, (first, last) => hasSourcePortIn(packet, first, last))],
+  ['iprange --src-range', ([range], packet) => isAddressInRange(range, packet.source)],
   [
     'iprange --dst-range',
-    ([range], packet) => (packet.isDestinationUnknown ? undefined : hasAddress(range, packet.destination)),
+    ([range], packet) => (packet.isDestinationUnknown ? undefined : isAddressInRange(range, packet.destination)),
   ],
-  ['connmark --mark', ([text = ''], packet) => hasMark(text, packet.connectionMark ?? 0)],
+  ['connmark --mark', ([text = ''], packet) => matchesMark(text, packet.connectionMark ?? 0)],
   ['conntrack --ctstate', ([states = ''], packet) => isInAnyState(packet, states)],
   ['conntrack --ctdir', ([direction = '']) => direction.toUpperCase() === 'ORIGINAL'],
-  ['conntrack --ctorigdst', ([range], packet) => hasAddress(range, (packet.original ?? packet).destination)],
-  ['conntrack --ctorigdstport', ([range], packet) => hasPort(range, (packet.original ?? packet).destinationPort)],
+  ['conntrack --ctorigdst', ([range], packet) => isAddressInRange(range, (packet.original ?? packet).destination)],
+  ['conntrack --ctorigdstport', ([range], packet) => isPortInRange(range, (packet.original ?? packet).destinationPort)],
   ['pkttype --pkt-type', ([type = ''], packet) => hasPacketType(packet, type)],
 ])
 
@@ -44,14 +44,17 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
  * simulator was told to assume `condition`, and otherwise `undefined`. For example, `new-client` assumes that the
  * client is new and that no rate limit is reached.
  */
-const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
-  ['limit', (_, packet) => presuming(packet, 'new-client', true)],
+const moduleEvaluators: ReadonlyMap<string, MatchEvaluator> = new Map<string, MatchEvaluator>([
+  ['limit', (_, packet) => resultIfPresumed(packet, 'new-client', true)],
   ['hashlimit', (args, packet) => evaluateLimit(args, packet, '--hashlimit-above')],
   ['connlimit', evaluateConnlimit],
   ['recent', evaluateRecent],
-  ['rpfilter', (args, packet) => presuming(packet, 'reverse-path', !args.includes('--invert'))],
-  ['socket', (args, packet) => (args.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
-  ['policy', (args, packet) => presuming(packet, 'no-ipsec', valueAfter(args, '--pol') === 'none')],
+  ['rpfilter', (args, packet) => resultIfPresumed(packet, 'reverse-path', !args.includes('--invert'))],
+  [
+    'socket',
+    (args, packet) => (args.includes('--transparent') ? resultIfPresumed(packet, 'no-socket', false) : undefined),
+  ],
+  ['policy', (args, packet) => resultIfPresumed(packet, 'no-ipsec', valueAfter(args, '--pol') === 'none')],
   ['addrtype', evaluateLocalToInterface],
   // These match IPv6 extension headers, which an ordinary packet does not have.
   ['rt', () => false],
@@ -61,23 +64,24 @@ const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 /** Evaluates all options of a match against the packet. Returns `unknown` if they are not modelled. */
 export function evaluateForeignMatch(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   if (packet.connection !== 'NEW') return 'unknown'
-  const moduleTest = moduleTests.get(module)
-  if (moduleTest !== undefined) return moduleTest(args, packet) ?? 'unknown'
+  const moduleEvaluator = moduleEvaluators.get(module)
+  if (moduleEvaluator !== undefined) return moduleEvaluator(args, packet) ?? 'unknown'
   return evaluateEachOption(module, args, packet)
 }
 
-/** Evaluates a match whose options are independent conditions (`optionTests`). */
+/** Evaluates a match whose options are independent conditions (`optionEvaluators`). */
 function evaluateEachOption(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   // A packet has no conntrack entry if it is exempt from tracking, or is still in the raw table. `-m connmark` then
   // never matches. `-m conntrack` tests only `--ctstate`, and never matches if that option is absent.
-  const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
-  if (lacksEntry && !args.includes('--ctstate')) return false
+  const lacksConntrackEntry =
+    ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
+  if (lacksConntrackEntry && !args.includes('--ctstate')) return false
   // All options must match. One that does not decides the result, even if others are unknown.
   const results: (boolean | undefined)[] = []
   for (const [i, arg] of args.entries()) {
     if (!arg.startsWith('-')) continue
-    if (lacksEntry && arg !== '--ctstate') continue
-    const result = optionTests.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
+    if (lacksConntrackEntry && arg !== '--ctstate') continue
+    const result = optionEvaluators.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
     const isNegated = args[i - 1] === '!'
     results.push(isNegated && result !== undefined ? !result : result)
   }
@@ -91,7 +95,7 @@ function evaluateEachOption(module: string, args: readonly string[], packet: Pac
  */
 function evaluateLimit(args: readonly string[], packet: PacketState, aboveOption: string): boolean | undefined {
   const isInverted = args.includes(aboveOption) !== args.includes('!')
-  return presuming(packet, 'new-client', !isInverted)
+  return resultIfPresumed(packet, 'new-client', !isInverted)
 }
 
 function evaluateConnlimit(args: readonly string[], packet: PacketState): boolean | undefined {
@@ -107,7 +111,7 @@ function evaluateRecent(args: readonly string[], packet: PacketState): boolean |
   const isListed = packet.machine.recentLists?.has(valueAfter(args, '--name') ?? 'DEFAULT') === true
   // A new client has at most one hit in a list, so it cannot reach a higher `--hitcount`.
   const hasEnoughHits = isListed && Number(valueAfter(args, '--hitcount') ?? 1) <= 1
-  return presuming(packet, 'new-client', isNegated ? !hasEnoughHits : hasEnoughHits)
+  return resultIfPresumed(packet, 'new-client', isNegated ? !hasEnoughHits : hasEnoughHits)
 }
 
 /**
@@ -125,7 +129,7 @@ function evaluateLocalToInterface(args: readonly string[], packet: PacketState):
 
 function isInAnyState(packet: PacketState, commaSeparatedStates: string): boolean {
   const states = commaSeparatedStates.toUpperCase().split(',')
-  return states.some((state) => isInState(packet, state))
+  return states.some((state) => matchesConntrackState(packet, state))
 }
 
 /** Evaluates `--pkt-type`. The result is known only if the destination is certainly a unicast address. */
@@ -135,7 +139,7 @@ function hasPacketType(packet: PacketState, type: string): boolean | undefined {
 }
 
 /** Parses `PORT` or `FIRST:LAST`, and passes the range to `test`. Returns `undefined` for any other syntax. */
-function testRange(
+function testPortRange(
   range: string | undefined,
   test: (first: number, last: number) => boolean | undefined,
 ): boolean | undefined {
@@ -143,12 +147,12 @@ function testRange(
   return first === undefined ? undefined : test(Number(first), Number(last))
 }
 
-function hasPort(range: string | undefined, port: number | undefined): boolean | undefined {
-  return port === undefined ? undefined : testRange(range, (first, last) => port >= first && port <= last)
+function isPortInRange(range: string | undefined, port: number | undefined): boolean | undefined {
+  return port === undefined ? undefined : testPortRange(range, (first, last) => port >= first && port <= last)
 }
 
 /** Reports whether `ip` is in `range`, which is an address, a CIDR or `FIRST-LAST`. */
-function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
+function isAddressInRange(range: string | undefined, ip: Ip): boolean | undefined {
   const prefix = parseCidr(range ?? '')
   if (prefix !== undefined) return contains(prefix, ip)
   const ends = (range ?? '').split('-').map((text) => parseIp(text))
@@ -158,7 +162,7 @@ function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
 }
 
 /** Reports whether `mark` matches `VALUE[/MASK]`. `>>> 0` keeps the masked mark unsigned. */
-function hasMark(text: string, mark: number): boolean {
+function matchesMark(text: string, mark: number): boolean {
   const [value, mask = 0xffffffff] = text.split('/').map(Number)
   return (mark & mask) >>> 0 === value
 }

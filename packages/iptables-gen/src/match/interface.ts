@@ -1,7 +1,7 @@
 // Prints, parses and simulates the iptables matches `-i` and `-o`, which test the input and output interface. A
 // trailing `+` in the name is a wildcard.
 
-import { defineMatch, type MatchDefinition, type MatchEvaluation, not, type RuleOption } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, negationPrefix, type RuleOption } from './define.ts'
 
 /** `[!] -i NAME`. */
 export interface InInterfaceMatch {
@@ -21,12 +21,12 @@ export interface OutInterfaceMatch {
  * The `-i` match. Its syntax is `header` because it needs no `-m` module, and its option takes one value. At hooks that
  * have no input interface, the kernel compares it with an empty name (netfilter's `ip_packet_match`).
  */
-export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({
+export const inInterfaceDefinition: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({
   kind: 'in-interface',
   syntax: 'header',
   modules: [],
-  options: { '-i': 1 },
-  print: (match) => `${not(match.negated)}-i ${match.name}`,
+  valueCountByOption: { '-i': 1 },
+  print: (match) => `${negationPrefix(match.negated)}-i ${match.name}`,
   parse: ([option]) => parseInterfaceOption('in-interface', option),
   evaluate: (match, packet) => {
     const hasInput = packet.hook === 'PREROUTING' || packet.hook === 'INPUT' || packet.hook === 'FORWARD'
@@ -36,12 +36,12 @@ export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInte
 })
 
 /** The `-o` match. At hooks that have no output interface, the kernel compares it with an empty name. */
-export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutInterfaceMatch>({
+export const outInterfaceDefinition: MatchDefinition<OutInterfaceMatch> = defineMatch<OutInterfaceMatch>({
   kind: 'out-interface',
   syntax: 'header',
   modules: [],
-  options: { '-o': 1 },
-  print: (match) => `${not(match.negated)}-o ${match.name}`,
+  valueCountByOption: { '-o': 1 },
+  print: (match) => `${negationPrefix(match.negated)}-o ${match.name}`,
   parse: ([option]) => parseInterfaceOption('out-interface', option),
   evaluate: (match, packet) => {
     const hasOutput = packet.hook === 'OUTPUT' || packet.hook === 'POSTROUTING' || packet.hook === 'FORWARD'

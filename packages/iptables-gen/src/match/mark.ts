@@ -1,6 +1,6 @@
 // Prints, parses and simulates the iptables match `-m mark`. The MARK target shares the helpers for mark values.
 
-import { defineMatch, type MatchDefinition, not } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix } from './define.ts'
 
 /** `-m mark [!] --mark VALUE/MASK`, which tests bits of the packet mark. */
 export interface MarkMatch {
@@ -10,16 +10,16 @@ export interface MarkMatch {
   readonly mask: number
 }
 
-export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
+export const markDefinition: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
   kind: 'mark',
   syntax: 'module',
   modules: ['mark'],
-  options: { '--mark': 1 },
+  valueCountByOption: { '--mark': 1 },
   print: (match, { form }) => {
-    const option = `${not(match.negated)}--mark`
+    const option = `${negationPrefix(match.negated)}--mark`
     // kube-proxy pads the numbers in its iptables-restore input. iptables-save does not, and omits a mask of all ones.
-    if (form === 'restore') return `${option} ${longHex(match.value)}/${longHex(match.mask)}`
-    return `${option} ${match.mask === 0xffffffff ? shortHex(match.value) : printMark(match.value, match.mask)}`
+    if (form === 'restore') return `${option} ${printPaddedHex(match.value)}/${printPaddedHex(match.mask)}`
+    return `${option} ${match.mask === 0xffffffff ? printHex(match.value) : printMark(match.value, match.mask)}`
   },
   parse: ([option]) => {
     const parsed = parseMark(option?.values[0] ?? '')
@@ -36,11 +36,11 @@ export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
 
 /** Prints a mark and its mask in hex without padding, such as `0x4000/0x4000`. */
 export function printMark(value: number, mask: number): string {
-  return `${shortHex(value)}/${shortHex(mask)}`
+  return `${printHex(value)}/${printHex(mask)}`
 }
 
 /** Prints a value with eight hex digits, as kube-proxy writes its mark (`0x00004000`). */
-export function longHex(value: number): string {
+export function printPaddedHex(value: number): string {
   return `0x${(value >>> 0).toString(16).padStart(8, '0')}`
 }
 
@@ -53,6 +53,6 @@ export function parseMark(text: string): { readonly value: number; readonly mask
   return value > 0xffffffff || mask > 0xffffffff ? undefined : { value, mask }
 }
 
-function shortHex(value: number): string {
+function printHex(value: number): string {
   return `0x${(value >>> 0).toString(16)}`
 }

@@ -2,7 +2,7 @@
 // kube-proxy does not write it, but firewalls on the same node do. iptables' limit of 15 ports is not checked here.
 
 import { hasSourcePortIn } from '../packet.ts'
-import { defineMatch, type MatchDefinition, not } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix } from './define.ts'
 
 /** Matches if the packet's source port, destination port or either of them is in one of the ranges. */
 export interface MultiportMatch {
@@ -14,9 +14,9 @@ export interface MultiportMatch {
   readonly ranges: readonly (readonly [number, number])[]
 }
 
-const optionOf = { source: '--sports', destination: '--dports', either: '--ports' } as const
-const descriptionOf = { source: 'source port', destination: 'port', either: 'a port' } as const
-const sideOf: { readonly [option: string]: MultiportMatch['of'] } = {
+const optionBySide = { source: '--sports', destination: '--dports', either: '--ports' } as const
+const descriptionBySide = { source: 'source port', destination: 'port', either: 'a port' } as const
+const sideByOption: { readonly [option: string]: MultiportMatch['of'] } = {
   '--sports': 'source',
   '--source-ports': 'source',
   '--dports': 'destination',
@@ -25,16 +25,16 @@ const sideOf: { readonly [option: string]: MultiportMatch['of'] } = {
 }
 
 /** `-m multiport [!] --dports 80,8000:8080`. */
-export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportMatch>({
+export const multiportDefinition: MatchDefinition<MultiportMatch> = defineMatch<MultiportMatch>({
   kind: 'multiport',
   syntax: 'module',
   modules: ['multiport'],
   // Each option takes one value, the comma-separated list.
-  options: Object.fromEntries(Object.keys(sideOf).map((name) => [name, 1])),
-  print: ({ of, negated, ranges }) => `${not(negated)}${optionOf[of]} ${printRanges(ranges)}`,
+  valueCountByOption: Object.fromEntries(Object.keys(sideByOption).map((name) => [name, 1])),
+  print: ({ of, negated, ranges }) => `${negationPrefix(negated)}${optionBySide[of]} ${printRanges(ranges)}`,
   // Returns `undefined` unless there is exactly one option and all its ranges are valid.
   parse: ([option, ...rest]) => {
-    const of = sideOf[option?.name ?? '']
+    const of = sideByOption[option?.name ?? '']
     const ranges = option?.values[0]?.split(',').map(parseRange) ?? []
     if (option === undefined || of === undefined || rest.length > 0) return undefined
     const validRanges = ranges.filter((range) => range !== undefined)
@@ -53,7 +53,7 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
     if (results.includes(true)) return negated !== true
     return results.includes(undefined) ? 'unknown' : negated === true
   },
-  describe: ({ of, negated, ranges }) => `${descriptionOf[of]} ${negated ? 'not ' : ''}in ${printRanges(ranges)}`,
+  describe: ({ of, negated, ranges }) => `${descriptionBySide[of]} ${negated ? 'not ' : ''}in ${printRanges(ranges)}`,
 })
 
 function printRanges(ranges: MultiportMatch['ranges']): string {

@@ -9,11 +9,11 @@ export interface NfacctMatch {
   readonly name: string
 }
 
-export const nfacct: MatchDefinition<NfacctMatch> = defineMatch<NfacctMatch>({
+export const nfacctDefinition: MatchDefinition<NfacctMatch> = defineMatch<NfacctMatch>({
   kind: 'nfacct',
   syntax: 'module',
   modules: ['nfacct'],
-  options: { '--nfacct-name': 1 },
+  valueCountByOption: { '--nfacct-name': 1 },
   // iptables-save 1.8.9 prints two spaces before the name.
   print: (match, { form }) => `--nfacct-name ${form === 'save' ? ' ' : ''}${quoteArgument(match.name)}`,
   parse: ([option]) => (option?.values[0] ? { kind: 'nfacct', name: option.values[0] } : undefined),

@@ -16,11 +16,11 @@ export interface OpaqueMatch {
 }
 
 /** The definition for every match that no other definition can parse. */
-export const opaque: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
+export const opaqueDefinition: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
   kind: 'opaque',
   syntax: 'module',
   modules: [],
-  options: {},
+  valueCountByOption: {},
   print: (match) => match.words.map(quoteArgument).join(' '),
   // The rule parser (text/parse-rule.ts) builds an `OpaqueMatch` itself, so there is nothing to parse here.
   parse: () => undefined,

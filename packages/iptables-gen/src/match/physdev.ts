@@ -2,7 +2,7 @@
 // The packet simulator, which traces packets through rules, does not model bridges, so `evaluate` returns `unknown`.
 
 import { quoteArgument } from '../words.ts'
-import { defineMatch, type MatchDefinition, not } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix } from './define.ts'
 
 /** `-m physdev` with its options as written. */
 export interface PhysdevMatch {
@@ -10,12 +10,12 @@ export interface PhysdevMatch {
   readonly options: readonly { readonly name: string; readonly negated: boolean; readonly values: readonly string[] }[]
 }
 
-export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>({
+export const physdevDefinition: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>({
   kind: 'physdev',
   syntax: 'module',
   modules: ['physdev'],
   // The number of values that each option takes.
-  options: {
+  valueCountByOption: {
     '--physdev-in': 1,
     '--physdev-out': 1,
     '--physdev-is-in': 0,
@@ -24,7 +24,7 @@ export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>(
   },
   print: (match) =>
     match.options
-      .map(({ name, negated, values }) => `${not(negated)}${[name, ...values].map(quoteArgument).join(' ')}`)
+      .map(({ name, negated, values }) => `${negationPrefix(negated)}${[name, ...values].map(quoteArgument).join(' ')}`)
       .join(' '),
   parse: (options) => ({ kind: 'physdev', options }),
   evaluate: () => 'unknown',

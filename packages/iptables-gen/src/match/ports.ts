@@ -3,7 +3,7 @@
 // simulated packet does not specify, unless the simulator may assume an ephemeral source port and that decides it.
 
 import { hasSourcePortIn, type PacketState } from '../packet.ts'
-import { defineMatch, type MatchDefinition, not, type RuleOption } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix, type RuleOption } from './define.ts'
 
 /** An inclusive range of ports. */
 export interface PortRange {
@@ -21,12 +21,12 @@ export interface PortsMatch {
 }
 
 /** `-m tcp|udp|sctp [--sport …] [--dport …]`. */
-export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
+export const portsDefinition: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
   kind: 'ports',
   syntax: 'module',
   modules: ['tcp', 'udp', 'sctp'],
   // The number of values that each option takes.
-  options: { '--sport': 1, '--dport': 1, '--source-port': 1, '--destination-port': 1 },
+  valueCountByOption: { '--sport': 1, '--dport': 1, '--source-port': 1, '--destination-port': 1 },
   print: ({ source, destination }) => {
     const from = source ? printRange('--sport ', source) : ''
     const to = destination ? printRange('--dport ', destination) : ''
@@ -74,8 +74,8 @@ function evaluatePortRange(range: PortRange | undefined, port: number | undefine
 }
 
 function printRange(option: string, { negated, first, last }: PortRange): string {
-  // `not` returns the `! ` of a negated option.
-  return `${not(negated)}${option}${first === last ? first : `${first}:${last}`}`
+  // `negationPrefix` returns the `! ` of a negated option.
+  return `${negationPrefix(negated)}${option}${first === last ? first : `${first}:${last}`}`
 }
 
 function describeRange(range: PortRange): string {

@@ -1,6 +1,6 @@
 // Prints, parses and simulates the iptables match `-p`, which accepts a protocol name or number.
 
-import { defineMatch, type MatchDefinition, not } from './define.ts'
+import { defineMatch, type MatchDefinition, negationPrefix } from './define.ts'
 
 /** `[!] -p PROTOCOL`. The protocol is stored in lower case. */
 export interface ProtocolMatch {
@@ -9,13 +9,13 @@ export interface ProtocolMatch {
   readonly protocol: string
 }
 
-export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
+export const protocolDefinition: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
   kind: 'protocol',
   // `-p` tests the IP header and needs no `-m` module. The option takes one value.
   syntax: 'header',
   modules: [],
-  options: { '-p': 1 },
-  print: (match) => `${not(match.negated)}-p ${match.protocol}`,
+  valueCountByOption: { '-p': 1 },
+  print: (match) => `${negationPrefix(match.negated)}-p ${match.protocol}`,
   parse: ([option]) => {
     const name = option?.values[0]?.toLowerCase()
     if (name === undefined) return undefined

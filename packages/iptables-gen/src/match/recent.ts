@@ -15,33 +15,41 @@ export interface RecentMatch {
 }
 
 /** The mask that selects the whole address, by IP family. iptables-save prints it even though it is the default. */
-const masks: { readonly [family: number]: string } = {
+const fullMaskByFamily: { readonly [family: number]: string } = {
   4: '255.255.255.255',
   6: 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff',
 }
 
 /**
- * The `recent` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
+ * The `recentDefinition` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
  * `undefined` for a negated option, a partial mask, or anything but exactly one of `--set` and `--rcheck`. The rule
  * parser keeps such forms as opaque matches.
  */
-export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
+export const recentDefinition: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   kind: 'recent',
   syntax: 'module',
   modules: ['recent'],
   // The number of values that each option takes.
-  options: { '--name': 1, '--set': 0, '--rcheck': 0, '--seconds': 1, '--reap': 0, '--mask': 1, '--rsource': 0 },
+  valueCountByOption: {
+    '--name': 1,
+    '--set': 0,
+    '--rcheck': 0,
+    '--seconds': 1,
+    '--reap': 0,
+    '--mask': 1,
+    '--rsource': 0,
+  },
   print: ({ name, action, seconds, reaps }, { form, family }) => {
     const check = `--${action}${seconds === undefined ? '' : ` --seconds ${seconds}`}${reaps ? ' --reap' : ''}`
     // The `restore` form is what kube-proxy passes to iptables-restore. The other form is what iptables-save prints.
     if (form === 'restore') return `--name ${quoteArgument(name)} ${check}`
-    return `${check} --name ${quoteArgument(name)} --mask ${masks[family] ?? ''} --rsource`
+    return `${check} --name ${quoteArgument(name)} --mask ${fullMaskByFamily[family] ?? ''} --rsource`
   },
   parse: (options) => {
     const value = (name: string): string | undefined => options.find((option) => option.name === name)?.values[0]
     const has = (name: string): boolean => options.some((option) => option.name === name)
     const mask = value('--mask')
-    const hasFullMask = mask === undefined || Object.values(masks).includes(mask)
+    const hasFullMask = mask === undefined || Object.values(fullMaskByFamily).includes(mask)
     const hasOneAction = has('--set') !== has('--rcheck')
     if (options.some((option) => option.negated)) return undefined
     if (!hasFullMask || !hasOneAction) return undefined

@@ -9,7 +9,7 @@ import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import type { MatchEvaluation } from './define.ts'
-import { type Match, matchDefinition, matches } from './registry.ts'
+import { type Match, matchDefinition, matchDefinitions } from './registry.ts'
 
 const state: PacketState = {
   ...initialPacketState(
@@ -105,7 +105,7 @@ describe('every match', () => {
 
   it('has a row in the table of this test', () => {
     const seen = new Set(rows.map(([, text]) => read(text).matches[0]?.kind))
-    expect(matches.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
+    expect(matchDefinitions.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
   })
 
   it('keeps unsupported options unchanged, as an opaque match', () => {

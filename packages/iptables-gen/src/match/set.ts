@@ -5,7 +5,7 @@
 import { contains } from '@kubewire/kube-model'
 import type { IpSetMember, PacketState } from '../packet.ts'
 import { quoteArgument } from '../words.ts'
-import { defineMatch, type MatchDefinition, type MatchEvaluation, not } from './define.ts'
+import { defineMatch, type MatchDefinition, type MatchEvaluation, negationPrefix } from './define.ts'
 
 /** `-m set [!] --match-set NAME DIRECTIONS`. */
 export interface SetMatch {
@@ -16,13 +16,14 @@ export interface SetMatch {
   readonly directions: string
 }
 
-export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
+export const setDefinition: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   kind: 'set',
   syntax: 'module',
   modules: ['set'],
   // The option takes two values: the name and the directions.
-  options: { '--match-set': 2 },
-  print: (match) => `${not(match.negated)}--match-set ${quoteArgument(match.name)} ${quoteArgument(match.directions)}`,
+  valueCountByOption: { '--match-set': 2 },
+  print: (match) =>
+    `${negationPrefix(match.negated)}--match-set ${quoteArgument(match.name)} ${quoteArgument(match.directions)}`,
   parse: ([option, ...rest]) => {
     const [name, directions] = option?.values ?? []
     if (option === undefined || name === undefined || directions === undefined || rest.length > 0) return undefined

@@ -31,11 +31,11 @@ function printSaveProbability(probability: number): string {
  * The definition of the match. `evaluate` returns the probability instead of drawing a random number, so that the
  * packet simulator can follow both outcomes: that the rule matches, and that it does not.
  */
-export const statistic: MatchDefinition<StatisticMatch> = defineMatch<StatisticMatch>({
+export const statisticDefinition: MatchDefinition<StatisticMatch> = defineMatch<StatisticMatch>({
   kind: 'statistic',
   syntax: 'module',
   modules: ['statistic'],
-  options: { '--mode': 1, '--probability': 1 },
+  valueCountByOption: { '--mode': 1, '--probability': 1 },
   print: ({ probability }, { form }) => {
     const text = form === 'restore' ? printRestoreProbability(probability) : printSaveProbability(probability)
     return `--mode random --probability ${text}`

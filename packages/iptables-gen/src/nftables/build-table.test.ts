@@ -7,7 +7,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { buildRuleset, createRulesetBuilder } from '../proxy/build-ruleset.ts'
 import { proxyOptions } from '../proxy/options.ts'
-import { ChangingCluster, changeCount, changeOf } from '../testing/changing-cluster.ts'
+import { ChangingCluster, decodeMutation, mutationCount } from '../testing/changing-cluster.ts'
 import { applyNftLoad, emptyNftLoadModel, type NftLoadModel, printNftLoadModel } from '../testing/nft-load-model.ts'
 import { buildNftTable, createNftTableBuilder } from './build-table.ts'
 import { auditNftListing, diffFromNothing } from './diff-listing.ts'
@@ -17,7 +17,7 @@ import { planNft, planNftLoad } from './plan-load.ts'
 const detector = { kind: 'cidr', cidr: parseCidr('10.244.0.0/16') as never } as const
 const defaults = { ...proxyOptions({ family: 4, nodeName: 'edge-1', detector }), serviceCidrs: [] }
 
-const change = fc.nat(changeCount - 1).map(changeOf)
+const change = fc.nat(mutationCount - 1).map(decodeMutation)
 const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 6 })
 
 function loaded(model: NftLoadModel, ...texts: readonly string[]): string {
@@ -66,10 +66,16 @@ describe('the incremental nftables table builder', () => {
     const options = defaults
     const cluster = new ChangingCluster()
     const [rulesets, tables] = [createRulesetBuilder(), createNftTableBuilder()]
-    const shape = { type: 'NodePort', isLocal: false, isSticky: false, hasTwoPorts: false, endpoints: [1] } as const
+    const shape = {
+      type: 'NodePort',
+      hasLocalPolicy: false,
+      hasSessionAffinity: false,
+      hasTwoPorts: false,
+      endpointOctets: [1],
+    } as const
     const build = (more = {}) => tables.build(rulesets.build(cluster.snapshot(), options), { ...options, ...more })
     const first = build()
-    cluster.apply({ ...shape, index: 1, kind: 'service' })
+    cluster.apply({ ...shape, serviceIndex: 1, kind: 'service' })
     const second = build()
     expect(second.changesSince(first)?.fresh).toHaveLength(1)
     expect(second.changesSince(second)).toBeUndefined()

@@ -1,38 +1,38 @@
 // Builds the nftables table `kube-proxy` from a list of Service ports with their endpoints. Both proxy modes use the
 // same list, so it is taken from the result of the iptables builder (`BuiltRuleset`).
 //
-// A table has two kinds of content, which a `TableLayout` generates according to `--nftables-layout`:
+// A table has two kinds of content, which a `NftTableLayout` generates according to `--nftables-layout`:
 //
 // - The shared part: the static chains, and the sets and maps ("containers") to which all ports add elements, such as
-//   `service-ips`. The elements for one destination, such as 10.96.0.1 TCP 80, form an `ElementGroup`.
+//   `service-ips`. The elements for one destination, such as 10.96.0.1 TCP 80, form an `DestinationElementGroup`.
 // - The "own parts" of each port: its chains, such as `service-…`, and its session affinity sets.
 //
 // `buildNftTable` builds one table, whose content is generated on first access. `createNftTableBuilder` builds a series
 // of such tables, and derives the changes from each to the next in time proportional to the changed Services.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
-import { oncePer } from '../once-per.ts'
-import { type BuiltRuleset, changedPorts, type PortsChange } from '../proxy/build-ruleset.ts'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
+import { memoizeByIdentity } from '../once-per.ts'
+import { type BuiltRuleset, findChangedPorts, type PortsChange } from '../proxy/build-ruleset.ts'
 import type { ProxyOptions } from '../proxy/options.ts'
 import type { PortView } from '../proxy/sections/section.ts'
 import {
-  type AnyElement,
   type ElementChange,
   isEndpointMap,
-  type NewParts,
+  type NftChainsAndSets,
   type NftChanges,
-  type NftContainer,
+  type NftSetOrMap,
+  type NftSetOrMapElement,
 } from './changes.ts'
 import { diffElements } from './diff-tables.ts'
 import { flatLayout } from './flat-layout.ts'
 import { kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
+import type { DestinationElementGroup, NftTableLayout, SetOrMapEntry } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { printNftElement } from './print-rule.ts'
-import { sharedMembers } from './service-chains.ts'
-import { type ContentChange, SharedContent } from './shared-content.ts'
-import type { NftChain, NftMap, NftSet, NftTable } from './table.ts'
+import { sharedSetMembers } from './service-chains.ts'
+import { type SharedElementChange, SharedElementIndex } from './shared-content.ts'
+import type { NftChain, NftSet, NftTable, NftVerdictMap } from './table.ts'
 
 /** An nftables table that also exposes its shared and per-port parts, so that it can be loaded incrementally. */
 export interface BuiltNftTable extends NftTable {
@@ -46,7 +46,7 @@ export interface BuiltNftTable extends NftTable {
   /**
    * One function for each Service port that has chains or sets of its own. Calling it generates those chains and sets.
    */
-  readonly lots: readonly (() => NewParts)[]
+  readonly lots: readonly (() => NftChainsAndSets)[]
 }
 
 /** Builds successive nftables tables, in time proportional to what changed. */
@@ -65,8 +65,8 @@ export interface NftTableBuilder {
 }
 
 /** The inputs and result of one build. */
-interface Build {
-  readonly built: BuiltRuleset
+interface CompletedBuild {
+  readonly builtRuleset: BuiltRuleset
   readonly options: NftOptions
   readonly table: NftTable
 }
@@ -79,29 +79,35 @@ interface Predecessor {
 
 /** Creates an incremental table builder with empty caches. For a single table, use `buildNftTable`. */
 export function createNftTableBuilder(): NftTableBuilder {
-  let lastBuild: Build | undefined
+  let lastBuild: CompletedBuild | undefined
   // Records which ports need each element of the shared sets and maps. It is created when first needed, and then
   // updated by each build.
-  let elementIndex: SharedContent | undefined
-  const elementIndexOf = ({ built, options }: Build): SharedContent => {
-    elementIndex ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
+  let elementIndex: SharedElementIndex | undefined
+  const elementIndexOf = ({ builtRuleset, options }: CompletedBuild): SharedElementIndex => {
+    elementIndex ??= new SharedElementIndex(builtRuleset.ports, (port) =>
+      layoutOf(options).elementGroups(port, options),
+    )
     return elementIndex
   }
   return {
     prepare() {
       if (lastBuild !== undefined) elementIndexOf(lastBuild)
     },
-    build(built, options) {
+    build(builtRuleset, options) {
       let predecessor: Predecessor | undefined
       if (lastBuild !== undefined && deepEqual(lastBuild.options, options)) {
-        const changes = computeTableChanges(changedPorts(lastBuild.built, built), elementIndexOf(lastBuild), options)
+        const changes = computeTableChanges(
+          findChangedPorts(lastBuild.builtRuleset, builtRuleset),
+          elementIndexOf(lastBuild),
+          options,
+        )
         predecessor = { table: lastBuild.table, changes }
       } else {
         // With different options nothing can be reused, so the table is built as if it were the first.
         elementIndex = undefined
       }
-      const table = createLazyTable(() => built.ports, options, predecessor)
-      lastBuild = { built, options, table }
+      const table = createLazyTable(() => builtRuleset.ports, options, predecessor)
+      lastBuild = { builtRuleset, options, table }
       return table
     },
   }
@@ -117,7 +123,7 @@ export function createNftTableBuilder(): NftTableBuilder {
  * buildNftTable(buildRuleset(snapshot, options).ports, options)
  */
 export function buildNftTable(ports: readonly PortView[], options: ProxyOptions & Partial<NftOptions>): BuiltNftTable {
-  return createLazyTable(() => ports, { serviceCidrs: [], ...definedOptions(options) })
+  return createLazyTable(() => ports, { serviceCidrs: [], ...withoutUndefined(options) })
 }
 
 /**
@@ -126,24 +132,24 @@ export function buildNftTable(ports: readonly PortView[], options: ProxyOptions 
  */
 export function createCachingTableBuilder(options: NftOptions): (ports: readonly PortView[]) => NftTable {
   const baseLayout = layoutOf(options)
-  const layout: TableLayout = {
+  const layout: NftTableLayout = {
     ...baseLayout,
-    ownParts: oncePer((port: PortView) => baseLayout.ownParts(port, options)),
-    elementGroups: oncePer((port: PortView) => baseLayout.elementGroups(port, options)),
+    perPortObjects: memoizeByIdentity((port: PortView) => baseLayout.perPortObjects(port, options)),
+    elementGroups: memoizeByIdentity((port: PortView) => baseLayout.elementGroups(port, options)),
   }
-  const membersOf = oncePer(sharedMembers)
-  return (ports) => withOwnParts(buildSharedPart(ports, options, layout, membersOf), ports, options, layout)
+  const setMembersOf = memoizeByIdentity(sharedSetMembers)
+  return (ports) => withPerPortObjects(buildSharedPart(ports, options, layout, setMembersOf), ports, options, layout)
 }
 
 /** Creates a table whose contents are computed lazily. */
 function createLazyTable(
-  portsOf: () => readonly PortView[],
+  getPorts: () => readonly PortView[],
   options: NftOptions,
   predecessor?: Predecessor,
 ): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
-  const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
-  const fullTable = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
+  const sharedPart = weakMemo(() => buildSharedPart(getPorts(), options))
+  const fullTable = weakMemo(() => withPerPortObjects(sharedPart(), getPorts(), options))
   // The previous table is referenced weakly, and the functions here must not mention `predecessor`. Otherwise each
   // table would keep all earlier tables in memory.
   const previousTable = predecessor && new WeakRef(predecessor.table)
@@ -166,9 +172,9 @@ function createLazyTable(
       return sharedPart()
     },
     get lots() {
-      return portsOf()
-        .filter(layoutOf(options).hasOwnParts)
-        .map((port) => lazyOwnParts([port], options))
+      return getPorts()
+        .filter(layoutOf(options).hasPerPortObjects)
+        .map((port) => lazyPerPortObjects([port], options))
     },
     changesSince: (before) => (previousTable?.deref() === before ? changes : undefined),
   }
@@ -186,7 +192,7 @@ function weakMemo<T extends object>(make: () => T): () => T {
   }
 }
 
-function layoutOf({ layout }: NftOptions): TableLayout {
+function layoutOf({ layout }: NftOptions): NftTableLayout {
   return layout === 'flat' ? flatLayout : kubeProxyLayout
 }
 
@@ -195,23 +201,25 @@ function buildSharedPart(
   ports: readonly PortView[],
   options: NftOptions,
   layout = layoutOf(options),
-  membersOf = sharedMembers,
+  setMembersOf = sharedSetMembers,
 ): Required<NftTable> {
-  const elementsByContainer = collectSharedElements(ports, options, layout, membersOf)
-  const containers = layout.containers(options).map((container) => {
+  const elementsByContainer = collectSharedElements(ports, options, layout, setMembersOf)
+  const containers = layout.sharedSetsAndMaps(options).map((container) => {
     // A container to which no port adds anything keeps the elements that the layout gave it.
     const elements = elementsByContainer.get(container.name) ?? container.elements
     return {
       ...container,
       elements: container.kind === 'set' ? [...new Set(elements)].sort() : elements,
-    } as NftContainer
+    } as NftSetOrMap
   })
   return {
     family: options.family,
-    chains: byName(layout.chains(options)),
+    chains: byName(layout.staticChains(options)),
     sets: byName(containers.filter((container) => container.kind === 'set')),
     maps: byName(
-      containers.filter((container): container is NftMap => container.kind === 'map' && !isEndpointMap(container)),
+      containers.filter(
+        (container): container is NftVerdictMap => container.kind === 'map' && !isEndpointMap(container),
+      ),
     ),
     endpointMaps: byName(containers.filter(isEndpointMap)),
   }
@@ -221,22 +229,25 @@ function buildSharedPart(
 function collectSharedElements(
   ports: readonly PortView[],
   options: NftOptions,
-  layout: TableLayout,
-  membersOf: typeof sharedMembers,
-): ReadonlyMap<string, AnyElement[]> {
-  const groups = new Map<string, ElementGroup>()
+  layout: NftTableLayout,
+  setMembersOf: typeof sharedSetMembers,
+): ReadonlyMap<string, NftSetOrMapElement[]> {
+  const groups = new Map<string, DestinationElementGroup>()
   // If several ports use the same address and port, their groups have the same ID, and the last one wins.
   for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
-  const elementsByContainer = new Map<string, AnyElement[]>()
+  const elementsByContainer = new Map<string, NftSetOrMapElement[]>()
   for (const group of groups.values()) appendByContainer(elementsByContainer, group.entries())
   // The members of the sets `cluster-ips` and `hairpin-connections` belong to no group, because several ports may add
   // the same one.
-  for (const port of ports) appendByContainer(elementsByContainer, membersOf(port))
+  for (const port of ports) appendByContainer(elementsByContainer, setMembersOf(port))
   return elementsByContainer
 }
 
 /** Appends each element to the list under the name of its set or map. */
-function appendByContainer(elementsByContainer: Map<string, AnyElement[]>, entries: readonly ContainerEntry[]): void {
+function appendByContainer(
+  elementsByContainer: Map<string, NftSetOrMapElement[]>,
+  entries: readonly SetOrMapEntry[],
+): void {
   for (const [name, element] of entries) {
     const elements = elementsByContainer.get(name)
     if (elements === undefined) elementsByContainer.set(name, [element])
@@ -245,13 +256,13 @@ function appendByContainer(elementsByContainer: Map<string, AnyElement[]>, entri
 }
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
-function withOwnParts(
+function withPerPortObjects(
   sharedPart: NftTable,
   ports: readonly PortView[],
   options: NftOptions,
-  layout?: TableLayout,
+  layout?: NftTableLayout,
 ): NftTable {
-  const { chains, sets } = buildOwnParts(ports, options, layout)
+  const { chains, sets } = buildPerPortObjects(ports, options, layout)
   return {
     ...sharedPart,
     chains: byName([...sharedPart.chains.values(), ...chains]),
@@ -264,45 +275,51 @@ function byName<T extends { readonly name: string }>(list: readonly T[]): Readon
 }
 
 /** Generates the chains and sets that belong to these ports alone. */
-function buildOwnParts(ports: readonly PortView[], options: NftOptions, layout = layoutOf(options)): NewParts {
-  const parts = ports.filter(layout.hasOwnParts).map((port) => layout.ownParts(port, options))
+function buildPerPortObjects(
+  ports: readonly PortView[],
+  options: NftOptions,
+  layout = layoutOf(options),
+): NftChainsAndSets {
+  const parts = ports.filter(layout.hasPerPortObjects).map((port) => layout.perPortObjects(port, options))
   return { chains: parts.flatMap((part) => part.chains), sets: parts.flatMap((part) => part.sets) }
 }
 
-function lazyOwnParts(ports: readonly PortView[], options: NftOptions): () => NewParts {
-  return () => buildOwnParts(ports, options)
+function lazyPerPortObjects(ports: readonly PortView[], options: NftOptions): () => NftChainsAndSets {
+  return () => buildPerPortObjects(ports, options)
 }
 
 // Computes the table changes for the changed Services, and updates `elementIndex`. Chains and affinity sets belong to a
 // single port, so each Service is compared only with its own previous version.
 function computeTableChanges(
-  services: readonly PortsChange[],
-  elementIndex: SharedContent,
+  changedServices: readonly PortsChange[],
+  elementIndex: SharedElementIndex,
   options: NftOptions,
 ): NftChanges {
   // A new Service has nothing to compare with, so its chains and sets are generated only when they are printed.
-  const newServiceParts: (() => NewParts)[] = []
-  const draft: OwnPartChanges = { containers: new Map(), chains: [], removedChains: [], removedSets: [] }
+  const newServiceGenerators: (() => NftChainsAndSets)[] = []
+  const draft: PerPortObjectChanges = { containers: new Map(), chains: [], removedChains: [], removedSets: [] }
   // `before` and `after` are the old and new ports of one Service.
-  for (const { before, after } of services) {
-    if (before.length > 0) diffOwnParts(buildOwnParts(before, options), buildOwnParts(after, options), draft)
-    else if (after.some(layoutOf(options).hasOwnParts)) newServiceParts.push(lazyOwnParts(after, options))
+  for (const { before, after } of changedServices) {
+    if (before.length > 0)
+      diffPerPortObjects(buildPerPortObjects(before, options), buildPerPortObjects(after, options), draft)
+    else if (after.some(layoutOf(options).hasPerPortObjects))
+      newServiceGenerators.push(lazyPerPortObjects(after, options))
   }
-  // `replace` returns the old and new versions of the affected elements.
-  const changedElements = elementIndex.replace(
-    services.flatMap((service) => service.before),
-    services.flatMap((service) => service.after),
+  // `replacePorts` returns the old and new versions of the affected elements.
+  const changedElements = elementIndex.replacePorts(
+    changedServices.flatMap((service) => service.before),
+    changedServices.flatMap((service) => service.after),
   )
   return {
     isNewTable: false,
     ...draft,
     containers: [...draft.containers.values()],
-    fresh: newServiceParts,
-    elements: elementChanges(changedElements, options),
+    fresh: newServiceGenerators,
+    elements: diffSharedElements(changedElements, options),
   }
 }
 
-interface OwnPartChanges {
+interface PerPortObjectChanges {
   /** The affinity sets to declare, by name. */
   readonly containers: Map<string, NftSet>
   readonly chains: { readonly chain: NftChain; readonly isNew: boolean }[]
@@ -311,7 +328,7 @@ interface OwnPartChanges {
 }
 
 /** Compares the old and new chains and sets of one Service, and adds the differences to `draft`. */
-function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges): void {
+function diffPerPortObjects(before: NftChainsAndSets, after: NftChainsAndSets, draft: PerPortObjectChanges): void {
   const oldChains = new Map(byName(before.chains))
   const oldSets = new Map(byName(before.sets))
   let hasChangedChain = false
@@ -334,13 +351,13 @@ function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges):
 }
 
 /** Turns the old and new versions of the affected elements into deletions and additions for each shared container. */
-function elementChanges(change: ContentChange, options: NftOptions): readonly ElementChange[] {
-  const before = new Map<string, AnyElement[]>()
-  const after = new Map<string, AnyElement[]>()
+function diffSharedElements(change: SharedElementChange, options: NftOptions): readonly ElementChange[] {
+  const before = new Map<string, NftSetOrMapElement[]>()
+  const after = new Map<string, NftSetOrMapElement[]>()
   appendByContainer(before, change.before)
   appendByContainer(after, change.after)
   return layoutOf(options)
-    .containers(options)
+    .sharedSetsAndMaps(options)
     .filter(({ name }) => before.has(name) || after.has(name))
     .flatMap((container) =>
       diffElements(

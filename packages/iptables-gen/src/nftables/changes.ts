@@ -1,29 +1,29 @@
 // The data model of a change to kube-proxy's nftables table: the chains, sets, maps and elements to add, replace or
 // delete. `planNft` (plan-load.ts) turns a change into nft transactions.
 
-import type { NftChain, NftEndpointMap, NftMap, NftSet, NftTable } from './table.ts'
+import type { NftChain, NftEndpointMap, NftSet, NftTable, NftVerdictMap } from './table.ts'
 
 /** A set or a map, which this package collectively calls containers. */
-export type NftContainer = NftSet | NftMap | NftEndpointMap
+export type NftSetOrMap = NftSet | NftVerdictMap | NftEndpointMap
 
 /** An element of a set or a map. */
-export type AnyElement = NftContainer['elements'][number]
+export type NftSetOrMapElement = NftSetOrMap['elements'][number]
 
 /**
  * Reports whether a container is a map whose values are endpoints instead of verdicts. Such maps exist only with
  * `--nftables-layout flat`, and no other container has a `protocol`.
  */
-export function isEndpointMap(container: NftContainer): container is NftEndpointMap {
+export function isEndpointMap(container: NftSetOrMap): container is NftEndpointMap {
   return 'protocol' in container
 }
 
 /** Returns all sets and maps of a table, by name. */
-export function containersOf({ sets, maps, endpointMaps }: NftTable): ReadonlyMap<string, NftContainer> {
-  return new Map<string, NftContainer>([...sets, ...maps, ...(endpointMaps ?? [])])
+export function setsAndMapsOf({ sets, maps, endpointMaps }: NftTable): ReadonlyMap<string, NftSetOrMap> {
+  return new Map<string, NftSetOrMap>([...sets, ...maps, ...(endpointMaps ?? [])])
 }
 
 /** A self-contained group of new chains and sets that no existing rule refers to yet. */
-export interface NewParts {
+export interface NftChainsAndSets {
   /** Each chain comes after the chains that it jumps to. */
   readonly chains: readonly NftChain[]
   readonly sets: readonly NftSet[]
@@ -40,7 +40,7 @@ export interface ChainChange {
  * overwrite elements.
  */
 export interface ElementChange {
-  readonly container: NftContainer
+  readonly container: NftSetOrMap
   /** The keys of the elements to delete. */
   readonly gone: readonly string[]
   /** The elements to add, in nft syntax. */
@@ -52,9 +52,9 @@ export interface NftChanges {
   /** True if the table does not exist yet. */
   readonly isNewTable: boolean
   /** The sets and maps that are new, have a different timeout, or are referenced by changed rules. */
-  readonly containers: readonly NftContainer[]
+  readonly containers: readonly NftSetOrMap[]
   /** Groups of new chains and sets. Each is a function, which is called only when its transaction is printed. */
-  readonly fresh: readonly (() => NewParts)[]
+  readonly fresh: readonly (() => NftChainsAndSets)[]
   readonly chains: readonly ChainChange[]
   readonly elements: readonly ElementChange[]
   readonly removedChains: readonly string[]

@@ -2,14 +2,14 @@
 // apply, or messages for the daemon's periodic check for outside modifications. `diffFromNothing` gives the changes for
 // a table that does not exist yet.
 //
-// A "container" is a set or a map. `listNftChain` and `listDefinition` render a desired object as `nft list` would
+// A "container" is a set or a map. `printListedChain` and `printListedDefinition` render a desired object as `nft list` would
 // print it, so that it can be compared with the listing as text.
 
 import type { BuiltNftTable } from './build-table.ts'
-import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
-import { containersOf } from './changes.ts'
-import { containersFor, diffElements, diffNftTables } from './diff-tables.ts'
-import { type ListedSet, type ListedTable, listDefinition, listNftChain } from './list-table.ts'
+import type { ElementChange, NftChanges, NftSetOrMap } from './changes.ts'
+import { setsAndMapsOf } from './changes.ts'
+import { diffElements, diffNftTables, setsAndMapsToDeclare } from './diff-tables.ts'
+import { type ListedSet, type ListedTable, printListedChain, printListedDefinition } from './list-table.ts'
 import { printNftElement } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
@@ -21,18 +21,18 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   if (hasIncompatibleDefinition(listed, wanted)) return undefined
   const { family } = wanted
   const changedChains = [...wanted.chains.values()].filter(
-    (chain) => !isEqualList(listed.chains[chain.name], listNftChain(chain, family)),
+    (chain) => !isEqualList(listed.chains[chain.name], printListedChain(chain, family)),
   )
-  const containers = containersOf(wanted)
+  const containers = setsAndMapsOf(wanted)
   // The sets and maps that must be declared, because they are missing or have a different timeout.
   const toDeclare = [...containers.values()].filter((container) => {
-    const installed = findListed(listed, container)
-    return installed === undefined || installed.timeout !== listDefinition(container, family).timeout
+    const installed = findListedSetOrMap(listed, container)
+    return installed === undefined || installed.timeout !== printListedDefinition(container, family).timeout
   })
   return {
     isNewTable: false,
     // The sets and maps that the changed chains refer to are declared too.
-    containers: containersFor(changedChains, containers, toDeclare),
+    containers: setsAndMapsToDeclare(changedChains, containers, toDeclare),
     // `fresh` holds new chains that are not generated yet (see `diffFromNothing`). Here, new chains go into `chains`.
     fresh: [],
     chains: changedChains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
@@ -43,14 +43,14 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   }
 }
 
-function diffListedElements(listed: ListedTable, container: NftContainer): readonly ElementChange[] {
+function diffListedElements(listed: ListedTable, container: NftSetOrMap): readonly ElementChange[] {
   // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
   if ('timeoutSeconds' in container) return []
   const wantedElements = container.elements.map(printNftElement).sort()
-  return diffElements(container, findListed(listed, container)?.elements, wantedElements)
+  return diffElements(container, findListedSetOrMap(listed, container)?.elements, wantedElements)
 }
 
-function findListed(listed: ListedTable, { kind, name }: NftContainer): ListedSet | undefined {
+function findListedSetOrMap(listed: ListedTable, { kind, name }: NftSetOrMap): ListedSet | undefined {
   return (kind === 'set' ? listed.sets : listed.maps)[name]
 }
 
@@ -82,9 +82,9 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   }
   // This list also has intact sets and maps, if a changed chain refers to them.
   for (const container of changes.containers) {
-    const installed = findListed(listed, container)
+    const installed = findListedSetOrMap(listed, container)
     if (installed === undefined) differences.push(certainDifference(`${container.kind} ${container.name} is missing`))
-    else if (container.kind === 'set' && installed.timeout !== listDefinition(container, wanted.family).timeout)
+    else if (container.kind === 'set' && installed.timeout !== printListedDefinition(container, wanted.family).timeout)
       differences.push(textualDifference(`set ${container.name} has a different timeout`))
   }
   for (const name of [...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])])
@@ -105,20 +105,22 @@ export function diffFromNothing({ frame: sharedPart, lots: partsOfPorts }: Built
  */
 function hasIncompatibleDefinition(listed: ListedTable, wanted: NftTable): boolean {
   const { family } = wanted
-  const hasOtherHook = (chain: NftChain): boolean => {
+  const hasDifferentHook = (chain: NftChain): boolean => {
     const lines = listed.chains[chain.name]
     if (lines === undefined) return false
     // The first line of a base chain declares its hook.
     const involvesBaseChain = isHookDeclaration(lines[0]) || chain.hook !== undefined
-    return involvesBaseChain && lines[0] !== listNftChain(chain, family)[0]
+    return involvesBaseChain && lines[0] !== printListedChain(chain, family)[0]
   }
-  const hasOtherType = (container: NftContainer): boolean => {
+  const hasDifferentType = (container: NftSetOrMap): boolean => {
     const installed = listed.sets[container.name] ?? listed.maps[container.name]
     if (installed === undefined) return false
-    const { type, flags } = listDefinition(container, family)
+    const { type, flags } = printListedDefinition(container, family)
     return installed.type !== type || installed.flags !== flags
   }
-  return [...wanted.chains.values()].some(hasOtherHook) || [...containersOf(wanted).values()].some(hasOtherType)
+  return (
+    [...wanted.chains.values()].some(hasDifferentHook) || [...setsAndMapsOf(wanted).values()].some(hasDifferentType)
+  )
 }
 
 function isHookDeclaration(line: string | undefined): boolean {

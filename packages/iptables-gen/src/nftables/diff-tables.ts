@@ -2,27 +2,27 @@
 // loaded. For consecutive tables of one builder, `BuiltNftTable.changesSince` is cheaper. A "container" is an nftables
 // set or map.
 
-import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
-import { containersOf } from './changes.ts'
+import type { ElementChange, NftChanges, NftSetOrMap } from './changes.ts'
+import { setsAndMapsOf } from './changes.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
 /** Returns the changes that turn `installed` into `wanted`. Pass `undefined` if no table is installed. */
 export function diffNftTables(installed: NftTable | undefined, wanted: NftTable): NftChanges {
   const installedChains = installed?.chains ?? new Map<string, NftChain>()
-  const installedContainers = installed === undefined ? new Map<string, NftContainer>() : containersOf(installed)
-  const containers = containersOf(wanted)
+  const installedContainers = installed === undefined ? new Map<string, NftSetOrMap>() : setsAndMapsOf(installed)
+  const containers = setsAndMapsOf(wanted)
   const chains = [...wanted.chains.values()].filter(
     (chain) => !isSameChain(installedChains.get(chain.name), chain, wanted),
   )
   // The sets and maps that must be declared, because they are new or have a different timeout.
   const toDeclare = [...containers.values()].filter(
-    (container) => !isSameContainer(installedContainers.get(container.name), container),
+    (container) => !hasSameDeclaration(installedContainers.get(container.name), container),
   )
   const removedContainers = [...installedContainers.values()].filter(({ name }) => !containers.has(name))
   return {
     isNewTable: installed === undefined,
-    containers: containersFor(chains, containers, toDeclare),
+    containers: setsAndMapsToDeclare(chains, containers, toDeclare),
     // `fresh` lists functions that generate new chains later. The chains of `wanted` are already generated, so the new
     // ones go in `chains` instead.
     fresh: [],
@@ -44,14 +44,14 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
  * Returns the sets and maps to declare in a transaction: those in `toDeclare`, and those that the rules of `chains`
  * reference.
  */
-export function containersFor(
+export function setsAndMapsToDeclare(
   chains: readonly NftChain[],
-  all: ReadonlyMap<string, NftContainer>,
-  toDeclare: readonly NftContainer[],
-): readonly NftContainer[] {
-  const containers = new Map(toDeclare.map((container) => [container.name, container]))
+  setsAndMapsByName: ReadonlyMap<string, NftSetOrMap>,
+  newOrChanged: readonly NftSetOrMap[],
+): readonly NftSetOrMap[] {
+  const containers = new Map(newOrChanged.map((container) => [container.name, container]))
   const include = (name: string): void => {
-    const referenced = all.get(name)
+    const referenced = setsAndMapsByName.get(name)
     if (referenced !== undefined) containers.set(name, referenced)
   }
   for (const { rules } of chains)
@@ -73,7 +73,7 @@ function isSameChain(before: NftChain | undefined, chain: NftChain, { family }: 
 }
 
 /** Reports whether a container already exists and, if it is a set, has the same timeout. Elements are not compared. */
-function isSameContainer(before: NftContainer | undefined, container: NftContainer): boolean {
+function hasSameDeclaration(before: NftSetOrMap | undefined, container: NftSetOrMap): boolean {
   if (before === undefined) return false
   if (before.kind === 'set' && container.kind === 'set') return before.timeoutSeconds === container.timeoutSeconds
   return true
@@ -81,7 +81,7 @@ function isSameContainer(before: NftContainer | undefined, container: NftContain
 
 /** Compares two lists of printed elements. Returns one change, or an empty list if the elements are equal. */
 export function diffElements(
-  container: NftContainer,
+  container: NftSetOrMap,
   before: readonly string[] = [],
   after: readonly string[] = [],
 ): readonly ElementChange[] {

@@ -3,9 +3,9 @@
 
 import type { Explanation } from '@kubewire/kube-model'
 import { explainPacket } from '../explain.ts'
-import { isForThisMachine, type Machine, type Packet } from '../packet.ts'
+import { isDeliveredLocally, type Machine, type Packet } from '../packet.ts'
 import type { Outcome, Trace } from '../simulate/trace.ts'
-import { type NftPath, nftPaths } from './simulate.ts'
+import { type NftPath, simulateNftPaths } from './simulate.ts'
 import type { TraceableTable } from './traceable.ts'
 
 /**
@@ -23,7 +23,7 @@ export interface NftTrace {
  * explanation's first line lists the assumptions of all paths.
  */
 export function traceNftPacket(table: TraceableTable, packet: Packet, machine: Machine): NftTrace {
-  const paths = nftPaths(table, packet, machine)
+  const paths = simulateNftPaths(table, packet, machine)
   const traceOf = (selectedPaths: readonly NftPath[]): Trace => ({
     packet,
     outcomes: selectedPaths.map((path) => outcomeOf(path, packet)),
@@ -44,7 +44,7 @@ export function traceNftPacket(table: TraceableTable, packet: Packet, machine: M
   ])
   return {
     trace: traceOf(paths),
-    explanation: { where, what: [what, ...assumptions].join('; '), steps: treeOf(stepsByPath) },
+    explanation: { where, what: [what, ...assumptions].join('; '), steps: mergePathsIntoTree(stepsByPath) },
   }
 }
 
@@ -56,13 +56,13 @@ function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { ent
     probability,
     packet,
     assumptions,
-    path: isForThisMachine(packet) ? 'input' : outboundPath,
+    path: isDeliveredLocally(packet) ? 'input' : outboundPath,
     steps: [],
   }
 }
 
 // Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.
-function treeOf(paths: readonly (readonly Explanation[])[]): readonly Explanation[] {
+function mergePathsIntoTree(paths: readonly (readonly Explanation[])[]): readonly Explanation[] {
   // Paths share the same object for a common step, so grouping by identity finds the forks.
   const restsByFirstStep = new Map<Explanation, Explanation[][]>()
   for (const [first, ...rest] of paths) {
@@ -73,8 +73,8 @@ function treeOf(paths: readonly (readonly Explanation[])[]): readonly Explanatio
   const alternatives: Explanation[] = []
   for (const [step, rests] of restsByFirstStep) {
     const isSharedStep = restsByFirstStep.size === 1
-    if (isSharedStep) return [step, ...treeOf(rests)]
-    alternatives.push({ ...step, steps: treeOf(rests) })
+    if (isSharedStep) return [step, ...mergePathsIntoTree(rests)]
+    alternatives.push({ ...step, steps: mergePathsIntoTree(rests) })
   }
   return alternatives
 }

@@ -7,21 +7,21 @@
 // A draw from N or more slots is uniform: it gives each endpoint the same chance. To keep misses rare, destinations are
 // grouped into "size classes" by N, and each class has a ladder that needs fewer than three draws on average.
 
-/** Destinations with at most this many endpoints have no size class, and use `smallLadder`. */
-const smallSlots = 4
+/** Destinations with at most this many endpoints have no size class, and use `smallDrawSizes`. */
+const maxSmallEndpoints = 4
 
 /**
  * Up to this many endpoints, the ladder has a rule that draws from exactly N slots. That rule cannot miss, so the
  * distribution is exactly uniform.
  */
-export const exactSlots = 16
+export const maxExactDrawEndpoints = 16
 
 // Above class 0, a ladder draws this many times from the largest N of its class. Each draw misses with a probability
 // below 1/2, so fewer than 1 in 2,048 packets reach the final draw, which covers only some of the endpoints.
-const uniformDraws = 11
+const uniformDrawCount = 11
 
 /** The ladder for destinations too small to have a size class, as the number of slots that each rule draws from. */
-export const smallLadder: readonly number[] = countDown(smallSlots, 1)
+export const smallDrawSizes: readonly number[] = countDown(maxSmallEndpoints, 1)
 
 /**
  * The size classes, 0 to 14. Class 0 covers 5 to 16 endpoints, and each further class doubles the limit, up to 262,144.
@@ -29,23 +29,23 @@ export const smallLadder: readonly number[] = countDown(smallSlots, 1)
 export const sizeClasses: readonly number[] = countDown(14, 0).toReversed()
 
 /** The bits of a size class number, highest first. An nftables set for each bit lists the destinations with it. */
-export const sizeBits: readonly number[] = [8, 4, 2, 1]
+export const sizeClassBits: readonly number[] = [8, 4, 2, 1]
 
 /**
  * Returns the size class for a number of endpoints, or `undefined` for four or fewer. A count above the highest limit
  * gets the last class.
  */
 export function sizeClassOf(count: number): number | undefined {
-  if (count <= smallSlots) return undefined
-  return sizeClasses.find((sizeClass) => count <= exactSlots << sizeClass) ?? sizeClasses.length - 1
+  if (count <= maxSmallEndpoints) return undefined
+  return sizeClasses.find((sizeClass) => count <= maxExactDrawEndpoints << sizeClass) ?? sizeClasses.length - 1
 }
 
 /** Returns the ladder of a size class, as the number of slots that each rule draws from. The last rule cannot miss. */
-export function classLadder(sizeClass: number): readonly number[] {
-  if (sizeClass === 0) return countDown(exactSlots, smallSlots + 1)
-  const slots = exactSlots << sizeClass
+export function drawSizesForClass(sizeClass: number): readonly number[] {
+  if (sizeClass === 0) return countDown(maxExactDrawEndpoints, maxSmallEndpoints + 1)
+  const slots = maxExactDrawEndpoints << sizeClass
   // A destination in this class has more than `slots / 2` endpoints, so the final draw always hits.
-  return [...Array.from({ length: uniformDraws }, () => slots), slots / 2]
+  return [...Array.from({ length: uniformDrawCount }, () => slots), slots / 2]
 }
 
 /**
@@ -54,8 +54,8 @@ export function classLadder(sizeClass: number): readonly number[] {
  * So chain 0 tests every bit, and any other chain tests the bits below its lowest set bit: chain 8 tests 4, 2 and 1. A
  * bit that would lead beyond the last class is left out.
  */
-export function bitsBelow(sizeClass: number): readonly number[] {
-  return sizeBits.filter((bit) => sizeClass % (2 * bit) === 0 && sizeClass + bit < sizeClasses.length)
+export function remainingSizeClassBits(sizeClass: number): readonly number[] {
+  return sizeClassBits.filter((bit) => sizeClass % (2 * bit) === 0 && sizeClass + bit < sizeClasses.length)
 }
 
 function countDown(from: number, to: number): readonly number[] {

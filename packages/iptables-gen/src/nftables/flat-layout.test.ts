@@ -3,11 +3,11 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { buildRuleset } from '../proxy/build-ruleset.ts'
 import { proxyOptions } from '../proxy/options.ts'
-import { ChangingCluster, changeCount, changeOf } from '../testing/changing-cluster.ts'
+import { ChangingCluster, decodeMutation, mutationCount } from '../testing/changing-cluster.ts'
 import { applyNftLoad, emptyNftLoadModel, printNftLoadModel } from '../testing/nft-load-model.ts'
 import { buildNftTable } from './build-table.ts'
 import { diffFromNothing } from './diff-listing.ts'
-import { classLadder, sizeClassOf } from './flat-ladder.ts'
+import { drawSizesForClass, sizeClassOf } from './flat-ladder.ts'
 import { planNft, planNftLoad } from './plan-load.ts'
 import { simulateNftPacket } from './simulate.ts'
 import type { NftTable } from './table.ts'
@@ -46,7 +46,7 @@ describe('the flat layout', () => {
   it('sends fewer than 0.05% of packets to the non-uniform last draw, with up to 150,000 endpoints', () => {
     // The worst counts are just above a power of two.
     for (const count of Array.from({ length: 14 }, (_, i) => 2 ** (i + 4) + 1)) {
-      const rungs = classLadder(sizeClassOf(count))
+      const rungs = drawSizesForClass(sizeClassOf(count))
       expect(rungs.reduce((miss, slots) => (slots < count ? miss : miss * (1 - count / slots)), 1)).toBeLessThan(0.0005)
       expect(rungs.at(-1)).toBeLessThan(count)
     }
@@ -67,7 +67,7 @@ describe('the flat layout', () => {
     const build = () => buildNftTable(buildRuleset(cluster.snapshot(), options).ports, options)
     let text = ''
     for (let i = 0, before = build(); i < 60; i++) {
-      cluster.apply({ ...changeOf((i * 104_729) % changeCount), isSticky: false })
+      cluster.apply({ ...decodeMutation((i * 104_729) % mutationCount), hasSessionAffinity: false })
       const after = build()
       text += planNftLoad(before, after)
       before = after

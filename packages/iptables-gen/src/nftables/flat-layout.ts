@@ -12,53 +12,53 @@
 //   10.96.0.1 . 80 . 1 : 10.244.2.7 . 8080
 //
 // An external destination (external IP, load balancer IP or NodePort) is also added to a set that tells the static
-// rules its traffic policy. `traitSet` returns the name of such a set.
+// rules its traffic policy. `handlingSetName` returns the name of such a set.
 //
-// `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `ContainerEntry` is the name
+// `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `SetOrMapEntry` is the name
 // of a set or map, and one element for it.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
-import { sizeBits, sizeClassOf } from './flat-ladder.ts'
-import { inSlotOrder } from './flat-slots.ts'
+import { sizeClassBits, sizeClassOf } from './flat-ladder.ts'
+import { orderEndpointsBySlot } from './flat-slots.ts'
 import {
-  type Addressing,
-  endpointMap,
-  flatChains,
-  flatContainers,
-  type Pool,
-  restrictedSet,
-  sizeSet,
-  sourceRangeSet,
-  traitSet,
+  buildFlatSetsAndMaps,
+  buildFlatStaticChains,
+  endpointMapName,
+  handlingSetName,
+  type NftDestinationKind,
+  type NftEndpointPool,
+  sizeClassSetName,
+  sourceRangeSetName,
+  sourceRestrictedSetName,
 } from './flat-static-chains.ts'
 import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
-import type { ContainerEntry, ElementGroup, TableLayout } from './layout.ts'
-import { listDisjointPrefixes } from './list-ranges.ts'
+import type { DestinationElementGroup, NftTableLayout, SetOrMapEntry } from './layout.ts'
+import { printDisjointCidrs } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
-import { allowedSources, dispatchElements, natParts, noEndpointEntries } from './service-chains.ts'
+import { allowedSourceRanges, buildDnatChainsAndSets, dispatchEntries, noEndpointEntries } from './service-chains.ts'
 
 /**
- * The flat layout. `containers` are the shared sets and maps, and `ownParts` are the chains and sets of a single port.
+ * The flat layout. `sharedSetsAndMaps` are the shared sets and maps, and `perPortObjects` are the chains and sets of a single port.
  * `elementGroups` returns a port's elements, in groups with an ID for each destination. If two Services produce the
  * same ID, only one group is installed. The IDs are those of kube-proxy's layout, so both layouts pick the same one.
  */
-export const flatLayout: TableLayout = {
-  chains: flatChains,
-  containers: (options) => [...kubeProxyLayout.containers(options), ...flatContainers()],
-  hasOwnParts: hasAffinity,
-  ownParts: natParts,
+export const flatLayout: NftTableLayout = {
+  staticChains: buildFlatStaticChains,
+  sharedSetsAndMaps: (options) => [...kubeProxyLayout.sharedSetsAndMaps(options), ...buildFlatSetsAndMaps()],
+  hasPerPortObjects: hasAffinity,
+  perPortObjects: buildDnatChainsAndSets,
   elementGroups: (port, options) => [
-    ...(hasAffinity(port) ? affinityElements(port) : endpointElements(port)),
-    ...noEndpointElements(port),
-    ...sourceRangeElements(port, options),
+    ...(hasAffinity(port) ? affinityElementGroups(port) : endpointElementGroups(port)),
+    ...noEndpointElementGroups(port),
+    ...sourceRangeElementGroups(port, options),
   ],
 }
 
 /** An IP address and port, or a NodePort, at which clients reach a Service port. */
 interface Destination {
   /** `ips` or `nodeports`, each of which has its own sets and maps. */
-  readonly addressing: Addressing
+  readonly destinationKind: NftDestinationKind
   readonly protocol: string
   /** The lookup key in nft syntax, such as `10.96.0.1 . tcp . 80`, or `tcp . 30080` for a NodePort. */
   readonly key: string
@@ -69,7 +69,7 @@ interface Destination {
 function ipDestination({ facts: portInfo }: PortView, ip: string): Destination {
   const protocol = portInfo.protocol.toLowerCase()
   return {
-    addressing: 'ips',
+    destinationKind: 'ips',
     protocol,
     key: `${ip} . ${protocol} . ${portInfo.port}`,
     keyWithoutProtocol: `${ip} . ${portInfo.port}`,
@@ -83,7 +83,7 @@ function externalDestinations(port: PortView): readonly Destination[] {
   const protocol = port.facts.protocol.toLowerCase()
   return [
     ...ips,
-    { addressing: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, keyWithoutProtocol: String(nodePort) },
+    { destinationKind: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, keyWithoutProtocol: String(nodePort) },
   ]
 }
 
@@ -93,28 +93,31 @@ function hasAffinity({ facts: portInfo }: PortView): boolean {
 
 /**
  * Returns kube-proxy's verdict map elements for a port with session affinity, except those for source ranges, which
- * `sourceRangeElements` handles for all ports.
+ * `sourceRangeElementGroups` handles for all ports.
  */
-function affinityElements(port: PortView): readonly ElementGroup[] {
-  return dispatchElements(port)
+function affinityElementGroups(port: PortView): readonly DestinationElementGroup[] {
+  return dispatchEntries(port)
     .filter(({ map }) => map !== 'firewall-ips')
     .map(elementGroupOf)
 }
 
 /** Returns the elements that lead each destination of a port without session affinity to its endpoints. */
-function endpointElements(port: PortView): readonly ElementGroup[] {
+function endpointElementGroups(port: PortView): readonly DestinationElementGroup[] {
   const { isInternalLocal, isExternalLocal, clusterIp } = port.facts
   const { cluster, local, hasEndpoints, hasInternal } = port.endpoints
   if (!hasEndpoints) return []
   const external = externalDestinations(port).map(
-    (destination): ElementGroup => ({
-      id: `service-${destination.addressing} ${destination.key}`,
+    (destination): DestinationElementGroup => ({
+      id: `service-${destination.destinationKind} ${destination.key}`,
       entries: () => [
-        [traitSet(isExternalLocal ? 'external-local' : 'external', destination.addressing), destination.key],
+        [
+          handlingSetName(isExternalLocal ? 'external-local' : 'external', destination.destinationKind),
+          destination.key,
+        ],
         // Under the Local policy, traffic from Pods and from the node may still use all endpoints. So store two pools
         // of endpoints: all of them, and those on this node.
-        ...slotsOf(destination, 'endpoints', cluster),
-        ...(isExternalLocal ? slotsOf(destination, 'local', local) : []),
+        ...buildSlotEntries(destination, 'endpoints', cluster),
+        ...(isExternalLocal ? buildSlotEntries(destination, 'local', local) : []),
       ],
     }),
   )
@@ -124,7 +127,7 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
   return [
     {
       id: `service-ips ${destination.key}`,
-      entries: () => slotsOf(destination, 'endpoints', isInternalLocal ? local : cluster),
+      entries: () => buildSlotEntries(destination, 'endpoints', isInternalLocal ? local : cluster),
     },
     ...external,
   ]
@@ -138,20 +141,24 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
  * "size class": 0 for up to 16 endpoints, 1 for up to 32, and so on. The class is stored in binary, with one set for
  * each bit. For example, a destination of class 5 is in the sets for the bits 4 and 1.
  */
-function slotsOf(destination: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
-  const map = endpointMap(pool, destination.addressing, destination.protocol)
-  const entries = inSlotOrder(endpoints).map(
-    ({ ip, port }, slot): ContainerEntry => [
+function buildSlotEntries(
+  destination: Destination,
+  pool: NftEndpointPool,
+  endpoints: readonly EndpointInfo[],
+): readonly SetOrMapEntry[] {
+  const map = endpointMapName(pool, destination.destinationKind, destination.protocol)
+  const entries = orderEndpointsBySlot(endpoints).map(
+    ({ ip, port }, slot): SetOrMapEntry => [
       map,
       { key: `${destination.keyWithoutProtocol} . ${slot}`, address: ip.text, port },
     ],
   )
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass === undefined) return entries
-  // Without a bit, `sizeSet` names the set of all destinations that have a size class.
-  entries.push([sizeSet(pool, destination.addressing), destination.key])
-  for (const bit of sizeBits)
-    if (sizeClass & bit) entries.push([sizeSet(pool, destination.addressing, bit), destination.key])
+  // Without a bit, `sizeClassSetName` names the set of all destinations that have a size class.
+  entries.push([sizeClassSetName(pool, destination.destinationKind), destination.key])
+  for (const bit of sizeClassBits)
+    if (sizeClass & bit) entries.push([sizeClassSetName(pool, destination.destinationKind, bit), destination.key])
   return entries
 }
 
@@ -160,25 +167,25 @@ function slotsOf(destination: Destination, pool: Pool, endpoints: readonly Endpo
  * map. To reject traffic, that map would need a `goto` to a chain, and adding one makes the kernel validate the whole
  * table. So traffic to reject gets an element in a set, such as `flat/rejected-ips`, instead.
  */
-function noEndpointElements(port: PortView): readonly ElementGroup[] {
+function noEndpointElementGroups(port: PortView): readonly DestinationElementGroup[] {
   return noEndpointEntries(port).map((mapEntry) => {
     const { key, verdict } = mapEntry.element
-    const set = traitSet('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
+    const set = handlingSetName('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
     const group = elementGroupOf(mapEntry)
     return verdict.kind === 'drop' ? group : { ...group, entries: () => [[set, key]] }
   })
 }
 
 /** Returns the elements that mark each load balancer IP as restricted, and list its allowed source ranges. */
-function sourceRangeElements(port: PortView, options: NftOptions): readonly ElementGroup[] {
-  const sources = allowedSources(port, options)
+function sourceRangeElementGroups(port: PortView, options: NftOptions): readonly DestinationElementGroup[] {
+  const sources = allowedSourceRanges(port, options)
   if (sources.length === 0) return []
   return port.facts.vips.map((ip) => {
     const { key, keyWithoutProtocol, protocol } = ipDestination(port, ip.text)
-    const entry = (prefix: string): ContainerEntry => [sourceRangeSet(protocol), `${keyWithoutProtocol} . ${prefix}`]
+    const entry = (prefix: string): SetOrMapEntry => [sourceRangeSetName(protocol), `${keyWithoutProtocol} . ${prefix}`]
     return {
       id: `firewall-ips ${key}`,
-      entries: () => [[restrictedSet, key], ...listDisjointPrefixes(sources).map(entry)],
+      entries: () => [[sourceRestrictedSetName, key], ...printDisjointCidrs(sources).map(entry)],
     }
   })
 }

@@ -6,17 +6,17 @@
 // moves only about 2 ln N others. The order depends only on the list, so a restart does not change it.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
-import { exactSlots } from './flat-ladder.ts'
+import { maxExactDrawEndpoints } from './flat-ladder.ts'
 
 // Caches the order, because the addresses of a Service port, such as its cluster IP and external IPs, can share a list.
 const slotOrderCache = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
- * Returns the endpoints in slot order. A list of at most `exactSlots` (16) endpoints keeps its order. In a longer list,
+ * Returns the endpoints in slot order. A list of at most `maxExactDrawEndpoints` (16) endpoints keeps its order. In a longer list,
  * each endpoint takes the first free slot in its own pseudo-random sequence.
  */
-export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
-  if (endpoints.length <= exactSlots) return endpoints
+export function orderEndpointsBySlot(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
+  if (endpoints.length <= maxExactDrawEndpoints) return endpoints
   const cached = slotOrderCache.get(endpoints)
   if (cached !== undefined) return cached
   const slots = new Array<EndpointInfo>(endpoints.length)

@@ -3,45 +3,50 @@
 // chains of that Service port.
 
 import { isLoopback } from '../proxy/node-addresses.ts'
-import type { ElementGroup, TableLayout } from './layout.ts'
+import type { DestinationElementGroup, NftTableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
-import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
-import { nodePortKey, serviceIpKey, staticChains } from './static-chains.ts'
-import type { NftMap, NftSet } from './table.ts'
+import {
+  buildDnatChainsAndSets,
+  buildFirewallChains,
+  type VerdictMapEntry,
+  verdictMapEntries,
+} from './service-chains.ts'
+import { buildNftStaticChains, nodePortKeyFields, serviceIpKeyFields } from './static-chains.ts'
+import type { NftSet, NftVerdictMap } from './table.ts'
 
 /**
- * kube-proxy's layout. `chains` and `containers` return the chains, sets and maps that exist without any Service. For
- * one Service port, `ownParts` returns the chains and sets that only it uses, and `elementGroups` returns its elements
+ * kube-proxy's layout. `chains` and `sharedSetsAndMaps` return the chains, sets and maps that exist without any Service. For
+ * one Service port, `perPortObjects` returns the chains and sets that only it uses, and `elementGroups` returns its elements
  * in the shared maps.
  */
-export const kubeProxyLayout: TableLayout = {
-  chains: staticChains,
-  containers: (options) => [...sharedSets(options), ...sharedMaps],
-  hasOwnParts: () => true,
-  ownParts(port, options) {
-    const { chains, sets } = natParts(port, options)
-    return { chains: [...chains, ...firewallChain(port, options)], sets }
+export const kubeProxyLayout: NftTableLayout = {
+  staticChains: buildNftStaticChains,
+  sharedSetsAndMaps: (options) => [...sharedSets(options), ...sharedMaps],
+  hasPerPortObjects: () => true,
+  perPortObjects(port, options) {
+    const { chains, sets } = buildDnatChainsAndSets(port, options)
+    return { chains: [...chains, ...buildFirewallChains(port, options)], sets }
   },
-  elementGroups: (port) => sharedElements(port).map(elementGroupOf),
+  elementGroups: (port) => verdictMapEntries(port).map(elementGroupOf),
 }
 
 /**
  * Gives a verdict map element an ID, so that conflicts can be resolved. Several Service ports may claim the same key of
  * a map, for example through a shared external IP. Their groups then have the same ID, and only one is installed.
  */
-export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup {
+export function elementGroupOf({ map, element }: VerdictMapEntry): DestinationElementGroup {
   return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
 }
 
 const keyFieldsOfMaps = [
-  ['service-ips', serviceIpKey],
-  ['service-nodeports', nodePortKey],
-  ['firewall-ips', serviceIpKey],
-  ['no-endpoint-services', serviceIpKey],
-  ['no-endpoint-nodeports', nodePortKey],
+  ['service-ips', serviceIpKeyFields],
+  ['service-nodeports', nodePortKeyFields],
+  ['firewall-ips', serviceIpKeyFields],
+  ['no-endpoint-services', serviceIpKeyFields],
+  ['no-endpoint-nodeports', nodePortKeyFields],
 ] as const
 
-const sharedMaps: readonly NftMap[] = keyFieldsOfMaps.map(([name, fields]) => ({
+const sharedMaps: readonly NftVerdictMap[] = keyFieldsOfMaps.map(([name, fields]) => ({
   kind: 'map',
   name,
   fields,

@@ -1,6 +1,6 @@
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { listRanges } from './list-ranges.ts'
+import { printListedRanges } from './list-ranges.ts'
 
 describe('listRanges', () => {
   it.each([
@@ -24,6 +24,6 @@ describe('listRanges', () => {
       '{ 2001:db8::/32, fd00::1 }',
     ],
   ])('%s', (_what, cidrs, wanted) => {
-    expect(listRanges(cidrs.map((text) => parseCidr(text) as Cidr))).toBe(wanted)
+    expect(printListedRanges(cidrs.map((text) => parseCidr(text) as Cidr))).toBe(wanted)
   })
 })

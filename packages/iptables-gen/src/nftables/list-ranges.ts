@@ -12,7 +12,7 @@ interface Range {
  * Prints an anonymous set, such as `{ 10.0.0.0/29, 10.0.1.0-10.0.1.4 }`. Like nft, it merges overlapping and adjacent
  * ranges, and omits the braces only if the input is a single CIDR.
  */
-export function listRanges(cidrs: readonly Cidr[]): string {
+export function printListedRanges(cidrs: readonly Cidr[]): string {
   const family = cidrs[0]?.family ?? 4
   const merged = mergeRanges(cidrs).map((range) => printRange(range, family))
   return cidrs.length === 1 ? merged.join() : `{ ${merged.join(', ')} }`
@@ -22,7 +22,7 @@ export function listRanges(cidrs: readonly Cidr[]): string {
  * Prints CIDRs as the elements of a named set. The kernel rejects overlapping elements there, so a CIDR that lies
  * inside another is omitted.
  */
-export function listDisjointPrefixes(cidrs: readonly Cidr[]): readonly string[] {
+export function printDisjointCidrs(cidrs: readonly Cidr[]): readonly string[] {
   const kept: Cidr[] = []
   // Sorted by start and then widest first, a prefix is covered exactly if it starts inside the last one kept.
   for (const cidr of cidrs.toSorted((a, b) => Number(a.first - b.first) || a.bits - b.bits)) {

@@ -2,8 +2,8 @@
 // counters, and `-y` prints priorities as numbers). The result is an object with the text of each chain, set and map.
 // It is used for display, and for comparison with the table in the kernel.
 
-import type { NftContainer } from './changes.ts'
-import { printContainerType, printNftElement, printNftRule } from './print-rule.ts'
+import type { NftSetOrMap } from './changes.ts'
+import { printNftElement, printNftRule, printSetOrMapType } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
 /** A set or map as nft lists it. */
@@ -26,12 +26,12 @@ export interface ListedTable {
 /** Returns a table as nft would list it after loading it. Elements are sorted as text. */
 export function listNftTable(table: NftTable): ListedTable {
   const { family } = table
-  const chains = [...table.chains.values()].map((chain) => [chain.name, listNftChain(chain, family)] as const)
-  const list = (containers: readonly NftContainer[]): ListedTable['sets'] =>
+  const chains = [...table.chains.values()].map((chain) => [chain.name, printListedChain(chain, family)] as const)
+  const list = (containers: readonly NftSetOrMap[]): ListedTable['sets'] =>
     Object.fromEntries(
       containers.map((container) => [
         container.name,
-        { ...listDefinition(container, family), elements: container.elements.map(printNftElement).sort() },
+        { ...printListedDefinition(container, family), elements: container.elements.map(printNftElement).sort() },
       ]),
     )
   return {
@@ -43,15 +43,15 @@ export function listNftTable(table: NftTable): ListedTable {
 }
 
 /** Returns the lines of one chain. For a base chain, the first line declares the hook. */
-export function listNftChain({ hook, rules }: NftChain, family: NftTable['family']): readonly string[] {
+export function printListedChain({ hook, rules }: NftChain, family: NftTable['family']): readonly string[] {
   const head =
     hook === undefined ? [] : [`type ${hook.type} hook ${hook.hook} priority ${hook.priority}; policy accept;`]
   return [...head, ...rules.map((rule) => printNftRule(rule, family, 'list'))]
 }
 
 /** Returns the type, flags and timeout of a set or map (a "container"), as nft lists them. */
-export function listDefinition(container: NftContainer, family: NftTable['family']): Omit<ListedSet, 'elements'> {
-  const type = printContainerType(container, family)
+export function printListedDefinition(container: NftSetOrMap, family: NftTable['family']): Omit<ListedSet, 'elements'> {
+  const type = printSetOrMapType(container, family)
   if (container.kind === 'map') return { type }
   if (container.hasRanges) return { type, flags: 'interval' }
   return container.timeoutSeconds === undefined

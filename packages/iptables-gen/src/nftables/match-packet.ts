@@ -1,7 +1,7 @@
 // Evaluates the conditions of an nftables rule against a packet, for the simulator in walk-chain.ts.
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
-import { oncePer } from '../once-per.ts'
+import { memoizeByIdentity } from '../once-per.ts'
 import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { PacketField } from './table.ts'
 import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
@@ -19,7 +19,7 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
     case 'source-not-among':
       return !condition.cidrs.some((cidr) => contains(cidr, packet.source))
     case 'in-set':
-      return membersOf(table.sets.get(condition.set)?.elements ?? []).has(keyOf(condition.fields, packet))
+      return membersOf(table.sets.get(condition.set)?.elements ?? []).has(packetLookupKey(condition.fields, packet))
     case 'local-address':
       return isLocalAddress(packet.machine, address(condition.field))
     case 'in-interface': {
@@ -49,17 +49,18 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
 
 /** Reports whether an element, which is `address . port . source range`, allows the packet to reach its destination. */
 function isSourceAllowed(elements: readonly string[], packet: PacketState): boolean {
-  const keyPrefix = `${keyOf(['daddr', 'dport'], packet)} . `
+  const keyPrefix = `${packetLookupKey(['daddr', 'dport'], packet)} . `
   return elements.some(
-    (element) => element.startsWith(keyPrefix) && covers(parseRange(element.slice(keyPrefix.length)), packet.source),
+    (element) =>
+      element.startsWith(keyPrefix) && covers(parseAddressRange(element.slice(keyPrefix.length)), packet.source),
   )
 }
 
 /** Converts a set's elements to a `Set` for fast lookups. The result is cached for each array. */
-const membersOf = oncePer((elements: readonly string[]) => new Set(elements))
+const membersOf = memoizeByIdentity((elements: readonly string[]) => new Set(elements))
 
 /** Builds the packet's lookup key for a set or map, such as `10.96.0.1 . tcp . 80`. */
-export function keyOf(fields: readonly PacketField[], packet: PacketState): string {
+export function packetLookupKey(fields: readonly PacketField[], packet: PacketState): string {
   const values: { readonly [field in PacketField]: string } = {
     saddr: packet.source.text,
     daddr: packet.destination.text,
@@ -70,7 +71,7 @@ export function keyOf(fields: readonly PacketField[], packet: PacketState): stri
 }
 
 /** Parses an address, a CIDR or `FIRST-LAST` into an inclusive range. Returns `undefined` for an invalid address. */
-export function parseRange(text: string): NftAddressRange | undefined {
+export function parseAddressRange(text: string): NftAddressRange | undefined {
   if (text.includes('/')) return parseCidr(text)
   const ends = text.split('-').map((end) => parseIp(end))
   const [first, last] = [ends[0], ends.at(-1)]

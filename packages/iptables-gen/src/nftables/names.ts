@@ -2,21 +2,21 @@
 // as `service-` or `endpoint-`. Each name starts with a hash that keeps it unique even if it is truncated, and the rest
 // is for readability. Source: kube-proxy 1.36 pkg/proxy/nftables.
 
-import { hashName } from '../proxy/hash.ts'
+import { base32Hash } from '../proxy/hash.ts'
 import type { ServicePortInfo } from '../proxy/service-port.ts'
 
 // Leaves room for the caller's prefix within the kernel's limit of 256 bytes for a name.
 const maxLength = 240
 
-// Caches `nftServiceName`, because hashing is slow and a port's name is needed many times.
-const names = new WeakMap<ServicePortInfo, string>()
+// Caches `nftServicePortName`, because hashing is slow and a port's name is needed many times.
+const servicePortNameCache = new WeakMap<ServicePortInfo, string>()
 
 /** Returns `HASH-namespace/service/protocol/portName`. */
-export function nftServiceName(port: ServicePortInfo): string {
-  const cached = names.get(port)
+export function nftServicePortName(port: ServicePortInfo): string {
+  const cached = servicePortNameCache.get(port)
   if (cached !== undefined) return cached
   const name = withHashPrefix(baseName(port))
-  names.set(port, name)
+  servicePortNameCache.set(port, name)
   return name
 }
 
@@ -31,6 +31,6 @@ function baseName({ namespace, serviceName, protocol, portName }: ServicePortInf
 
 /** Prefixes the text with its 8-character hash, and truncates the result to `maxLength`. */
 function withHashPrefix(text: string): string {
-  const name = `${hashName(text, 8)}-${text}`
+  const name = `${base32Hash(text, 8)}-${text}`
   return name.length > maxLength ? `${name.slice(0, maxLength - 3)}...` : name
 }

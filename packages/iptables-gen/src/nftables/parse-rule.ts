@@ -3,26 +3,26 @@
 // endpoints of Services in shared maps instead of per-Service chains. Called by parse-ruleset.ts.
 
 import { parseIp } from '@kubewire/kube-model'
-import { parseRange } from './match-packet.ts'
+import { parseAddressRange } from './match-packet.ts'
 import type { DnatAddress, NftVerdict, PacketField } from './table.ts'
-import type { ParsedRule, TraceableCondition, TraceableStatement, TraceableTable } from './traceable.ts'
+import type { ParsedNftRule, TraceableCondition, TraceableStatement, TraceableTable } from './traceable.ts'
 
 /** The sets and maps that were parsed successfully. A rule that looks up any other is treated as unsupported. */
-export type Containers = Omit<TraceableTable, 'chains'>
+export type ParsedSetsAndMaps = Omit<TraceableTable, 'chains'>
 
 /**
  * Parses a rule from left to right. At the first unsupported expression, the rule gets the action `unread` (not
  * understood). The conditions before that expression are kept. If a packet meets them, the simulator assumes that the
  * rule has no effect, and reports that assumption.
  */
-export function parseNftRule(text: string, containers: Containers): ParsedRule {
+export function parseNftRule(text: string, setsAndMaps: ParsedSetsAndMaps): ParsedNftRule {
   // Remove the comment and counters. The appended space lets every condition pattern end with one.
-  let rest = `${text.replace(/ ?\bcomment ".*"$/, '')} `.replace(counters, '')
+  let rest = `${text.replace(/ ?\bcomment ".*"$/, '')} `.replace(counterPattern, '')
   const when: TraceableCondition[] = []
   for (;;) {
-    const action = parsePrefix(rest.trim(), statements, containers)
+    const action = parsePrefix(rest.trim(), statementSyntaxes, setsAndMaps)
     if (action !== undefined) return { when, action: action.value, text }
-    const condition = parsePrefix(rest, conditions, containers)
+    const condition = parsePrefix(rest, conditionSyntaxes, setsAndMaps)
     if (condition === undefined) return { when, action: { kind: 'unread' }, text }
     when.push(condition.value)
     rest = rest.slice(condition.length)
@@ -37,14 +37,14 @@ export function parseVerdict(text: string): NftVerdict | undefined {
 }
 
 /** Parses a DNAT target, which is `ADDRESS . PORT`, `IPV4:PORT` or `[IPV6]:PORT`. */
-export function parseTranslation(text: string): DnatAddress | undefined {
+export function parseDnatTarget(text: string): DnatAddress | undefined {
   const [, joined, v4, v6, port] = /^(?:(\S+) \. |([\d.]+):|\[(\S+)\]:)(\d+)$/.exec(text) ?? []
   const ip = parseIp(joined ?? v4 ?? v6 ?? '')
   return ip && { address: ip.text, port: Number(port) }
 }
 
 /** Extracts the packet fields from a key expression such as `ip daddr . tcp dport`. */
-export function parseFields(text: string): readonly PacketField[] {
+export function parsePacketFields(text: string): readonly PacketField[] {
   return (text.match(/saddr|daddr|l4proto|dport/g) ?? []) as readonly PacketField[]
 }
 
@@ -54,7 +54,7 @@ export function protocolName(text: string): string {
 }
 
 /** Returns the list, or `undefined` if any item is `undefined`. */
-export function allDefined<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
+export function listIfAllDefined<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
   return items.includes(undefined) ? undefined : (items as readonly T[])
 }
 
@@ -63,10 +63,13 @@ const protocolNames = new Map([
   ['17', 'udp'],
   ['132', 'sctp'],
 ])
-const counters = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
+const counterPattern = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
 
 /** One supported syntax: a pattern, and a function that builds the value from its capture groups or rejects them. */
-type Syntax<T> = readonly [pattern: RegExp, read: (groups: readonly string[], containers: Containers) => T | undefined]
+type Syntax<T> = readonly [
+  pattern: RegExp,
+  read: (groups: readonly string[], setsAndMaps: ParsedSetsAndMaps) => T | undefined,
+]
 
 /**
  * Parses the start of `text` with the first syntax that accepts it, and returns the value and the number of characters
@@ -75,11 +78,11 @@ type Syntax<T> = readonly [pattern: RegExp, read: (groups: readonly string[], co
 function parsePrefix<T>(
   text: string,
   syntaxes: readonly Syntax<T>[],
-  containers: Containers,
+  setsAndMaps: ParsedSetsAndMaps,
 ): { readonly value: T; readonly length: number } | undefined {
   for (const [pattern, read] of syntaxes) {
     const match = pattern.exec(text)
-    const value = match && read(match.slice(1), containers)
+    const value = match && read(match.slice(1), setsAndMaps)
     if (match && value) return { value, length: match[0].length }
   }
   return undefined
@@ -91,7 +94,7 @@ const keyPattern = `(${fieldPattern}(?: \\. ${fieldPattern})*)`
 
 // The conditions that can precede a rule's action.
 // The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
-const conditions: readonly Syntax<TraceableCondition>[] = [
+const conditionSyntaxes: readonly Syntax<TraceableCondition>[] = [
   [/^ct state (?:new|0x8) /, () => ({ kind: 'new-connection' })],
   [/^ct status (?:dnat|0x20) /, () => ({ kind: 'translated' })],
   [
@@ -109,7 +112,7 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
   // nft lists a test of the highest bit as a prefix: `0x00000000/1` means that the bit is clear, and `!=` that it is
   // set.
   [/^meta mark (!= )?0x0+\/1 /, ([notEquals]) => negatedIf(notEquals === undefined, { kind: 'marked', mark: 2 ** 31 })],
-  // The lookbehind leaves `meta l4proto vmap @MAP` to `statements`.
+  // The lookbehind leaves `meta l4proto vmap @MAP` to `statementSyntaxes`.
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
   // ip daddr . tcp dport . ip saddr != @SET, the flat layout's check of source ranges
@@ -122,21 +125,21 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
     new RegExp(`^${keyPattern} (!= )?@(\\S+) `),
     ([fields = '', notEquals, set = ''], { sets }) =>
       sets.get(set)?.hasRanges === false
-        ? negatedIf(notEquals !== undefined, { kind: 'in-set', fields: parseFields(fields), set })
+        ? negatedIf(notEquals !== undefined, { kind: 'in-set', fields: parsePacketFields(fields), set })
         : undefined,
   ],
   // ip saddr != { 10.0.0.0/8, 192.0.2.1 }, or a single address or range without braces
   [
     /^ip6? ([sd]addr) (!= )?(?:\{ ([^}]+) \}|(\S+)) /,
     ([name, notEquals, list, single = '']) => {
-      const ranges = allDefined((list ?? single).split(', ').map(parseRange))
+      const ranges = listIfAllDefined((list ?? single).split(', ').map(parseAddressRange))
       return ranges && negatedIf(notEquals !== undefined, { kind: 'in-ranges', field: addressField(name), ranges })
     },
   ],
 ]
 
 // The actions that can end a rule.
-const statements: readonly Syntax<TraceableStatement>[] = [
+const statementSyntaxes: readonly Syntax<TraceableStatement>[] = [
   // No action, or one that does not affect the packet
   [/^(?:continue|meta nftrace set 1|log(?: prefix "[^"]*")?)?$/, () => ({ kind: 'continue' })],
   [/^return$/, () => ({ kind: 'return' })],
@@ -156,21 +159,27 @@ const statements: readonly Syntax<TraceableStatement>[] = [
   // ip daddr . meta l4proto . th dport vmap @service-ips
   [
     new RegExp(`^${keyPattern} vmap @(\\S+)$`),
-    ([fields = '', map = ''], { maps }) => maps.get(map) && { kind: 'vmap', fields: parseFields(fields), map },
+    ([fields = '', map = ''], { maps }) => maps.get(map) && { kind: 'vmap', fields: parsePacketFields(fields), map },
   ],
   // dnat ip to ip daddr . tcp dport . numgen random mod 4 map @MAP
   // The flat layout numbers a destination's endpoints in MAP. This rule picks one of 4 numbers ("slots") at random.
   [
     /^dnat ip6? (?:addr \. port )?to ((?:ip6? daddr \. )?(tcp|udp|sctp) dport) \. numgen random mod ([1-9]\d*) map @(\S+)$/,
     ([fields = '', protocol = '', slots, map = ''], { endpointMaps }) =>
-      endpointMaps?.get(map) && { kind: 'draw', protocol, fields: parseFields(fields), slots: Number(slots), map },
+      endpointMaps?.get(map) && {
+        kind: 'draw',
+        protocol,
+        fields: parsePacketFields(fields),
+        slots: Number(slots),
+        map,
+      },
   ],
   // dnat ip to numgen random mod 2 map { 0 : 10.0.0.1 . 80, 1 : 10.0.0.2 . 80 }, or dnat to 10.0.0.1:80
   [
     /^dnat (?:ip6? )?(?:addr \. port )?to (?:numgen random mod (\d+) map \{ (.+) \}|(\S+))$/,
     ([count = '1', list, single]) => {
       // A single target is read as a map with one entry.
-      const to = choicesOf(list ?? `0 : ${single}`, Number(count), parseTranslation)
+      const to = parseRandomChoiceMap(list ?? `0 : ${single}`, Number(count), parseDnatTarget)
       return to && { kind: 'translate', to }
     },
   ],
@@ -178,7 +187,7 @@ const statements: readonly Syntax<TraceableStatement>[] = [
   [
     /^numgen random mod (\d+) vmap \{ (.+) \}$/,
     ([count, list = '']) => {
-      const chains = choicesOf(list, Number(count), (value) => /^goto "?([^\s"]+)"?$/.exec(value)?.[1])
+      const chains = parseRandomChoiceMap(list, Number(count), (value) => /^goto "?([^\s"]+)"?$/.exec(value)?.[1])
       return chains && { kind: 'pick', chains }
     },
   ],
@@ -204,8 +213,12 @@ function negatedIf(isNegated: boolean, condition: TraceableCondition): Traceable
  * Parses the values of an anonymous map such as `0 : A, 1 : B`. Returns `undefined` unless it has `count` entries with
  * keys below `count`.
  */
-function choicesOf<T>(list: string, count: number, read: (value: string) => T | undefined): readonly T[] | undefined {
+function parseRandomChoiceMap<T>(
+  list: string,
+  count: number,
+  read: (value: string) => T | undefined,
+): readonly T[] | undefined {
   const items = list.split(', ').map((item) => item.split(' : '))
   if (items.length !== count) return undefined
-  return allDefined(items.map(([number, value = '']) => (Number(number) < count ? read(value) : undefined)))
+  return listIfAllDefined(items.map(([number, value = '']) => (Number(number) < count ? read(value) : undefined)))
 }

@@ -4,9 +4,9 @@
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
 import { isEndpointMap } from './changes.ts'
-import { parseContainer } from './parse-container.ts'
-import { type Containers, parseNftRule } from './parse-rule.ts'
-import { type NftEndpointMap, type NftHook, type NftMap, type NftSet, nftTableName } from './table.ts'
+import { parseSetOrMap } from './parse-container.ts'
+import { type ParsedSetsAndMaps, parseNftRule } from './parse-rule.ts'
+import { type NftEndpointMap, type NftHook, type NftSet, type NftVerdictMap, nftTableName } from './table.ts'
 import type { TraceableChain, TraceableTable } from './traceable.ts'
 
 /** The `kube-proxy` table of one IP family, ready for `traceNftPacket`. */
@@ -28,16 +28,16 @@ export function isNftRuleset(text: string): boolean {
  * Parses the `kube-proxy` table of one IP family from an nft listing. Returns `undefined` if there is no such table.
  */
 export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRuleset | undefined {
-  const [ip, otherIp] = family === 4 ? ['ip', 'ip6'] : ['ip6', 'ip']
+  const [nftFamily, otherNftFamily] = family === 4 ? ['ip', 'ip6'] : ['ip6', 'ip']
   // Tables of the other IP family never see the packet, but those of families such as `inet` may.
-  const tables = blocksOf(text).filter(({ head }) => !head.startsWith(`table ${otherIp} `))
-  const proxyTable = tables.findLast(({ head }) => head === `table ${ip} ${nftTableName}`)
+  const tables = parseBlocks(text).filter(({ head }) => !head.startsWith(`table ${otherNftFamily} `))
+  const proxyTable = tables.findLast(({ head }) => head === `table ${nftFamily} ${nftTableName}`)
   if (proxyTable === undefined) return undefined
-  const containers = parseSetsAndMaps(proxyTable, family)
+  const setsAndMaps = parseSetsAndMaps(proxyTable, family)
   const assumptions: string[] = []
   const chains = proxyTable.blocks
     .filter(({ head }) => head.startsWith('chain '))
-    .map((block) => parseChain(block, containers, assumptions))
+    .map((block) => parseChain(block, setsAndMaps, assumptions))
   const otherTableNames = tables
     .filter((table) => table !== proxyTable && table.blocks.length > 0)
     .map(({ head }) => head.replace('table ', ''))
@@ -53,7 +53,7 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
   const isDormant = proxyTable.lines.some((line) => /^flags .*dormant/.test(line))
   return {
     // The kernel does not run the chains of a dormant table.
-    table: { ...containers, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
+    table: { ...setsAndMaps, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
     assumptions,
   }
 }
@@ -67,11 +67,11 @@ interface Block {
 }
 
 // Splits the listing into nested `{ … }` blocks. Indentation is ignored, because pasted listings often lose it.
-function blocksOf(text: string): readonly Block[] {
+function parseBlocks(text: string): readonly Block[] {
   const tables: Block[] = []
   // The stack of blocks that have not been closed yet.
   let openBlocks: Block[] = []
-  for (const line of linesOf(text)) {
+  for (const line of splitListingLines(text)) {
     const parent = openBlocks.at(-1)
     if (line.endsWith(' {')) {
       const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
@@ -97,7 +97,7 @@ function blocksOf(text: string): readonly Block[] {
  * Splits the listing into trimmed lines. It joins element lists that continue after a comma, and removes `#` comments
  * and `comment` lines.
  */
-function linesOf(text: string): readonly string[] {
+function splitListingLines(text: string): readonly string[] {
   return text
     .replaceAll(/\r\n?/g, '\n')
     .replaceAll(/,[ \t]*\n/g, ', ')
@@ -115,13 +115,13 @@ function withoutHashComment(line: string): string {
  * Parses the sets and maps ("containers") of a table, and skips those that are not supported. Maps whose values are
  * endpoint addresses are returned separately, as `endpointMaps`.
  */
-function parseSetsAndMaps({ blocks }: Block, family: IpFamily): Containers {
+function parseSetsAndMaps({ blocks }: Block, family: IpFamily): ParsedSetsAndMaps {
   const sets = new Map<string, NftSet>()
-  const maps = new Map<string, NftMap>()
+  const maps = new Map<string, NftVerdictMap>()
   const endpointMaps = new Map<string, NftEndpointMap>()
   for (const { head, lines } of blocks) {
     const [kind, name = ''] = head.split(' ')
-    const container = kind === 'set' || kind === 'map' ? parseContainer(name, lines) : undefined
+    const container = kind === 'set' || kind === 'map' ? parseSetOrMap(name, lines) : undefined
     if (container === undefined) continue
     if (container.kind === 'set') sets.set(name, container)
     else if (isEndpointMap(container)) endpointMaps.set(name, container)
@@ -131,10 +131,10 @@ function parseSetsAndMaps({ blocks }: Block, family: IpFamily): Containers {
 }
 
 /** Parses a chain. If it is a base chain with an unsupported hook or priority, appends that to `assumptions`. */
-function parseChain({ head, lines }: Block, containers: Containers, assumptions: string[]): TraceableChain {
+function parseChain({ head, lines }: Block, setsAndMaps: ParsedSetsAndMaps, assumptions: string[]): TraceableChain {
   const name = head.replace('chain ', '')
   const hookLine = lines.find((line) => line.startsWith('type '))
-  const rules = lines.filter((line) => line !== hookLine).map((line) => parseNftRule(line, containers))
+  const rules = lines.filter((line) => line !== hookLine).map((line) => parseNftRule(line, setsAndMaps))
   if (hookLine === undefined) return { name, rules }
   const hook = parseHook(hookLine)
   if (hook !== undefined) return { name, rules, hook, hasDropPolicy: hookLine.includes('policy drop') }

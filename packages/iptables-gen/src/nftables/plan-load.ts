@@ -10,10 +10,16 @@
 // - `changes.fresh` has one function for each new Service or Service port, which generates its chains and sets.
 //   `changes.chains` has the other chains that are new or changed.
 
-import { oncePer } from '../once-per.ts'
-import { type ElementChange, isEndpointMap, type NewParts, type NftChanges, type NftContainer } from './changes.ts'
+import { memoizeByIdentity } from '../once-per.ts'
+import {
+  type ElementChange,
+  isEndpointMap,
+  type NftChainsAndSets,
+  type NftChanges,
+  type NftSetOrMap,
+} from './changes.ts'
 import { diffNftTables } from './diff-tables.ts'
-import { printContainerType, printNftRule } from './print-rule.ts'
+import { printNftRule, printSetOrMapType } from './print-rule.ts'
 import { type NftChain, type NftTable, nftTableName } from './table.ts'
 
 /**
@@ -52,14 +58,14 @@ export interface NftPlanOptions {
  * differs and `replaces` is not set.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
-  const { fresh: newPorts, isNewTable } = changes
+  const { fresh: newPortGenerators, isNewTable } = changes
   const { replaces = false, keepsChains = false } = options
   const { batchPorts = options.takesRulesInChains ? 500 : 2500 } = options
   const printer = createPrinter(options)
-  const tableCommands = isNewTable || replaces ? printer.newTable({ replaces }) : ''
+  const tableCommands = isNewTable || replaces ? printer.createTable({ replaces }) : ''
   if (tableCommands === '' && isEmpty(changes)) return []
   // If the new chains do not fit into one batch, they are created before the final transaction.
-  const createsChainsEarly = !replaces && newPorts.length > batchPorts
+  const createsChainsEarly = !replaces && newPortGenerators.length > batchPorts
   // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
   // before the last transaction.
   const fillsMapsEarly = isNewTable && !replaces
@@ -69,17 +75,17 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   // Each transaction is a function that prints it, so that only one text is in memory at a time.
   const transactions: (() => string)[] = []
   if (createsChainsEarly)
-    for (const batch of inBatches(newPorts, batchPorts))
-      transactions.push(() => batch.map((generate) => printer.createParts(generate())).join(''))
+    for (const batch of inBatches(newPortGenerators, batchPorts))
+      transactions.push(() => batch.map((generate) => printer.createChainsAndSets(generate())).join(''))
   for (const { container, added } of changes.elements.filter(isFilledEarly))
     for (const batch of inBatches(added, maxElementsPerBatch))
       transactions.push(() => printer.declareContainer(container) + printer.addElements(container, batch))
   const finalChanges = {
     ...changes,
-    fresh: createsChainsEarly ? [] : newPorts,
+    fresh: createsChainsEarly ? [] : newPortGenerators,
     elements: changes.elements.filter((change) => !isFilledEarly(change)),
   }
-  transactions.push(() => printSwitch(finalChanges, printer, { keepsChains }))
+  transactions.push(() => printFinalTransaction(finalChanges, printer, { keepsChains }))
   return transactions.map((print, i) => ({
     kind: i < transactions.length - 1 ? 'create' : 'switch',
     text: () => (i === 0 ? tableCommands : '') + print(),
@@ -113,8 +119,9 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
  */
 export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
   const basePrinter = createPrinter({ family, takesRulesInChains: false })
-  const printer = { ...basePrinter, addRules: oncePer(basePrinter.addRules) }
-  return (wanted) => printer.newTable({ replaces: true }) + printSwitch(diffNftTables(undefined, wanted), printer)
+  const printer = { ...basePrinter, addRules: memoizeByIdentity(basePrinter.addRules) }
+  return (wanted) =>
+    printer.createTable({ replaces: true }) + printFinalTransaction(diffNftTables(undefined, wanted), printer)
 }
 
 function isEmpty(changes: NftChanges): boolean {
@@ -129,20 +136,28 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
-function printSwitch(changes: NftChanges, printer: Printer, { keepsChains = false } = {}): string {
-  const { fresh: newPorts, containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
+function printFinalTransaction(changes: NftChanges, printer: Printer, { keepsChains = false } = {}): string {
+  const {
+    fresh: newPortGenerators,
+    containers,
+    chains,
+    elements,
+    removedChains,
+    removedSets,
+    removedMaps = [],
+  } = changes
   return [
     ...containers.map(printer.declareContainer),
     ...chains.filter(({ isNew }) => isNew).map(({ chain }) => printer.declareChain(chain)),
-    ...newPorts.map((generate) => printer.createParts(generate())),
-    ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flush(chain.name)) + printer.addRules(chain)),
+    ...newPortGenerators.map((generate) => printer.createChainsAndSets(generate())),
+    ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flushChain(chain.name)) + printer.addRules(chain)),
     // An element whose value changed is in both lists, so deletions come first.
     ...elements.flatMap(({ container, gone: deletedKeys }) =>
       deletedKeys.map((key) => printer.deletion('element', container.name, key)),
     ),
     ...elements.map(({ container, added }) => printer.addElements(container, added)),
     // An object can be deleted only when nothing refers to it: rules refer to maps and sets, and maps to chains.
-    ...removedChains.map(printer.flush),
+    ...removedChains.map(printer.flushChain),
     ...removedMaps.map((name) => printer.deletion('map', name)),
     ...(keepsChains ? [] : removedChains.map((name) => printer.deletion('chain', name))),
     ...removedSets.map((name) => printer.deletion('set', name)),
@@ -154,10 +169,10 @@ type Printer = ReturnType<typeof createPrinter>
 /** Returns functions that print nft commands. */
 function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
-  const hookOf = ({ hook }: NftChain): string =>
+  const printHook = ({ hook }: NftChain): string =>
     hook === undefined ? '' : `type ${hook.type} hook ${hook.hook} priority ${hook.priority}; `
   const declareChain = (chain: NftChain): string => {
-    const body = chain.hook === undefined ? '' : ` { ${hookOf(chain)}}`
+    const body = chain.hook === undefined ? '' : ` { ${printHook(chain)}}`
     return `add chain ${table} ${chain.name}${body}\n`
   }
   const addRulesWithHook = ({ name, rules }: NftChain, hook: string): string => {
@@ -168,40 +183,40 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
       : lines.map((line) => `add rule ${table} ${name} ${line}\n`).join('')
   }
   const addRules = (chain: NftChain): string => addRulesWithHook(chain, '')
-  const declareContainerWith = (container: NftContainer, elementsClause: string): string => {
+  const declareWithElements = (container: NftSetOrMap, elementsClause: string): string => {
     const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
     const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
     // The key of an endpoint map includes a random number, for which nft has no type name. `typeof` declares the key
     // by its expressions instead.
-    const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printContainerType(container, family)}`
+    const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printSetOrMapType(container, family)}`
     const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
     return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${elementsClause} }\n`
   }
-  const declareContainer = (container: NftContainer): string => declareContainerWith(container, '')
-  const newChain = (chain: NftChain): string => {
+  const declareSetOrMap = (container: NftSetOrMap): string => declareWithElements(container, '')
+  const createChain = (chain: NftChain): string => {
     // If nft supports it, a single command creates the chain with its rules.
-    if (takesRulesInChains && chain.rules.length > 0) return addRulesWithHook(chain, hookOf(chain))
+    if (takesRulesInChains && chain.rules.length > 0) return addRulesWithHook(chain, printHook(chain))
     return declareChain(chain) + addRules(chain)
   }
   return {
-    newTable: ({ replaces }: { readonly replaces: boolean }): string => {
+    createTable: ({ replaces }: { readonly replaces: boolean }): string => {
       // Adding the table first makes the deletion succeed even if the table does not exist.
-      const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
-      return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`
+      const deleteObject = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
+      return `${deleteObject}add table ${table} { comment "rules for kube-proxy"; }\n`
     },
-    declareContainer,
+    declareContainer: declareSetOrMap,
     declareChain,
     addRules,
     // Creates the sets and chains of a new Service or port, with their rules.
-    createParts: ({ sets, chains }: NewParts): string =>
-      sets.map(declareContainer).join('') + chains.map(newChain).join(''),
-    flush: (name: string): string => `flush chain ${table} ${name}\n`,
+    createChainsAndSets: ({ sets, chains }: NftChainsAndSets): string =>
+      sets.map(declareSetOrMap).join('') + chains.map(createChain).join(''),
+    flushChain: (name: string): string => `flush chain ${table} ${name}\n`,
     // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
     // all sets first.
-    addElements: (container: NftContainer, added: readonly string[]): string => {
+    addElements: (container: NftSetOrMap, added: readonly string[]): string => {
       if (!takesRulesInChains)
         return added.map((text) => `add element ${table} ${container.name} { ${text} }\n`).join('')
-      return added.length === 0 ? '' : declareContainerWith(container, ` elements = { ${added.join(', ')} };`)
+      return added.length === 0 ? '' : declareWithElements(container, ` elements = { ${added.join(', ')} };`)
     },
     deletion: (kind: 'element' | 'chain' | 'set' | 'map', name: string, key?: string): string =>
       `delete ${kind} ${table} ${name}${key === undefined ? '' : ` { ${key} }`}\n`,

@@ -11,17 +11,21 @@ import { type NftTable, nftTableName } from './table.ts'
  * Returns the input for `nft -f`, or an empty string if nothing differs. If the table is missing or cannot be edited in
  * place, it returns `printLoad(wanted)`, which must replace the whole table. Session affinity is then lost.
  */
-export function planNftReload(listing: string, wanted: NftTable, printLoad: (wanted: NftTable) => string): string {
+export function planNftReload(
+  listing: string,
+  wanted: NftTable,
+  printFullReplacement: (wanted: NftTable) => string,
+): string {
   const { family } = wanted
   // Matches kube-proxy's table in the listing, from its `table` line to the first unindented `}`.
-  const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
-  const text = ownTable.exec(listing)?.[0] ?? ''
+  const proxyTablePattern = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
+  const text = proxyTablePattern.exec(listing)?.[0] ?? ''
   const listed = parseNftListing(withNumericPriorities(text))
   // A dormant table is disabled, and editing its contents would not enable it.
   const isEditable = Object.keys(listed.chains).length > 0 && !/^\tflags .*dormant/m.test(text)
   // `diffNftListing` returns `undefined` if a base chain, set or map exists with a different type.
   const changes = isEditable ? diffNftListing(listed, wanted) : undefined
-  if (changes === undefined) return printLoad(wanted)
+  if (changes === undefined) return printFullReplacement(wanted)
   // Do not print rules inside `add chain`, because older versions of nft reject that syntax.
   return planNft(changes, { family, takesRulesInChains: false })
     .map((step) => step.text())

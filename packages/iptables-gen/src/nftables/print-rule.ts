@@ -3,15 +3,15 @@
 // generated rules with those in the kernel.
 
 import { type Cidr, joinHostPort } from '@kubewire/kube-model'
-import { type AnyElement, isEndpointMap, type NftContainer } from './changes.ts'
-import { listRanges } from './list-ranges.ts'
+import { isEndpointMap, type NftSetOrMap, type NftSetOrMapElement } from './changes.ts'
+import { printListedRanges } from './list-ranges.ts'
 import type { NftCondition, NftRule, NftStatement, NftTable, NftVerdict, PacketField } from './table.ts'
 
 /** `list` is the syntax that `nft list` prints, and `load` the syntax for `nft -f`. */
-export type NftForm = 'list' | 'load'
+export type NftRuleSyntax = 'list' | 'load'
 
 /** Prints a rule as one line. */
-export function printNftRule(rule: NftRule, family: NftTable['family'], form: NftForm): string {
+export function printNftRule(rule: NftRule, family: NftTable['family'], form: NftRuleSyntax): string {
   const tokens = [
     ...rule.when.map((condition) => printCondition(condition, family, form)),
     printStatement(rule.action, family, form),
@@ -24,7 +24,7 @@ export function printNftRule(rule: NftRule, family: NftTable['family'], form: Nf
  * Prints an element as `KEY`, `KEY : ADDRESS . PORT` or `KEY [comment "…"] : VERDICT`. Comments are truncated to 128
  * characters, because the kernel's limit is 128 bytes.
  */
-export function printNftElement(element: AnyElement): string {
+export function printNftElement(element: NftSetOrMapElement): string {
   if (typeof element === 'string') return element
   if ('address' in element) return `${element.key} : ${element.address} . ${element.port}`
   const { key, verdict, comment } = element
@@ -53,7 +53,7 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
  * Sets and verdict maps get data types. An endpoint map is keyed by packet fields and a random number, and gives an
  * endpoint's address and port. nft has no name for that number's type, so such a map gets expressions for `typeof`.
  */
-export function printContainerType(container: NftContainer, family: NftTable['family']): string {
+export function printSetOrMapType(container: NftSetOrMap, family: NftTable['family']): string {
   if (!isEndpointMap(container))
     return `${printTypes(container.fields, family)}${container.kind === 'map' ? ' : verdict' : ''}`
   const key = printFields(container.fields, family, container.protocol)
@@ -69,7 +69,7 @@ function printTypes(fields: readonly PacketField[], family: NftTable['family']):
   return fields.map((field) => types[field]).join(' . ')
 }
 
-function printCondition(condition: NftCondition, family: NftTable['family'], form: NftForm): string {
+function printCondition(condition: NftCondition, family: NftTable['family'], form: NftRuleSyntax): string {
   const not = (isNegated: boolean | undefined): string => (isNegated ? '!= ' : '')
   switch (condition.kind) {
     case 'new-connection':
@@ -80,7 +80,7 @@ function printCondition(condition: NftCondition, family: NftTable['family'], for
     case 'address':
       return `${printFields([condition.field], family)} ${not(condition.isNegated)}${printCidr(condition.cidr)}`
     case 'source-not-among': {
-      const ranges = form === 'list' ? listRanges(condition.cidrs) : loadRanges(condition.cidrs)
+      const ranges = form === 'list' ? printListedRanges(condition.cidrs) : printLoadableRanges(condition.cidrs)
       return `${printFields(['saddr'], family)} != ${ranges}`
     }
     case 'in-set':
@@ -99,7 +99,7 @@ function printCondition(condition: NftCondition, family: NftTable['family'], for
   }
 }
 
-function printStatement(statement: NftStatement, family: NftTable['family'], form: NftForm): string {
+function printStatement(statement: NftStatement, family: NftTable['family'], form: NftRuleSyntax): string {
   switch (statement.kind) {
     case 'verdict':
       return printVerdict(statement.verdict)
@@ -137,7 +137,7 @@ function printStatement(statement: NftStatement, family: NftTable['family'], for
   }
 }
 
-function printDnat(family: NftTable['family'], form: NftForm): string {
+function printDnat(family: NftTable['family'], form: NftRuleSyntax): string {
   return `dnat ${family === 4 ? 'ip' : 'ip6'} ${form === 'list' ? 'to' : 'addr . port to'}`
 }
 
@@ -147,7 +147,7 @@ function printVerdict(verdict: NftVerdict): string {
 
 // Prints CIDRs as an anonymous set in the `load` form. Even a single address keeps its /32 or /128. Otherwise nft would
 // create a set of plain addresses instead of an interval set, and nothing may overlap in such a set.
-function loadRanges(cidrs: readonly Cidr[]): string {
+function printLoadableRanges(cidrs: readonly Cidr[]): string {
   return `{ ${cidrs.map((cidr) => cidr.text).join(', ')} }`
 }
 

@@ -7,42 +7,42 @@
 //   (`reachable`). `hasEndpoints` is true if any node has a usable endpoint. `hasInternal` and `hasExternal` are true
 //   if the internal or external traffic policy leaves this node an endpoint to send to.
 //
-// In a rule, the action `translate` DNATs to a random address, and `pick` goes to a random chain.
+// In a rule, the action `dnatRule` DNATs to a random address, and `pick` goes to a random chain.
 
 import { type Cidr, cidrOf, contains, familyBits, type Ip } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
-import type { NewParts } from './changes.ts'
-import { nftEndpointName, nftServiceName } from './names.ts'
+import type { NftChainsAndSets } from './changes.ts'
+import { nftEndpointName, nftServicePortName } from './names.ts'
 import type { NftOptions } from './nft-options.ts'
-import { localTraffic } from './static-chains.ts'
-import type { NftChain, NftCondition, NftElement, NftRule, NftSet, NftVerdict } from './table.ts'
+import { podTrafficCondition } from './static-chains.ts'
+import type { NftChain, NftCondition, NftRule, NftSet, NftVerdict, NftVerdictMapElement } from './table.ts'
 
 /** An element, with the name of the verdict map that it goes into. */
 export interface VerdictMapEntry {
   readonly map: string
-  readonly element: NftElement
+  readonly element: NftVerdictMapElement
 }
 
 /** Returns the chains and affinity sets that DNAT the traffic of one Service port. */
-export function natParts(port: PortView, options: NftOptions): NewParts {
+export function buildDnatChainsAndSets(port: PortView, options: NftOptions): NftChainsAndSets {
   return {
-    chains: [...endpointChains(port), ...endpointChoiceChains(port), ...externalChain(port, options)],
+    chains: [...endpointChains(port), ...endpointChoiceChains(port), ...buildExternalChains(port, options)],
     sets: affinitySets(port),
   }
 }
 
 /** Returns the port's elements in the shared verdict maps. Another port may need the same key. */
-export function sharedElements(port: PortView): readonly VerdictMapEntry[] {
-  return [...dispatchElements(port), ...noEndpointEntries(port)]
+export function verdictMapEntries(port: PortView): readonly VerdictMapEntry[] {
+  return [...dispatchEntries(port), ...noEndpointEntries(port)]
 }
 
 /**
  * Returns the port's members of the shared sets `cluster-ips` and `hairpin-connections`. Other ports may add the same
  * members.
  */
-export function sharedMembers(port: PortView): readonly (readonly [set: string, member: string])[] {
+export function sharedSetMembers(port: PortView): readonly (readonly [set: string, member: string])[] {
   const members: (readonly [string, string])[] = [['cluster-ips', port.facts.clusterIp.text]]
   for (const endpoint of port.endpoints.reachable)
     if (endpoint.isLocal) members.push(['hairpin-connections', hairpinKey(port, endpoint)])
@@ -72,7 +72,7 @@ function goto(chain: string): NftVerdict {
 
 /** Returns the chains that pick an endpoint: `service-…` among all endpoints, and `local-…` among this node's. */
 function endpointChoiceChains(port: PortView): readonly NftChain[] {
-  const name = nftServiceName(port.facts)
+  const name = nftServicePortName(port.facts)
   const { cluster, local } = port.endpoints
   const chains: NftChain[] = []
   if (usesClusterEndpoints(port.facts) && cluster.length > 0)
@@ -93,22 +93,22 @@ function endpointChoiceRules(port: PortView, endpoints: readonly EndpointInfo[])
     return [{ when: [{ kind: 'protocol', protocol: protocolOf(port) }], action: { kind: 'translate', to } }]
   }
   const names = endpoints.map((endpoint) => nftEndpointName(portInfo, endpoint.ip.text, endpoint.port))
-  const sticky = names.map(
+  const affinityRules = names.map(
     (name): NftRule => ({
       when: [{ kind: 'in-set', fields: ['saddr'], set: `affinity-${name}` }],
       action: { kind: 'verdict', verdict: goto(`endpoint-${name}`) },
     }),
   )
-  return [...sticky, { when: [], action: { kind: 'pick', chains: names.map((name) => `endpoint-${name}`) } }]
+  return [...affinityRules, { when: [], action: { kind: 'pick', chains: names.map((name) => `endpoint-${name}`) } }]
 }
 
 /**
  * Returns the `external-…` chain, which applies `externalTrafficPolicy` to traffic for the NodePort, external IPs and
  * load balancer IPs. Returns nothing if the port has no endpoints or none of those addresses.
  */
-function externalChain({ facts: portInfo, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
+function buildExternalChains({ facts: portInfo, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
   if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
-  const name = nftServiceName(portInfo)
+  const name = nftServicePortName(portInfo)
   const rules = portInfo.isExternalLocal
     ? localPolicyRules(`service-${name}`, endpoints.hasExternal ? `local-${name}` : undefined, options)
     : clusterPolicyRules(`service-${name}`, options)
@@ -141,7 +141,7 @@ export function localPolicyRules(
   return [
     ...(detector === undefined
       ? []
-      : [{ ...gotoRule(clusterChain, localTraffic(detector)), comment: 'short-circuit pod traffic' }]),
+      : [{ ...gotoRule(clusterChain, podTrafficCondition(detector)), comment: 'short-circuit pod traffic' }]),
     { when: [fromNode], action: { kind: 'mark', mark: 2 ** masqueradeBit }, comment: 'masquerade local traffic' },
     { ...gotoRule(clusterChain, fromNode), comment: 'short-circuit local traffic' },
     ...(localChain === undefined ? [] : [gotoRule(localChain)]),
@@ -158,7 +158,7 @@ export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRu
  * If the node's IP is allowed, the load balancer IPs are allowed as sources too, because a node that has a load
  * balancer IP as a local address uses it as the source of its own connections to that IP.
  */
-export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
+export function allowedSourceRanges({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
   if (portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
   const isNodeAllowed = nodeIp !== undefined && portInfo.sourceRanges.some((cidr) => contains(cidr, nodeIp))
   const vips = isNodeAllowed ? portInfo.vips.map((ip) => cidrOf(ip, familyBits(ip.family))) : []
@@ -169,14 +169,14 @@ export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOpt
  * Returns the chain that enforces `loadBalancerSourceRanges`, if needed. It runs before DNAT, even if the Service has
  * no endpoints.
  */
-export function firewallChain(port: PortView, options: NftOptions): readonly NftChain[] {
-  const cidrs = allowedSources(port, options)
+export function buildFirewallChains(port: PortView, options: NftOptions): readonly NftChain[] {
+  const cidrs = allowedSourceRanges(port, options)
   if (cidrs.length === 0) return []
   const rule: NftRule = {
     when: [{ kind: 'source-not-among', cidrs }],
     action: { kind: 'verdict', verdict: { kind: 'drop' } },
   }
-  return [{ name: `firewall-${nftServiceName(port.facts)}`, rules: [rule] }]
+  return [{ name: `firewall-${nftServicePortName(port.facts)}`, rules: [rule] }]
 }
 
 /**
@@ -187,13 +187,13 @@ function endpointChains(port: PortView): readonly NftChain[] {
   if (port.facts.affinitySeconds === undefined) return []
   return port.endpoints.reachable.map(({ ip, port: endpointPort }) => {
     const name = nftEndpointName(port.facts, ip.text, endpointPort)
-    const translate: NftRule = {
+    const dnatRule: NftRule = {
       when: [{ kind: 'protocol', protocol: protocolOf(port) }],
       action: { kind: 'translate', to: [{ address: ip.text, port: endpointPort }] },
     }
     return {
       name: `endpoint-${name}`,
-      rules: [{ when: [], action: { kind: 'remember', set: `affinity-${name}` } }, translate],
+      rules: [{ when: [], action: { kind: 'remember', set: `affinity-${name}` } }, dnatRule],
     }
   })
 }
@@ -212,9 +212,9 @@ function affinitySets({ facts: portInfo, endpoints }: PortView): readonly NftSet
 }
 
 /** Returns the verdict map elements that dispatch to the chains of a Service port. */
-export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
+export function dispatchEntries(port: PortView): readonly VerdictMapEntry[] {
   const { facts: portInfo, endpoints } = port
-  const name = nftServiceName(portInfo)
+  const name = nftServicePortName(portInfo)
   const protocol = protocolOf(port)
   const entries: VerdictMapEntry[] = []
   const add = (map: string, key: string, chain: string): void => {

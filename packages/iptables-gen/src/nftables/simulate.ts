@@ -1,11 +1,11 @@
 // Simulates a packet's passage through the netfilter hooks of an nftables table. Instead of picking a random endpoint,
 // it returns every possible path with its probability. walk-chain.ts evaluates the individual chains.
 
-import { oncePer } from '../once-per.ts'
+import { memoizeByIdentity } from '../once-per.ts'
 import { initialPacketState, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
-import { type NftBranch, runChain } from './walk-chain.ts'
+import { type NftPathState, runChain } from './walk-chain.ts'
 
 /** The result of one path that the packet can take. `packet` is its final state, including any address translation. */
 export interface NftOutcome {
@@ -17,10 +17,10 @@ export interface NftOutcome {
 }
 
 /**
- * An outcome with the fields of `NftBranch`, the state of a path in progress. `steps` lists the rules that had an
+ * An outcome with the fields of `NftPathState`, the state of a path in progress. `steps` lists the rules that had an
  * effect, and `assumptions` says what was assumed about rules that could not be evaluated.
  */
-export type NftPath = NftOutcome & NftBranch
+export type NftPath = NftOutcome & NftPathState
 
 /**
  * Returns the outcome of every path that the first packet of a connection can take. For a readable explanation, use
@@ -29,7 +29,7 @@ export type NftPath = NftOutcome & NftBranch
  * @param machine - the node's local addresses
  */
 export function simulateNftPacket(table: TraceableTable, packet: Packet, machine: Machine): readonly NftOutcome[] {
-  return nftPaths(table, packet, machine).map(({ verdict, probability, packet, chains }) => ({
+  return simulateNftPaths(table, packet, machine).map(({ verdict, probability, packet, chains }) => ({
     packet,
     probability,
     chains,
@@ -38,18 +38,18 @@ export function simulateNftPacket(table: TraceableTable, packet: Packet, machine
 }
 
 /** Like `simulateNftPacket`, but each path also has its steps and assumptions. */
-export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
-  const start: NftBranch = {
+export function simulateNftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
+  const start: NftPathState = {
     packet: initialPacketState(packet, machine),
     probability: 1,
-    entered: undefined,
+    lastEnteredChain: undefined,
     steps: [],
     assumptions: [],
   }
   const blockedPaths: EndedPath[] = []
-  const run = (hook: NftHook['hook'], branches: readonly NftBranch[]): readonly NftBranch[] =>
+  const run = (hook: NftHook['hook'], branches: readonly NftPathState[]): readonly NftPathState[] =>
     runHook(table, hook, branches, blockedPaths)
-  const isForThisNode = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
+  const isForThisNode = (branch: NftPathState): boolean => isLocalAddress(machine, branch.packet.destination)
   const isLocallyGenerated = packet.entry === 'local'
   // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
   const afterNat = isLocallyGenerated ? run('postrouting', run('output', [start])) : run('prerouting', [start])
@@ -64,15 +64,15 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
 /** A path that has reached its verdict. */
 type EndedPath = Omit<NftPath, 'chains'>
 
-/** Adds `chains`, the names of the entered chains in order. `path.entered` has them as a linked list, newest first. */
+/** Adds `chains`, the names of the entered chains in order. `path.lastEnteredChain` has them as a linked list, newest first. */
 function withChains(path: EndedPath): NftPath {
   const chains: string[] = []
-  for (let chain = path.entered; chain !== undefined; chain = chain.previous) chains.push(chain.name)
+  for (let chain = path.lastEnteredChain; chain !== undefined; chain = chain.previous) chains.push(chain.name)
   return { chains: chains.reverse(), ...path }
 }
 
 /** Returns a table's base chains, which are those attached to a hook. The result is cached for each table. */
-const baseChainsOf = oncePer(({ chains }: TraceableTable) =>
+const baseChainsOf = memoizeByIdentity(({ chains }: TraceableTable) =>
   [...chains.values()].filter(({ hook }) => hook !== undefined),
 )
 
@@ -83,27 +83,30 @@ const baseChainsOf = oncePer(({ chains }: TraceableTable) =>
 function runHook(
   table: TraceableTable,
   hook: NftHook['hook'],
-  start: readonly NftBranch[],
+  startBranches: readonly NftPathState[],
   blockedPaths: EndedPath[],
-): readonly NftBranch[] {
+): readonly NftPathState[] {
   const hookChains = baseChainsOf(table).filter((chain) => chain.hook?.hook === hook)
   hookChains.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
   // The packet state is shared with the iptables simulator, which names hooks in upper case.
-  let active = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))
-  for (const base of hookChains) {
-    const results = active.flatMap((branch) => runChain(table, base, branch))
-    active = []
+  let activeBranches = startBranches.map((branch) => ({
+    ...branch,
+    packet: { ...branch.packet, hook: hook.toUpperCase() },
+  }))
+  for (const baseChain of hookChains) {
+    const results = activeBranches.flatMap((branch) => runChain(table, baseChain, branch))
+    activeBranches = []
     // `fall-through` means that the packet reached the end of the base chain, so the chain's policy applies.
-    for (const { branch, end } of results) {
-      if (end === 'drop' || end === 'reject') blockedPaths.push({ ...branch, verdict: end })
-      else if (end === 'fall-through' && base.hasDropPolicy)
+    for (const { branch, exitReason } of results) {
+      if (exitReason === 'drop' || exitReason === 'reject') blockedPaths.push({ ...branch, verdict: exitReason })
+      else if (exitReason === 'fall-through' && baseChain.hasDropPolicy)
         blockedPaths.push({
           ...branch,
-          steps: [...branch.steps, { where: base.name, what: 'policy drop' }],
+          steps: [...branch.steps, { where: baseChain.name, what: 'policy drop' }],
           verdict: 'drop',
         })
-      else active.push(branch)
+      else activeBranches.push(branch)
     }
   }
-  return active
+  return activeBranches
 }

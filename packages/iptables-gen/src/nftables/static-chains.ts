@@ -9,48 +9,48 @@ import type { NftOptions } from './nft-options.ts'
 import type { NftChain, NftCondition, NftHook, NftRule, PacketField } from './table.ts'
 
 /** The lookup key for a Service IP: `address . protocol . port`. */
-export const serviceIpKey: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
+export const serviceIpKeyFields: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
 /** The lookup key for a NodePort: `protocol . port`. */
-export const nodePortKey: readonly PacketField[] = ['l4proto', 'dport']
+export const nodePortKeyFields: readonly PacketField[] = ['l4proto', 'dport']
 
 /** Returns all chains that do not belong to a Service. */
-export function staticChains(options: NftOptions): readonly NftChain[] {
-  return [...baseChains(), ...checkChains(options), ...natChains(options, 2 ** options.masqueradeBit)]
+export function buildNftStaticChains(options: NftOptions): readonly NftChain[] {
+  return [...baseChains(), ...buildFilterCheckChains(options), ...natChains(options, 2 ** options.masqueradeBit)]
 }
 
 function baseChain(name: string, hook: NftHook, ...rules: readonly NftRule[]): NftChain {
   return { name, hook, rules }
 }
 
-/** Builds a `jump` rule, which runs another chain and then returns. */
-export function jump(chain: string, ...when: readonly NftCondition[]): NftRule {
+/** Builds a `jumpRule` rule, which runs another chain and then returns. */
+export function jumpRule(chain: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: { kind: 'jump', chain } } }
 }
 
-const isNew: NftCondition = { kind: 'new-connection' }
+const isNewConnection: NftCondition = { kind: 'new-connection' }
 
 function baseChains(): readonly NftChain[] {
   const filter = (hook: NftHook['hook'], priority = 0): NftHook => ({ type: 'filter', hook, priority })
   const nat = (hook: NftHook['hook'], priority: number): NftHook => ({ type: 'nat', hook, priority })
-  const checkEndpoints = jump('service-endpoints-check', isNew)
-  const checkClusterIps = jump('cluster-ips-check', isNew)
+  const checkEndpoints = jumpRule('service-endpoints-check', isNewConnection)
+  const checkClusterIps = jumpRule('cluster-ips-check', isNewConnection)
   return [
     // Source ranges are checked before DNAT, while the destination is still the load balancer IP.
-    baseChain('filter-prerouting-pre-dnat', filter('prerouting', -110), jump('firewall-check', isNew)),
-    baseChain('filter-output-pre-dnat', filter('output', -110), jump('firewall-check', isNew)),
-    baseChain('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), checkEndpoints),
+    baseChain('filter-prerouting-pre-dnat', filter('prerouting', -110), jumpRule('firewall-check', isNewConnection)),
+    baseChain('filter-output-pre-dnat', filter('output', -110), jumpRule('firewall-check', isNewConnection)),
+    baseChain('filter-input', filter('input'), jumpRule('nodeport-endpoints-check', isNewConnection), checkEndpoints),
     baseChain('filter-forward', filter('forward'), checkEndpoints, checkClusterIps),
     baseChain('filter-output', filter('output'), checkEndpoints, checkClusterIps),
-    baseChain('nat-prerouting', nat('prerouting', -100), jump('services')),
-    baseChain('nat-output', nat('output', -100), jump('services')),
-    baseChain('nat-postrouting', nat('postrouting', 100), jump('masquerading')),
+    baseChain('nat-prerouting', nat('prerouting', -100), jumpRule('services')),
+    baseChain('nat-output', nat('output', -100), jumpRule('services')),
+    baseChain('nat-postrouting', nat('postrouting', 100), jumpRule('masquerading')),
   ]
 }
 
 /** Returns the filter chains, which drop or reject traffic that no endpoint should receive. */
-function checkChains(options: NftOptions): readonly NftChain[] {
+function buildFilterCheckChains(options: NftOptions): readonly NftChain[] {
   const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
-  const unallocated = options.serviceCidrs.map(
+  const dropUnallocatedRules = options.serviceCidrs.map(
     (cidr): NftRule => ({
       when: [{ kind: 'address', field: 'daddr', cidr }],
       action: { kind: 'verdict', verdict: { kind: 'drop' } },
@@ -58,20 +58,20 @@ function checkChains(options: NftOptions): readonly NftChain[] {
     }),
   )
   // `cluster-ips-check` runs after DNAT, so a packet that is still addressed to a cluster IP matched no Service port.
-  const wrongPort: NftRule = {
+  const rejectInvalidPortRule: NftRule = {
     when: [toClusterIp],
     action: { kind: 'reject' },
     comment: 'Reject traffic to invalid ports of ClusterIPs',
   }
   return [
-    { name: 'cluster-ips-check', rules: [wrongPort, ...unallocated] },
+    { name: 'cluster-ips-check', rules: [rejectInvalidPortRule, ...dropUnallocatedRules] },
     { name: 'reject-chain', rules: [{ when: [], action: { kind: 'reject' } }] },
-    { name: 'service-endpoints-check', rules: [lookUp(serviceIpKey, 'no-endpoint-services')] },
+    { name: 'service-endpoints-check', rules: [verdictMapRule(serviceIpKeyFields, 'no-endpoint-services')] },
     {
       name: 'nodeport-endpoints-check',
-      rules: [lookUp(nodePortKey, 'no-endpoint-nodeports', toNodePortAddress(options))],
+      rules: [verdictMapRule(nodePortKeyFields, 'no-endpoint-nodeports', nodePortAddressCondition(options))],
     },
-    { name: 'firewall-check', rules: [lookUp(serviceIpKey, 'firewall-ips')] },
+    { name: 'firewall-check', rules: [verdictMapRule(serviceIpKeyFields, 'firewall-ips')] },
   ]
 }
 
@@ -81,10 +81,10 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
   // test that the destination is local.
   const toLocalAddress: readonly NftCondition[] =
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
-  const services = [
-    ...clusterIpMasquerade(options, mark),
-    lookUp(serviceIpKey, 'service-ips'),
-    lookUp(nodePortKey, 'service-nodeports', ...toLocalAddress, toNodePortAddress(options)),
+  const serviceRules = [
+    ...clusterIpMasqueradeRules(options, mark),
+    verdictMapRule(serviceIpKeyFields, 'service-ips'),
+    verdictMapRule(nodePortKeyFields, 'service-nodeports', ...toLocalAddress, nodePortAddressCondition(options)),
   ]
   // A Pod that reaches itself through a Service must be masqueraded, or its reply would bypass the NAT.
   const hairpin: NftCondition = {
@@ -92,15 +92,15 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
     fields: ['saddr', 'daddr', 'l4proto', 'dport'],
     set: 'hairpin-connections',
   }
-  const masquerading: readonly NftRule[] = [
+  const masqueradeRules: readonly NftRule[] = [
     // Masquerade a marked packet, and clear its mark.
     { when: [{ kind: 'marked', mark }], action: { kind: 'masquerade', clears: mark } },
     // `translated` matches a connection to which DNAT was applied.
     { when: [{ kind: 'translated' }, hairpin], action: { kind: 'masquerade' } },
   ]
   return [
-    { name: 'services', rules: services },
-    { name: 'masquerading', rules: masquerading },
+    { name: 'services', rules: serviceRules },
+    { name: 'masquerading', rules: masqueradeRules },
   ]
 }
 
@@ -108,7 +108,7 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
  * Returns the rule that marks traffic to cluster IPs for masquerading. With `masqueradeAll` it marks all of it, and
  * otherwise what `detector` does not recognize as Pod traffic. With neither option, there is no rule.
  */
-function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
+function clusterIpMasqueradeRules({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
   const markRule = (comment: string, ...when: readonly NftCondition[]): NftRule => ({
     when,
     action: { kind: 'mark', mark },
@@ -117,11 +117,11 @@ function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: numb
   const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
   if (masqueradeAll) return [markRule('masquerade all clusterIP traffic', toClusterIp)]
   if (detector === undefined) return []
-  return [markRule('masquerade clusterIP traffic from outside cluster', toClusterIp, notLocalTraffic(detector))]
+  return [markRule('masquerade clusterIP traffic from outside cluster', toClusterIp, nonPodTrafficCondition(detector))]
 }
 
 /** Builds a rule that looks up packet fields in a verdict map. service-chains.ts generates the elements. */
-function lookUp(fields: readonly PacketField[], map: string, ...when: readonly NftCondition[]): NftRule {
+function verdictMapRule(fields: readonly PacketField[], map: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'vmap', fields, map } }
 }
 
@@ -131,26 +131,26 @@ const loopback = { 4: parseCidr('127.0.0.0/8') as Cidr, 6: parseCidr('::1/128') 
  * Returns the condition that the destination is an address on which NodePorts are served. If they are served on all
  * addresses, it only excludes loopback.
  */
-function toNodePortAddress({ nodePortAddresses, family }: NftOptions): NftCondition {
+function nodePortAddressCondition({ nodePortAddresses, family }: NftOptions): NftCondition {
   return nodePortAddresses.kind === 'all'
     ? { kind: 'address', field: 'daddr', isNegated: true, cidr: loopback[family] }
     : { kind: 'in-set', fields: ['daddr'], set: 'nodeport-ips' }
 }
 
 /** Returns the condition that matches traffic from Pods, which kube-proxy calls local (`--detect-local-mode`). */
-export function localTraffic(detector: LocalDetector): NftCondition {
+export function podTrafficCondition(detector: LocalDetector): NftCondition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', cidr: detector.cidr }
-    : { kind: 'in-interface', name: interfaceName(detector.name) }
+    : { kind: 'in-interface', name: toNftInterfacePattern(detector.name) }
 }
 
-function notLocalTraffic(detector: LocalDetector): NftCondition {
+function nonPodTrafficCondition(detector: LocalDetector): NftCondition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', isNegated: true, cidr: detector.cidr }
-    : { kind: 'in-interface', isNegated: true, name: interfaceName(detector.name) }
+    : { kind: 'in-interface', isNegated: true, name: toNftInterfacePattern(detector.name) }
 }
 
 // The wildcard in an interface name is `+` in iptables and `*` in nftables.
-function interfaceName(name: string): string {
+function toNftInterfacePattern(name: string): string {
   return name.replace(/\+$/, '*')
 }

@@ -97,25 +97,25 @@ export interface NftSet {
 }
 
 /** One element of a verdict map. */
-export interface NftElement {
+export interface NftVerdictMapElement {
   readonly key: string
   readonly verdict: NftVerdict
   readonly comment?: string
 }
 
 /** A named verdict map. */
-export interface NftMap {
+export interface NftVerdictMap {
   readonly kind: 'map'
   readonly name: string
   readonly fields: readonly PacketField[]
-  readonly elements: readonly NftElement[]
+  readonly elements: readonly NftVerdictMapElement[]
 }
 
 /**
  * One element of an `NftEndpointMap`. The endpoints of a destination (a Service address and port, or a NodePort) are
  * numbered from 0. The key is the destination followed by that "slot" number, such as `10.96.0.1 . 80 . 0`.
  */
-export interface NftSlot extends DnatAddress {
+export interface NftEndpointMapElement extends DnatAddress {
   readonly key: string
 }
 
@@ -128,7 +128,7 @@ export interface NftEndpointMap {
   readonly name: string
   readonly protocol: string
   readonly fields: readonly PacketField[]
-  readonly elements: readonly NftSlot[]
+  readonly elements: readonly NftEndpointMapElement[]
 }
 
 /** The contents of the nftables table `kube-proxy` in one IP family. */
@@ -136,7 +136,7 @@ export interface NftTable {
   readonly family: IpFamily
   readonly chains: ReadonlyMap<string, NftChain>
   readonly sets: ReadonlyMap<string, NftSet>
-  readonly maps: ReadonlyMap<string, NftMap>
+  readonly maps: ReadonlyMap<string, NftVerdictMap>
   /** Only the flat layout has endpoint maps. */
   readonly endpointMaps?: ReadonlyMap<string, NftEndpointMap>
 }

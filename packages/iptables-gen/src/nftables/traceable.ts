@@ -26,7 +26,7 @@ export type TraceableStatement =
   | { readonly kind: 'toggle-mark'; readonly mark: number }
 
 /** A rule parsed from an nft listing, with its original text. */
-export interface ParsedRule {
+export interface ParsedNftRule {
   readonly when: readonly TraceableCondition[]
   readonly action: TraceableStatement
   readonly text: string
@@ -34,7 +34,7 @@ export interface ParsedRule {
 
 /** A chain that was generated or parsed. */
 export interface TraceableChain extends Omit<NftChain, 'rules'> {
-  readonly rules: readonly (NftRule | ParsedRule)[]
+  readonly rules: readonly (NftRule | ParsedNftRule)[]
   readonly hasDropPolicy?: boolean
 }
 

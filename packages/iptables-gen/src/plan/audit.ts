@@ -48,7 +48,7 @@ export function auditTurn(installed: Ruleset, startIndex: number, count: number)
   for (; next < nat.parts.length && remaining > 0; next++) {
     const part = nat.parts[next]
     if (part === undefined) break
-    for (const chain of nat.ownChains(part)) {
+    for (const chain of nat.generateOwnChains(part)) {
       due.push({ table: 'nat', chain })
       remaining -= 1
     }
@@ -68,23 +68,23 @@ export function auditChain(
   family: IpFamily,
 ): string | undefined {
   if (listing === undefined) return 'the chain is missing'
-  const wanted = chain.rules.map((rule) => printSaveRule(rule, family))
-  const found = readListing(listing, table, chain.name, family)
-  const missing = wanted.find((rule) => !found.includes(rule))
+  const expectedRules = chain.rules.map((rule) => printSaveRule(rule, family))
+  const listedRules = readListing(listing, table, chain.name, family)
+  const missing = expectedRules.find((rule) => !listedRules.includes(rule))
   if (missing !== undefined) return `a rule is missing: ${missing}`
   // Other programs add rules to built-in chains, which are those with a policy. KUBE-FIREWALL is left to the kubelet if
   // the proxy has no rules in it.
   if (chain.policy !== undefined || isKubeletOnlyFirewall(chain)) return undefined
-  const foreign = found.find((rule) => !wanted.includes(rule))
-  if (foreign !== undefined) return `unexpected rule: ${foreign}`
-  if (found.length !== wanted.length) return 'a rule is duplicated'
+  const unexpectedRule = listedRules.find((rule) => !expectedRules.includes(rule))
+  if (unexpectedRule !== undefined) return `unexpected rule: ${unexpectedRule}`
+  if (listedRules.length !== expectedRules.length) return 'a rule is duplicated'
   // Incremental updates insert rules at the head of shared chains such as KUBE-SERVICES, so order is checked only in
   // per-Service chains.
-  if (!perServiceChain.test(chain.name)) return undefined
-  return found.every((rule, i) => rule === wanted[i]) ? undefined : 'the rules are out of order'
+  if (!perServiceChainPattern.test(chain.name)) return undefined
+  return listedRules.every((rule, i) => rule === expectedRules[i]) ? undefined : 'the rules are out of order'
 }
 
-const perServiceChain = /^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/
+const perServiceChainPattern = /^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/
 
 /** Returns the rules of an `iptables -S` listing as `printSaveRule` prints them, so that they compare as text. */
 function readListing(

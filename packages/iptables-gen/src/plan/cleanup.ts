@@ -40,7 +40,7 @@ export const obsoleteChains: ReadonlyMap<string, readonly string[]> = new Map([
 ])
 
 /** Reports whether a cleanup with this scope removes the chain. */
-export function isRemovedChain(table: string, name: string, scope: CleanupScope): boolean {
+export function isRemovedByCleanup(table: string, name: string, scope: CleanupScope): boolean {
   if (obsoleteChains.get(table)?.includes(name)) return true
   if (scope === 'obsolete') return false
   // In other tables, kube-proxy has only its canary, an empty chain that reveals a flush.
@@ -55,22 +55,22 @@ export function isRemovedChain(table: string, name: string, scope: CleanupScope)
  * @param saved - the output of iptables-save
  * @param scope - `obsolete` keeps the chains of iptables mode
  */
-export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
+export function planCleanup(saveOutput: string, scope: 'all' | 'obsolete'): string {
   // Each table starts with a line `*NAME`. The text before the first one is discarded.
-  const [, ...tableTexts] = saved.split(/^\*/m)
+  const [, ...tableTexts] = saveOutput.split(/^\*/m)
   let input = ''
   for (const text of tableTexts) {
     const [table = '', ...lines] = text.split('\n')
-    const commands = cleanTable(lines, (name) => isRemovedChain(table, name, scope))
+    const commands = planTableCleanup(lines, (name) => isRemovedByCleanup(table, name, scope))
     if (commands.length > 0) input += `*${table}\n${commands.join('\n')}\nCOMMIT\n`
   }
   return input
 }
 
-const builtIn = /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/
+const builtInChainPattern = /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/
 
 /** Returns the commands that remove the chains that `shouldRemove` selects, given one table's iptables-save lines. */
-function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => boolean): readonly string[] {
+function planTableCleanup(lines: readonly string[], shouldRemove: (chain: string) => boolean): readonly string[] {
   const declaredChains = lines.flatMap((line) => /^:(\S+)/.exec(line)?.[1] ?? [])
   const toRemove = new Set(declaredChains.filter(shouldRemove).sort())
   const stillReferenced = new Set<string>()
@@ -80,7 +80,7 @@ function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => b
     const [, from = '', to = ''] = /^-A (\S+) .*-[jg] (\S+) ?$/.exec(line) ?? []
     if (toRemove.has(from) || !toRemove.has(to)) continue
     // kube-proxy never jumps from a built-in chain to KUBE-MARK-MASQ, so such a rule belongs to another program.
-    if (builtIn.test(from) && to !== chainNames.markMasq) ruleDeletions.push(line.replace('-A', '-D'))
+    if (builtInChainPattern.test(from) && to !== chainNames.markMasq) ruleDeletions.push(line.replace('-A', '-D'))
     else stillReferenced.add(to)
   }
   if (stillReferenced.has(chainNames.markMasq)) toRemove.delete(chainNames.markMasq)
@@ -97,10 +97,10 @@ function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => b
  * Returns the input for `ipvsadm --restore` that deletes the virtual servers listed by `ipvsadm --save -n`, except
  * those in `excludeCidrs`.
  */
-export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]): string {
+export function planIpvsCleanup(saveOutput: string, excludeCidrs: readonly string[]): string {
   const excluded = excludeCidrs.flatMap((text) => parseCidrSloppy(text) ?? [])
   // A virtual server is listed as `-A -t 10.96.0.1:443 …`, with `-u` for UDP and brackets around an IPv6 address.
-  const serverLines = saved.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)
+  const serverLines = saveOutput.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)
   let input = ''
   for (const [, server, address = ''] of serverLines) {
     const ip = parseIp(address)

@@ -21,13 +21,13 @@ import { printSaveChain } from '../text/print-restore.ts'
 import { printSaveRule } from '../text/print-rule.ts'
 
 /** A rule, and the chain to insert it into or delete it from. */
-export interface RuleOfChain {
+export interface RuleInChain {
   readonly chain: string
   readonly rule: Rule
 }
 
 /** A group of new chains that jump only to each other and to existing chains. */
-export interface NewChains {
+export interface NewChainGroup {
   /** The estimated number of rules. */
   readonly ruleCount: number
   make(): readonly Chain[]
@@ -44,24 +44,24 @@ export interface RewrittenChains {
 export interface TableDiff {
   readonly table: TableName
   /** New chains that nothing jumps to yet. Each group comes after the groups that it jumps to. */
-  readonly creates: readonly NewChains[]
+  readonly creates: readonly NewChainGroup[]
   /** Chains that traffic uses, to be flushed or created and then filled. */
   readonly rewrites: readonly RewrittenChains[]
   /** Chains to create if they are missing, without changing their rules. */
   readonly ensures: readonly string[]
-  readonly inserts: readonly RuleOfChain[]
+  readonly inserts: readonly RuleInChain[]
   /** Rules to delete. */
-  readonly deletes: readonly RuleOfChain[]
+  readonly deletes: readonly RuleInChain[]
   /** The names of the chains to delete. */
   readonly removes: readonly string[]
 }
 
-export interface DiffOptions {
+export interface TableDiffOptions {
   readonly family: IpFamily
 }
 
 /** A mutable `TableDiff`, to which the functions below append. */
-type Draft = { -readonly [key in Exclude<keyof TableDiff, 'table'>]: TableDiff[key][number][] }
+type MutableTableDiff = { -readonly [key in Exclude<keyof TableDiff, 'table'>]: TableDiff[key][number][] }
 
 /**
  * Returns the changes that turn `installed` into `wanted`, or `undefined` if there are none. Without `wanted`, the
@@ -71,11 +71,11 @@ export function diffTable(
   table: TableName,
   installed: Table | undefined,
   wanted: Table | undefined,
-  options: DiffOptions,
+  options: TableDiffOptions,
 ): TableDiff | undefined {
   if (wanted === undefined || wanted === installed) return undefined
-  const draft: Draft = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] }
-  const context: Context = { ...options, table, draft }
+  const draft: MutableTableDiff = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] }
+  const context: TableDiffContext = { ...options, table, draft }
   if (!(wanted instanceof PartTable)) diffPlainTables(installed ?? new Map(), wanted, context)
   else if (installed instanceof PartTable) diffGeneratedTables(installed, wanted, context)
   else diffPlainWithGenerated(installed ?? new Map(), wanted, context)
@@ -83,29 +83,34 @@ export function diffTable(
   return isEmpty ? undefined : { table, ...draft }
 }
 
-interface Context extends DiffOptions {
+interface TableDiffContext extends TableDiffOptions {
   readonly table: TableName
-  readonly draft: Draft
+  readonly draft: MutableTableDiff
 }
 
 // Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
 function diffGeneratedTables<P extends TablePart>(
   installed: PartTable<P>,
   wanted: PartTable<P>,
-  context: Context,
+  context: TableDiffContext,
 ): void {
   const changes = wanted.changesSince(installed)
   for (const { before, after } of changes) {
-    if (before === undefined && after !== undefined) createOwnChains(after, wanted, context.draft)
-    else diffOwnChains(before ? installed.ownChains(before) : [], after ? wanted.ownChains(after) : [], context)
+    if (before === undefined && after !== undefined) planNewServiceChains(after, wanted, context.draft)
+    else
+      diffServiceChains(
+        before ? installed.generateOwnChains(before) : [],
+        after ? wanted.generateOwnChains(after) : [],
+        context,
+      )
   }
 
   // The rules that the changed Services had, and now have, in each dispatch chain.
   const oldRules = new Map<string, Rule[]>()
   const newRules = new Map<string, Rule[]>()
   for (const { before, after } of changes) {
-    if (before !== undefined) appendByChain(oldRules, installed.generator.sharedRules(before))
-    if (after !== undefined) appendByChain(newRules, wanted.generator.sharedRules(after))
+    if (before !== undefined) appendByChain(oldRules, installed.generator.generateSharedRules(before))
+    if (after !== undefined) appendByChain(newRules, wanted.generator.generateSharedRules(after))
   }
   // `staticChains` holds each chain without the Services' rules. If that is unchanged, only the rules collected above
   // can differ. Otherwise generate both versions of the chain with the rules of all Services, and compare them.
@@ -120,20 +125,20 @@ function diffGeneratedTables<P extends TablePart>(
   }
 }
 
-function createOwnChains<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
-  const ruleCount = wanted.generator.estimateOwnRules(part)
-  if (ruleCount > 0) draft.creates.push({ ruleCount, make: () => wanted.ownChains(part) })
+function planNewServiceChains<P extends TablePart>(part: P, wanted: PartTable<P>, draft: MutableTableDiff): void {
+  const ruleCount = wanted.generator.estimateOwnRuleCount(part)
+  if (ruleCount > 0) draft.creates.push({ ruleCount, make: () => wanted.generateOwnChains(part) })
 }
 
 /** Compares the old and new versions of one Service's own chains. */
-function diffOwnChains(before: readonly Chain[], after: readonly Chain[], { draft }: Context): void {
+function diffServiceChains(before: readonly Chain[], after: readonly Chain[], { draft }: TableDiffContext): void {
   const unmatched = new Map(before.map((chain) => [chain.name, chain]))
   const newChains: Chain[] = []
   for (const chain of after) {
     const old = unmatched.get(chain.name)
     unmatched.delete(chain.name)
     if (old === undefined) newChains.push(chain)
-    else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(rewritten(chain))
+    else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(toChainRewrite(chain))
   }
   if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
   draft.removes.push(...unmatched.keys())
@@ -148,7 +153,7 @@ function appendByChain(rulesByChain: Map<string, Rule[]>, chains: readonly Chain
 }
 
 // Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
-function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
+function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: TableDiffContext): void {
   if (edits.added.length + edits.removed.length === 0) return
   // The number of Services serves as an estimate of the chain's size.
   if (isCheaperToEdit(wanted.parts.length, edits)) pushEdits(name, edits, draft)
@@ -156,20 +161,20 @@ function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { 
 }
 
 // Compares a generated table with one that was read from the kernel, or with an empty table.
-function diffPlainWithGenerated(installed: Table, wanted: PartTable, context: Context): void {
+function diffPlainWithGenerated(installed: Table, wanted: PartTable, context: TableDiffContext): void {
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
-  // `stale` starts with all installed per-Service chains, which have a hash in their name. If there are none, all of
+  // `staleChainNames` starts with all installed per-Service chains, which have a hash in their name. If there are none, all of
   // the Services' chains are new and need no comparison.
-  const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
-  if (stale.size === 0) createInGroups(wanted, draft)
-  else diffAllOwnChains(installed, wanted, stale, context)
-  removeStale(stale, installed, wanted.staticChains, draft)
+  const staleChainNames = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
+  if (staleChainNames.size === 0) planNewChainsInGroups(wanted, draft)
+  else diffAllServiceChains(installed, wanted, staleChainNames, context)
+  planStaleChainRemoval(staleChainNames, installed, wanted.staticChains, draft)
 }
 
 // Compares the static chains. A dispatch chain is expensive to generate, because it has rules from all Services. A
 // missing one is generated only when its transaction is printed, so that the kernel can start on earlier transactions.
-function diffStaticChains(installed: Table, wanted: PartTable, context: Context): void {
+function diffStaticChains(installed: Table, wanted: PartTable, context: TableDiffContext): void {
   const { draft, table } = context
   const missingDispatch = new Set<string>()
   const existingDispatch = new Set<string>()
@@ -187,16 +192,21 @@ function diffStaticChains(installed: Table, wanted: PartTable, context: Context)
 }
 
 /**
- * Compares each Service's own chains with the installed ones, and removes the names that are still needed from `stale`.
+ * Compares each Service's own chains with the installed ones, and removes the names that are still needed from `staleChainNames`.
  */
-function diffAllOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, { draft, family }: Context): void {
+function diffAllServiceChains(
+  installed: Table,
+  wanted: PartTable,
+  staleChainNames: Set<string>,
+  { draft, family }: TableDiffContext,
+): void {
   for (const part of wanted.parts) {
     const newChains: Chain[] = []
-    for (const chain of wanted.ownChains(part)) {
+    for (const chain of wanted.generateOwnChains(part)) {
       const old = installed.get(chain.name)
-      stale.delete(chain.name)
+      staleChainNames.delete(chain.name)
       if (old === undefined) newChains.push(chain)
-      else if (printSaveChain(old, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
+      else if (printSaveChain(old, family) !== printSaveChain(chain, family)) draft.rewrites.push(toChainRewrite(chain))
     }
     if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
   }
@@ -204,20 +214,23 @@ function diffAllOwnChains(installed: Table, wanted: PartTable, stale: Set<string
 
 // The approximate number of rules in a group of new chains. One group per Service would cost more to track than to
 // generate.
-const groupRules = 100
+const rulesPerGroup = 100
 
 /** Creates the own chains of all Services, in groups of consecutive Services. */
-function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft): void {
+function planNewChainsInGroups<P extends TablePart>(wanted: PartTable<P>, draft: MutableTableDiff): void {
   const { parts, generator } = wanted
   const addGroup = (from: number, to: number, ruleCount: number): void => {
     if (ruleCount === 0) return
-    draft.creates.push({ ruleCount, make: () => parts.slice(from, to).flatMap((part) => wanted.ownChains(part)) })
+    draft.creates.push({
+      ruleCount,
+      make: () => parts.slice(from, to).flatMap((part) => wanted.generateOwnChains(part)),
+    })
   }
   let from = 0
   let ruleCount = 0
   for (let i = 0; i < parts.length; i++) {
-    ruleCount += generator.estimateOwnRules(parts[i] as P)
-    if (ruleCount < groupRules) continue
+    ruleCount += generator.estimateOwnRuleCount(parts[i] as P)
+    if (ruleCount < rulesPerGroup) continue
     addGroup(from, i + 1, ruleCount)
     from = i + 1
     ruleCount = 0
@@ -227,11 +240,11 @@ function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft)
 
 // Removes the chains that are no longer needed. The kernel does not delete a chain that another program's rule jumps
 // to, so such a chain is only flushed.
-function removeStale(
-  stale: Iterable<string>,
+function planStaleChainRemoval(
+  staleChainNames: Iterable<string>,
   installed: Table,
   wantedChains: ReadonlyMap<string, unknown>,
-  draft: Draft,
+  draft: MutableTableDiff,
 ): void {
   const stillReferenced = new Set<string>()
   for (const { name, policy, rules } of installed.values()) {
@@ -240,46 +253,46 @@ function removeStale(
     if (isProxyOwned) continue
     for (const { target } of rules) if (target?.kind === 'jump') stillReferenced.add(target.chain)
   }
-  for (const name of stale) {
+  for (const name of staleChainNames) {
     if (!stillReferenced.has(name)) draft.removes.push(name)
-    else if (installed.get(name)?.rules.length) draft.rewrites.push(rewritten({ name, rules: [] }))
+    else if (installed.get(name)?.rules.length) draft.rewrites.push(toChainRewrite({ name, rules: [] }))
   }
 }
 
-function rewritten(chain: Chain): RewrittenChains {
+function toChainRewrite(chain: Chain): RewrittenChains {
   return { names: [chain.name], make: () => [chain] }
 }
 
 // Compares two plain tables chain by chain.
-function diffPlainTables(installed: Table, wanted: Table, context: Context): void {
+function diffPlainTables(installed: Table, wanted: Table, context: TableDiffContext): void {
   const { draft, table } = context
   for (const chain of sortTargetsFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
   // Per-Service chains exist only in the nat table.
   if (table !== 'nat') return
-  const stale = [...installed.keys()].filter((name) => isHashedChain(name) && !wanted.has(name))
-  removeStale(stale, installed, wanted, draft)
+  const staleChainNames = [...installed.keys()].filter((name) => isHashedChain(name) && !wanted.has(name))
+  planStaleChainRemoval(staleChainNames, installed, wanted, draft)
 }
 
-function diffChain(before: Chain | undefined, chain: Chain, context: Context): void {
+function diffChain(before: Chain | undefined, chain: Chain, context: TableDiffContext): void {
   if (before === chain) return
   const { draft, table, family } = context
   if (chain.policy !== undefined) {
     // Only built-in chains have a policy. They also contain other programs' rules, so only the jumps are managed.
     draft.inserts.push(...missingJumps(chain, before, family))
-    draft.deletes.push(...repeatedJumps(chain, before, family))
+    draft.deletes.push(...duplicateJumps(chain, before, family))
   } else if (isKubeletOnlyFirewall(chain)) {
     if (before === undefined) draft.ensures.push(chain.name)
   } else if (isDispatchChain(table, chain.name)) {
-    if (before === undefined) draft.rewrites.push(rewritten(chain))
+    if (before === undefined) draft.rewrites.push(toChainRewrite(chain))
     else diffDispatchChain(before, chain, context)
   } else if (before === undefined) {
     draft.creates.push({ ruleCount: chain.rules.length, make: () => [chain] })
   } else if (printSaveChain(before, family) !== printSaveChain(chain, family)) {
-    draft.rewrites.push(rewritten(chain))
+    draft.rewrites.push(toChainRewrite(chain))
   }
 }
 
-function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Context): void {
+function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: TableDiffContext): void {
   const edits = diffRules(before.rules, chain.rules, family)
   const changedRules = [...edits.added, ...edits.removed]
   if (changedRules.length === 0) return
@@ -287,7 +300,7 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Conte
   // object that a rule was generated for, and the jump has none.
   const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
   if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
-  else draft.rewrites.push(rewritten(chain))
+  else draft.rewrites.push(toChainRewrite(chain))
 }
 
 // Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
@@ -298,7 +311,7 @@ export function isKubeletOnlyFirewall(chain: Chain): boolean {
 
 // Returns the jumps that a built-in chain lacks. Each is inserted at the head of the chain, so they are returned in
 // reverse order.
-function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
+function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleInChain[] {
   const present = new Set(before?.rules.map((rule) => printSaveRule(rule, family)))
   return chain.rules
     .toReversed()
@@ -308,7 +321,7 @@ function missingJumps(chain: Chain, before: Chain | undefined, family: IpFamily)
 
 // Returns one deletion for each duplicate of a jump. `-D` removes the first equal rule, and jumps are inserted at the
 // head, so the oldest copy remains.
-function repeatedJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleOfChain[] {
+function duplicateJumps(chain: Chain, before: Chain | undefined, family: IpFamily): readonly RuleInChain[] {
   const present = before?.rules.map((rule) => printSaveRule(rule, family)) ?? []
   return chain.rules.flatMap((rule) => {
     const text = printSaveRule(rule, family)
@@ -331,7 +344,7 @@ function isCheaperToEdit(size: number, { added, removed }: RuleEdits): boolean {
   return size > smallChainRules && added.length + removed.length <= maxEdits
 }
 
-function pushEdits(chain: string, { added, removed }: RuleEdits, draft: Draft): void {
+function pushEdits(chain: string, { added, removed }: RuleEdits, draft: MutableTableDiff): void {
   for (const rule of added) draft.inserts.push({ chain, rule })
   for (const rule of removed) draft.deletes.push({ chain, rule })
 }

@@ -9,11 +9,11 @@ import { chainNames } from '../proxy/chain-names.ts'
 import { jumpHooks } from '../proxy/sections/jump-hooks.ts'
 import { printRestoreRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
-import { type CleanupScope, isRemovedChain, obsoleteChains } from './cleanup.ts'
+import { type CleanupScope, isRemovedByCleanup, obsoleteChains } from './cleanup.ts'
 
 /** A jump from the built-in chain `from`. `args` are the rule's arguments for `iptables -D`. */
-export interface KnownJump {
-  readonly from: string
+export interface CleanupJump {
+  readonly fromChain: string
   readonly args: readonly string[]
 }
 
@@ -30,24 +30,24 @@ const ipvsJumps = [
  * Returns the jumps that a cleanup deletes from a table. Only jumps to chains that it removes are included, which
  * excludes the filter table's KUBE-FIREWALL, a chain of the kubelet.
  */
-export function knownJumps(table: string, family: IpFamily, scope: CleanupScope): readonly KnownJump[] {
+export function listCleanupJumps(table: string, family: IpFamily, scope: CleanupScope): readonly CleanupJump[] {
   // `jumpHooks` are the jumps from built-in chains that iptables mode installs.
   const iptablesModeJumps = jumpHooks
     .filter((hook) => hook.table === table)
-    .map(({ from, to, rule }) => ({ from, to, args: splitWords(printRestoreRule(rule, family)) }))
+    .map(({ from: fromChain, to, rule }) => ({ fromChain, to, args: splitWords(printRestoreRule(rule, family)) }))
   const ipvsModeJumps = (table === 'filter' ? ipvsJumps : []).map(({ from, to, comment }) => ({
-    from,
+    fromChain: from,
     to,
     args: ['-m', 'comment', '--comment', comment, '-j', to],
   }))
-  return [...iptablesModeJumps, ...ipvsModeJumps].filter(({ to }) => isRemovedChain(table, to, scope))
+  return [...iptablesModeJumps, ...ipvsModeJumps].filter(({ to }) => isRemovedByCleanup(table, to, scope))
 }
 
 /**
  * Returns the chains with fixed names that a cleanup deletes from a table, except KUBE-MARK-MASQ, which CNI plugins
  * share.
  */
-export function knownChains(table: string, scope: CleanupScope): readonly string[] {
+export function listCleanupChains(table: string, scope: CleanupScope): readonly string[] {
   const names = new Set([...Object.values(chainNames), ...(obsoleteChains.get(table) ?? [])])
-  return [...names].filter((name) => name !== chainNames.markMasq && isRemovedChain(table, name, scope))
+  return [...names].filter((name) => name !== chainNames.markMasq && isRemovedByCleanup(table, name, scope))
 }

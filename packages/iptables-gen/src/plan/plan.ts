@@ -11,7 +11,7 @@
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
-import { diffTable, type NewChains, type RewrittenChains, type RuleOfChain, type TableDiff } from './diff-table.ts'
+import { diffTable, type NewChainGroup, type RewrittenChains, type RuleInChain, type TableDiff } from './diff-table.ts'
 
 /** The changes that one transaction makes to one table. */
 export interface TableEdit {
@@ -19,14 +19,14 @@ export interface TableEdit {
   /**
    * Groups of new chains, generated on demand to limit memory use. Each group comes after the groups that it jumps to.
    */
-  readonly creates: readonly NewChains[]
+  readonly creates: readonly NewChainGroup[]
   /** Chains to flush or create and then fill, after the new chains. */
   readonly rewrites: readonly RewrittenChains[]
   /** Chains to create if they are missing, without changing their rules. */
   readonly ensures: readonly string[]
   /** Rules to insert at the head of a chain, so that the last one in this list ends up first. */
-  readonly inserts: readonly RuleOfChain[]
-  readonly deletes: readonly RuleOfChain[]
+  readonly inserts: readonly RuleInChain[]
+  readonly deletes: readonly RuleInChain[]
   /** Chains to flush and delete. */
   readonly removes: readonly string[]
 }
@@ -76,15 +76,15 @@ export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOp
   // A removal counts as two rules, because it takes one line to flush the chain and one to delete it.
   const removesInSwitch = options.backend === 'legacy' || removedCount <= batchRules / 2
   return [
-    ...(createsInSwitch ? [] : inBatches(groups, batchRules).map((batch) => createStep(batch, family))),
-    switchStep(diffs, family, { withCreates: createsInSwitch, withRemoves: removesInSwitch }),
-    ...(removesInSwitch ? [] : [removeStep(diffs, family)]),
+    ...(createsInSwitch ? [] : inBatches(groups, batchRules).map((batch) => buildCreateStep(batch, family))),
+    buildSwitchStep(diffs, family, { withCreates: createsInSwitch, withRemoves: removesInSwitch }),
+    ...(removesInSwitch ? [] : [buildRemoveStep(diffs, family)]),
   ]
 }
 
 interface ChainGroup {
   readonly table: TableName
-  readonly chains: NewChains
+  readonly chains: NewChainGroup
 }
 
 function ruleCountOf(groups: readonly ChainGroup[]): number {
@@ -108,14 +108,14 @@ function inBatches(groups: readonly ChainGroup[], batchRules: number): readonly 
 
 const noEdits = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] } as const
 
-function createStep(batch: readonly ChainGroup[], family: IpFamily): RestoreStep {
+function buildCreateStep(batch: readonly ChainGroup[], family: IpFamily): RestoreStep {
   const tables = [...new Set(batch.map(({ table }) => table))]
-  const createsOf = (table: TableName): readonly NewChains[] =>
+  const createsOf = (table: TableName): readonly NewChainGroup[] =>
     batch.filter((group) => group.table === table).map(({ chains }) => chains)
   return { kind: 'create', family, edits: tables.map((table) => ({ ...noEdits, table, creates: createsOf(table) })) }
 }
 
-function switchStep(
+function buildSwitchStep(
   diffs: readonly TableDiff[],
   family: IpFamily,
   { withCreates, withRemoves }: { readonly withCreates: boolean; readonly withRemoves: boolean },
@@ -132,7 +132,7 @@ function switchStep(
   return { kind: 'switch', family, edits }
 }
 
-function removeStep(diffs: readonly TableDiff[], family: IpFamily): RestoreStep {
+function buildRemoveStep(diffs: readonly TableDiff[], family: IpFamily): RestoreStep {
   const edits = diffs
     .filter((diff) => diff.removes.length > 0)
     .map(({ table, removes }) => ({ ...noEdits, table, removes }))

@@ -28,19 +28,19 @@ export function printStep(step: RestoreStep): string {
  */
 export function* printStepParts(
   { edits, family }: RestoreStep,
-  partRules: number = Number.POSITIVE_INFINITY,
+  rulesPerChunk: number = Number.POSITIVE_INFINITY,
 ): Generator<StepPart> {
-  for (const edit of edits) yield* printEdit(edit, family, partRules)
+  for (const edit of edits) yield* printTableEditParts(edit, family, rulesPerChunk)
 }
 
 /**
- * Prints one table's section of a transaction, from `*table` to `COMMIT`, in chunks of about `partRules` rules. The
+ * Prints one table's section of a transaction, from `*table` to `COMMIT`, in chunks of about `rulesPerChunk` rules. The
  * chains in `creates` and `rewrites` come in groups, and a group's `make` generates its chains only when it is printed.
  */
-export function* printEdit(
+export function* printTableEditParts(
   edit: TableEdit,
   family: IpFamily,
-  partRules: number,
+  rulesPerChunk: number,
   printChain: typeof printRestoreChain = printRestoreChain,
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
@@ -48,26 +48,26 @@ export function* printEdit(
   // The chains to declare in the current chunk. A declaration (`:NAME - [0:0]`) creates a chain, or flushes an existing
   // one. The first chunk declares missing chains that get no rules (`ensures`), chains that must be empty to be deleted
   // (`removes`), and chains to refill (`rewrites`), to which the new chains (`creates`) may jump.
-  let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
+  let chainsToDeclare = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let ruleCount = 0
   const flushChunk = (): string => {
     // Sorting without a comparator gives the same order as `compareText`, in a third of the time.
-    const declarations = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
+    const declarations = chainsToDeclare.length === 0 ? '' : `:${chainsToDeclare.sort().join(' - [0:0]\n:')} - [0:0]\n`
     // The lines are joined rather than appended one by one, because V8 would keep every appended piece in memory.
     const text = tableHeader + declarations + lines.join('')
     tableHeader = ''
-    declared = []
+    chainsToDeclare = []
     lines = []
     return text
   }
   for (const { make } of creates) {
     for (const chain of make()) {
-      declared.push(chain.name)
+      chainsToDeclare.push(chain.name)
       lines.push(printChain(chain, family))
       ruleCount += chain.rules.length
     }
-    if (ruleCount < partRules) continue
+    if (ruleCount < rulesPerChunk) continue
     yield { table, text: flushChunk(), rules: ruleCount }
     ruleCount = 0
   }
@@ -77,7 +77,7 @@ export function* printEdit(
     for (const chain of make()) {
       commands.push(printChain(chain, family))
       ruleCount += chain.rules.length
-      if (ruleCount < partRules) continue
+      if (ruleCount < rulesPerChunk) continue
       yield { table, text: commands.join(''), rules: ruleCount }
       commands = []
       ruleCount = 0

@@ -10,7 +10,7 @@ import { printStep } from '../plan/print-step.ts'
 import { PartTable } from '../ruleset/part-table.ts'
 import { countRules, emptyRuleset, type Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
-import { ChangingCluster, changeCount, changeOf, serviceCount } from '../testing/changing-cluster.ts'
+import { ChangingCluster, decodeMutation, maxServiceCount, mutationCount } from '../testing/changing-cluster.ts'
 import { applyRestore, emptyRestoreModel, printRestoreModel, type RestoreModel } from '../testing/restore-model.ts'
 import { parseSave } from '../text/parse-save.ts'
 import { printRestore, printSave } from '../text/print-restore.ts'
@@ -19,7 +19,7 @@ import { type ProxyOptions, proxyOptions } from './options.ts'
 
 const detector = { kind: 'cidr', cidr: parseCidr('10.244.0.0/16') as never } as const
 const options = proxyOptions({ family: 4, nodeName: 'edge-1', detector })
-const change = fc.nat(changeCount - 1).map(changeOf)
+const change = fc.nat(mutationCount - 1).map(decodeMutation)
 const rounds = fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 6 })
 
 describe('the incremental ruleset builder', () => {
@@ -55,12 +55,18 @@ describe('the incremental ruleset builder', () => {
 
   it('recomputes only the changed Service, and reuses the static chains', () => {
     const cluster = new ChangingCluster()
-    const shape = { type: 'NodePort', isLocal: false, isSticky: false, hasTwoPorts: false, endpoints: [1, 2] } as const
-    for (let index = 0; index < serviceCount; index++)
-      for (const kind of ['service', 'endpoints'] as const) cluster.apply({ ...shape, index, kind })
+    const shape = {
+      type: 'NodePort',
+      hasLocalPolicy: false,
+      hasSessionAffinity: false,
+      hasTwoPorts: false,
+      endpointOctets: [1, 2],
+    } as const
+    for (let serviceIndex = 0; serviceIndex < maxServiceCount; serviceIndex++)
+      for (const kind of ['service', 'endpoints'] as const) cluster.apply({ ...shape, serviceIndex, kind })
     const builder = createRulesetBuilder()
     const before = builder.build(cluster.snapshot(), options).ruleset
-    const services = [cluster.apply({ ...shape, index: 3, kind: 'endpoints', endpoints: [1, 3] })]
+    const services = [cluster.apply({ ...shape, serviceIndex: 3, kind: 'endpoints', endpointOctets: [1, 3] })]
     const changed = { services, slicesOf: (key: string) => cluster.slicesOf(key) }
     const after = builder.build(cluster.snapshot(), options, { changed }).ruleset
     const [old, now] = [before.tables.nat, after.tables.nat]
@@ -114,7 +120,7 @@ function linesOf(kernel: RestoreModel): readonly string[] {
   return printRestoreModel(kernel).split('\n').sort()
 }
 
-const fronts: readonly (readonly [string, number])[] = Array.from({ length: serviceCount }, (_, i) => [
+const fronts: readonly (readonly [string, number])[] = Array.from({ length: maxServiceCount }, (_, i) => [
   [`10.96.0.${i + 1}`, 80] as const,
   ['192.0.2.11', 30_000 + i] as const,
   [`198.51.100.${i + 1}`, 80] as const,

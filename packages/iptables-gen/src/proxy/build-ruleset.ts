@@ -2,9 +2,9 @@
 // use the incremental builder, which recomputes only the Services that changed since its last build. A property test
 // checks that it gives the same result as a fresh build.
 //
-// To "resolve" a Service is to compute its ports and their endpoints. The result is a `ServiceRules`. Each table of the
+// To "resolve" a Service is to compute its ports and their endpoints. The result is a `ResolvedService`. Each table of the
 // ruleset is a `PartTable`, which stores one such "part" for each Service and generates its rules on demand. The
-// `Tally` holds totals over all Services, for metrics and health checks.
+// `ServiceTotals` holds totals over all Services, for metrics and health checks.
 
 import {
   type ClusterSnapshot,
@@ -23,19 +23,19 @@ import type { PortView } from './sections/section.ts'
 import { isProxiedService } from './service-port.ts'
 import {
   haveSameSlices,
-  readService,
-  type ServiceRules,
-  type ServiceRulesDraft,
+  type ResolvedService,
+  type ResolvedServiceDraft,
+  resolveService,
   serviceRuleGenerators,
 } from './service-rules.ts'
 import { buildStaticTables, type StaticTables } from './static-chains.ts'
-import { emptyTally, type Tally, tallyAfterChanges } from './tally.ts'
+import { emptyServiceTotals, type ServiceTotals, totalsAfterChanges } from './tally.ts'
 
 /** The cluster objects from which rules are generated. */
 export type ProxySnapshot = Pick<ClusterSnapshot, 'services' | 'endpointSlices'>
 
 /** The result of a build: the ruleset, the resolved Service ports, and statistics about them. */
-export interface BuiltRuleset extends Tally {
+export interface BuiltRuleset extends ServiceTotals {
   /** All of kube-proxy's chains, and the built-in chains with its jumps. */
   readonly ruleset: Ruleset
   /** The invalid objects and values that were skipped, and why. */
@@ -95,18 +95,18 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
 }
 
 /** Returns the old and new ports of each Service that changed between two results of one builder. */
-export function changedPorts(before: BuiltRuleset, after: BuiltRuleset): readonly PortsChange[] {
-  return changedServices(before, after).map((change) => ({
+export function findChangedPorts(before: BuiltRuleset, after: BuiltRuleset): readonly PortsChange[] {
+  return findChangedServices(before, after).map((change) => ({
     before: change.before?.ports ?? [],
     after: change.after?.ports ?? [],
   }))
 }
 
 /** Returns the Services that were added, removed or recomputed between two results of one builder. */
-export function changedServices(before: BuiltRuleset, after: BuiltRuleset): readonly PartChange<ServiceRules>[] {
-  const natOf = ({ ruleset }: BuiltRuleset) => ruleset.tables.nat as PartTable<ServiceRules> | undefined
-  const oldTable = natOf(before)
-  const newTable = natOf(after)
+export function findChangedServices(before: BuiltRuleset, after: BuiltRuleset): readonly PartChange<ResolvedService>[] {
+  const natTableOf = ({ ruleset }: BuiltRuleset) => ruleset.tables.nat as PartTable<ResolvedService> | undefined
+  const oldTable = natTableOf(before)
+  const newTable = natTableOf(after)
   return oldTable === undefined || newTable === undefined ? [] : newTable.changesSince(oldTable)
 }
 
@@ -115,14 +115,14 @@ export function createRulesetBuilder(): RulesetBuilder {
   let state: BuilderState | undefined
   return {
     build(snapshot, options, { rewritesAll = false, changed } = {}) {
-      const hasSameOptions = state !== undefined && giveSameServiceChains(state.options, options)
+      const hasSameOptions = state !== undefined && canReuseServiceChains(state.options, options)
       const reusableState = hasSameOptions && !rewritesAll ? state : undefined
       const inputs =
         changed === undefined || reusableState === undefined
           ? findChangedInputs(snapshot, options, reusableState)
           : lookUpReportedInputs(changed, snapshot)
-      state = nextState(reusableState, inputs, options)
-      return resultOf(state)
+      state = buildNextState(reusableState, inputs, options)
+      return toBuiltRuleset(state)
     },
   }
 }
@@ -131,21 +131,21 @@ export function createRulesetBuilder(): RulesetBuilder {
 interface BuilderState {
   readonly options: ProxyOptions
   /** Sorted by `namespace/name`, which is the order of their rules. */
-  readonly services: readonly ServiceRules[]
+  readonly services: readonly ResolvedService[]
   readonly endpointCount: number
   readonly isLargeCluster: boolean
   /** The static chains of each table, which do not depend on any Service. */
   readonly staticTables: StaticTables
-  readonly tables: { readonly filter: PartTable<ServiceRules>; readonly nat: PartTable<ServiceRules> }
-  readonly tally: Tally
+  readonly tables: { readonly filter: PartTable<ResolvedService>; readonly nat: PartTable<ResolvedService> }
+  readonly totals: ServiceTotals
 }
 
 /** A resolved Service before and after a change. `before` is absent if it is new, and `after` if it was removed. */
-type ServiceChange = PartChange<ServiceRules>
+type ServiceChange = PartChange<ResolvedService>
 
 // Reports whether the resolved Services can be reused under the new options. A change of `nodePortAddresses` affects
 // only shared chains, and a change of `largeClusterEndpoints` applies only to Services that change later.
-function giveSameServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
+function canReuseServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
   return deepEqual(
     { ...a, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
     { ...b, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
@@ -177,46 +177,46 @@ function lookUpReportedInputs(changed: ServicesChanged, { services }: ProxySnaps
 function findChangedInputs(
   snapshot: ProxySnapshot,
   options: ProxyOptions,
-  before: BuilderState | undefined,
+  previousState: BuilderState | undefined,
 ): readonly ServiceInput[] {
   const slicesByKey = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const key = sliceServiceKey(slice, options.family)
-    if (key !== undefined) addTo(slicesByKey, key, slice)
+    if (key !== undefined) addToGroup(slicesByKey, key, slice)
   }
   // The Services of the previous build. Those left after the loop were deleted or are no longer proxied.
-  const unseen = new Map(before?.services.map((previous) => [previous.key, previous] as const))
+  const unvisitedServices = new Map(previousState?.services.map((previous) => [previous.key, previous] as const))
   const inputs: ServiceInput[] = []
   for (const service of snapshot.services) {
     if (!isProxiedService(service)) continue
     const key = keyOf(service)
     const slices = slicesByKey.get(key) ?? noSlices
-    const previous = unseen.get(key)
-    unseen.delete(key)
+    const previous = unvisitedServices.get(key)
+    unvisitedServices.delete(key)
     if (previous?.service !== service || !haveSameSlices(previous.slices, slices)) inputs.push({ key, service, slices })
   }
-  for (const key of unseen.keys()) inputs.push({ key, slices: noSlices })
+  for (const key of unvisitedServices.keys()) inputs.push({ key, slices: noSlices })
   return inputs
 }
 
-function addTo<T>(groups: Map<string, T[]>, key: string, item: T): void {
+function addToGroup<T>(groups: Map<string, T[]>, key: string, item: T): void {
   const group = groups.get(key)
   if (group === undefined) groups.set(key, [item])
   else group.push(item)
 }
 
 /** Applies the changed Services to the previous state, and returns the new state. */
-function nextState(
-  before: BuilderState | undefined,
+function buildNextState(
+  previousState: BuilderState | undefined,
   inputs: readonly ServiceInput[],
   options: ProxyOptions,
 ): BuilderState {
-  const previousServices = before?.services ?? []
-  let endpointCount = before?.endpointCount ?? 0
+  const previousServices = previousState?.services ?? []
+  let endpointCount = previousState?.endpointCount ?? 0
   // Resolve all changed Services first, because the total number of endpoints decides whether their rules get comments.
   const resolvedServices = inputs.map(({ key, service, slices }) => {
     const previous = findService(previousServices, key)
-    const resolved = service && readService(key, service, slices, options)
+    const resolved = service && resolveService(key, service, slices, options)
     endpointCount += (resolved?.endpointCount ?? 0) - (previous?.endpointCount ?? 0)
     return { previous, resolved }
   })
@@ -229,28 +229,28 @@ function nextState(
   }
   const services = mergeServices(previousServices, changes)
   const staticTables = buildStaticTables(
-    { options, mark: 2 ** options.masqueradeBit, isLargeCluster },
-    before?.staticTables,
+    { options, masqueradeMark: 2 ** options.masqueradeBit, isLargeCluster },
+    previousState?.staticTables,
   )
   // Reuses an unchanged table. A changed one is derived from its predecessor, which lets the two be compared cheaply.
-  const tableOf = (name: 'filter' | 'nat'): PartTable<ServiceRules> => {
-    const table = before?.tables[name]
+  const buildOrReuseTable = (name: 'filter' | 'nat'): PartTable<ResolvedService> => {
+    const table = previousState?.tables[name]
     if (table === undefined) return new PartTable(serviceRuleGenerators(name, options), staticTables[name], services)
     if (table.parts === services && table.staticChains === staticTables[name]) return table
-    return table.with(staticTables[name], services, changes)
+    return table.withChanges(staticTables[name], services, changes)
   }
-  const tables = { filter: tableOf('filter'), nat: tableOf('nat') }
-  const tally = tallyAfterChanges(before?.tally ?? emptyTally, changes)
-  return { options, services, endpointCount, isLargeCluster, staticTables, tables, tally }
+  const tables = { filter: buildOrReuseTable('filter'), nat: buildOrReuseTable('nat') }
+  const totals = totalsAfterChanges(previousState?.totals ?? emptyServiceTotals, changes)
+  return { options, services, endpointCount, isLargeCluster, staticTables, tables, totals }
 }
 
 // Sets `isLargeCluster` on `draft`, which decides whether its per-endpoint rules omit their comments. A Service whose
 // ports and slices are unchanged keeps its previous setting, so that crossing the threshold does not rewrite its rules.
 function withCommentSetting(
-  before: ServiceRules | undefined,
-  draft: ServiceRulesDraft,
+  before: ResolvedService | undefined,
+  draft: ResolvedServiceDraft,
   isLargeCluster: boolean,
-): ServiceRules {
+): ResolvedService {
   const isUnchanged =
     before !== undefined && haveSameSlices(before.slices, draft.slices) && deepEqual(before.ports, draft.ports)
   draft.isLargeCluster = isUnchanged ? before.isLargeCluster : isLargeCluster
@@ -258,14 +258,17 @@ function withCommentSetting(
 }
 
 /** Returns a copy of the sorted list of Services with the changes applied, or the list itself if there are none. */
-function mergeServices(before: readonly ServiceRules[], changes: readonly ServiceChange[]): readonly ServiceRules[] {
+function mergeServices(
+  before: readonly ResolvedService[],
+  changes: readonly ServiceChange[],
+): readonly ResolvedService[] {
   if (changes.length === 0) return before
   const [first] = changes
   // Fast path for one new Service. Inserting into a copy would copy the list a second time.
   if (changes.length === 1 && first?.after !== undefined && first.before === undefined)
     return before.toSpliced(sortedIndexOf(before, first.after.key), 0, first.after)
   const merged = [...before]
-  const added: ServiceRules[] = []
+  const added: ResolvedService[] = []
   for (const { before: previous, after } of changes) {
     if (previous === undefined) {
       if (after !== undefined) added.push(after)
@@ -281,13 +284,13 @@ function mergeServices(before: readonly ServiceRules[], changes: readonly Servic
   return merged
 }
 
-function findService(services: readonly ServiceRules[], key: string): ServiceRules | undefined {
+function findService(services: readonly ResolvedService[], key: string): ResolvedService | undefined {
   const found = services[sortedIndexOf(services, key)]
   return found?.key === key ? found : undefined
 }
 
 /** Returns the index at which a key is, or would be inserted, in the sorted list. */
-function sortedIndexOf(services: readonly ServiceRules[], key: string): number {
+function sortedIndexOf(services: readonly ResolvedService[], key: string): number {
   let low = 0
   let high = services.length
   while (low < high) {
@@ -300,14 +303,21 @@ function sortedIndexOf(services: readonly ServiceRules[], key: string): number {
 
 // `ports` and `problems` are computed on access. That takes milliseconds for ten thousand Services, and an incremental
 // sync needs neither.
-function resultOf({ options, services, tables, endpointCount, isLargeCluster, tally }: BuilderState): BuiltRuleset {
+function toBuiltRuleset({
+  options,
+  services,
+  tables,
+  endpointCount,
+  isLargeCluster,
+  totals,
+}: BuilderState): BuiltRuleset {
   const ruleset: Ruleset = { family: options.family, tables }
   let ports: readonly PortView[] | undefined
   return {
     ruleset,
     endpointCount,
     isLargeCluster,
-    ...tally,
+    ...totals,
     get ports() {
       ports ??= services.flatMap((service) => service.ports)
       return ports

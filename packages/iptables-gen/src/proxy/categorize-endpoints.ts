@@ -40,7 +40,7 @@ export function usesLocalEndpoints(port: ServicePortInfo): boolean {
   return port.isInternalLocal || (port.isExternalLocal && isExternallyAccessible(port))
 }
 
-const none: readonly EndpointInfo[] = []
+const noEndpoints: readonly EndpointInfo[] = []
 
 /** Groups the endpoints of a Service port for the given node and zone. */
 export function categorizeEndpoints(
@@ -50,11 +50,15 @@ export function categorizeEndpoints(
 ): CategorizedEndpoints {
   const usesCluster = usesClusterEndpoints(port)
   const usesLocal = usesLocalEndpoints(port)
-  const mode = usesCluster ? topologyMode(endpoints, node) : 'none'
-  const cluster = usesCluster ? readyOrTerminating(endpoints, (endpoint) => matchesHints(endpoint, mode, node)) : none
-  const localReady = usesLocal ? endpoints.filter((endpoint) => endpoint.isLocal && endpoint.isReady) : none
+  const mode = usesCluster ? chooseTopologyMode(endpoints, node) : 'none'
+  const cluster = usesCluster
+    ? selectReadyOrTerminating(endpoints, (endpoint) => matchesHints(endpoint, mode, node))
+    : noEndpoints
+  const localReady = usesLocal ? endpoints.filter((endpoint) => endpoint.isLocal && endpoint.isReady) : noEndpoints
   const isLocalFallback = usesLocal && localReady.length === 0
-  const local = isLocalFallback ? endpoints.filter((endpoint) => endpoint.isLocal && isDraining(endpoint)) : localReady
+  const local = isLocalFallback
+    ? endpoints.filter((endpoint) => endpoint.isLocal && isServingTerminating(endpoint))
+    : localReady
   // `cluster` is empty if only the Local policy is used, so then check the endpoints of all nodes directly.
   const hasEndpoints = cluster.length > 0 || (usesLocal && endpoints.some(isUsable))
   const hasLocal = local.length > 0
@@ -69,19 +73,19 @@ export function categorizeEndpoints(
 }
 
 /** Reports whether an endpoint is terminating but still serving, which makes it a fallback for ready endpoints. */
-function isDraining(endpoint: EndpointInfo): boolean {
+function isServingTerminating(endpoint: EndpointInfo): boolean {
   return endpoint.isServing && endpoint.isTerminating
 }
 
 function isUsable(endpoint: EndpointInfo): boolean {
-  return endpoint.isReady || isDraining(endpoint)
+  return endpoint.isReady || isServingTerminating(endpoint)
 }
 
 /** Which hints restrict the endpoints: those for this node, those for its zone, or none. */
 type TopologyMode = 'node' | 'zone' | 'none'
 
 // Hints are used only if every ready endpoint has them, and at least one names this node or its zone.
-function topologyMode(
+function chooseTopologyMode(
   endpoints: readonly EndpointInfo[],
   { nodeName, zone }: { readonly nodeName: string; readonly zone?: string | undefined },
 ): TopologyMode {
@@ -109,14 +113,14 @@ function matchesHints(
  * Returns the ready endpoints that the hints allow. If there are none, falls back to all endpoints that are terminating
  * but still serving, regardless of hints.
  */
-function readyOrTerminating(
+function selectReadyOrTerminating(
   endpoints: readonly EndpointInfo[],
   isAllowedByHints: (endpoint: EndpointInfo) => boolean,
 ): readonly EndpointInfo[] {
   const isUsed = (endpoint: EndpointInfo): boolean => endpoint.isReady && isAllowedByHints(endpoint)
   // Usually all endpoints qualify, and the list can be reused without copying.
   const ready = endpoints.every(isUsed) ? endpoints : endpoints.filter(isUsed)
-  return ready.length > 0 ? ready : endpoints.filter(isDraining)
+  return ready.length > 0 ? ready : endpoints.filter(isServingTerminating)
 }
 
 function reachableEndpoints(

@@ -1,7 +1,7 @@
 // The names of kube-proxy's iptables chains. Per-Service chains are named after a hash, which is the same on every node
 // and after a restart. All such names are built here.
 
-import { hashName, type TextDigest } from './hash.ts'
+import { base32Hash, type TextDigest } from './hash.ts'
 
 /** The chains with fixed names. Some of them exist in both the filter and the nat table. */
 export const chainNames = {
@@ -38,10 +38,10 @@ export interface ServiceChains {
 export function serviceChains(servicePort: string, protocol: string): ServiceChains {
   const hash = servicePortHash(servicePort, protocol)
   return {
-    cluster: clusterChain(hash),
-    local: localChain(hash),
-    external: externalChain(hash),
-    firewall: firewallChain(hash),
+    cluster: clusterChainName(hash),
+    local: localChainName(hash),
+    external: externalChainName(hash),
+    firewall: firewallChainName(hash),
   }
 }
 
@@ -50,42 +50,42 @@ export function serviceChains(servicePort: string, protocol: string): ServiceCha
  * SHA-256 function to use instead of the default one, which is written in JavaScript and slower than Node's.
  */
 export function servicePortHash(servicePort: string, protocol: string, digest?: TextDigest): string {
-  return hashName(servicePort + protocol.toLowerCase(), 16, digest)
+  return base32Hash(servicePort + protocol.toLowerCase(), 16, digest)
 }
 
 /** Returns the name of the chain that picks among all endpoints. */
-export function clusterChain(hash: string): string {
+export function clusterChainName(hash: string): string {
   return `KUBE-SVC-${hash}`
 }
 
 /** Returns the name of the chain that picks among this node's endpoints. */
-export function localChain(hash: string): string {
+export function localChainName(hash: string): string {
   return `KUBE-SVL-${hash}`
 }
 
 /** Returns the name of the chain that handles external traffic. */
-export function externalChain(hash: string): string {
+export function externalChainName(hash: string): string {
   return `KUBE-EXT-${hash}`
 }
 
 /** Returns the name of the chain that checks source ranges. */
-export function firewallChain(hash: string): string {
+export function firewallChainName(hash: string): string {
   return `KUBE-FW-${hash}`
 }
 
 /** Returns the name of an endpoint's KUBE-SEP chain. `endpoint` is `ip:port`, or `[ip]:port` for IPv6. */
 export function endpointChain(servicePort: string, protocol: string, endpoint: string, digest?: TextDigest): string {
-  return endpointNamer(servicePort, protocol, digest)(endpoint)
+  return createEndpointChainNamer(servicePort, protocol, digest)(endpoint)
 }
 
 /** Returns a function that names the KUBE-SEP chains of one Service port's endpoints. */
-export function endpointNamer(
+export function createEndpointChainNamer(
   servicePort: string,
   protocol: string,
   digest?: TextDigest,
 ): (endpoint: string) => string {
   const prefix = servicePort + protocol.toLowerCase()
-  return (endpoint) => `KUBE-SEP-${hashName(prefix + endpoint, 16, digest)}`
+  return (endpoint) => `KUBE-SEP-${base32Hash(prefix + endpoint, 16, digest)}`
 }
 
 // kube-proxy wrote KUBE-XLB chains before 1.24.

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { hashName } from './hash.ts'
+import { base32Hash } from './hash.ts'
 
 describe('hashName', () => {
   it.each([
@@ -10,15 +10,15 @@ describe('hashName', () => {
     ['six/web:httptcp[fd00:244:0:1::140]:8080', 'HYKP2WDP6WHWN4V5'],
     ['default/kubernetes:httpstcp', 'NPX46M4PTMTKRN6Y'],
   ])('hashes %s to the same name as kube-proxy', (text, name) => {
-    expect(hashName(text, 16)).toBe(name)
-    expect(hashName(text, 16, (one) => hash('sha256', one, 'binary'))).toBe(name)
+    expect(base32Hash(text, 16)).toBe(name)
+    expect(base32Hash(text, 16, (one) => hash('sha256', one, 'binary'))).toBe(name)
   })
 
   it("gives the same name with Node's SHA-256 for any Unicode text", () => {
     const text = fc.string({ unit: 'grapheme', maxLength: 400 })
     fc.assert(
       fc.property(text, (one) => {
-        expect(hashName(one, 16, (it) => hash('sha256', it, 'binary'))).toBe(hashName(one, 16))
+        expect(base32Hash(one, 16, (it) => hash('sha256', it, 'binary'))).toBe(base32Hash(one, 16))
       }),
     )
   })

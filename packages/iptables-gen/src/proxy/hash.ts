@@ -2,7 +2,7 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 
-const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letter) => letter.charCodeAt(0))
+const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letterCode) => letterCode.charCodeAt(0))
 const encoder = new TextEncoder()
 
 /**
@@ -12,7 +12,7 @@ const encoder = new TextEncoder()
 export type TextDigest = (text: string) => string
 
 /** Returns the first `length` characters (at most 16) of the text's SHA-256 in upper-case base32 (RFC 4648). */
-export function hashName(text: string, length: number, digestOf: TextDigest = portableDigest): string {
+export function base32Hash(text: string, length: number, digestOf: TextDigest = portableDigest): string {
   const name = base32(digestOf(text))
   return length === 16 ? name : name.slice(0, length)
 }
@@ -28,27 +28,27 @@ function base32(bytes: string): string {
   const c = (byte(5) << 12) | (byte(6) << 4) | (byte(7) >> 4)
   const d = ((byte(7) & 15) << 16) | (byte(8) << 8) | byte(9)
   return String.fromCharCode(
-    letter(a >> 15),
-    letter(a >> 10),
-    letter(a >> 5),
-    letter(a),
-    letter(b >> 15),
-    letter(b >> 10),
-    letter(b >> 5),
-    letter(b),
-    letter(c >> 15),
-    letter(c >> 10),
-    letter(c >> 5),
-    letter(c),
-    letter(d >> 15),
-    letter(d >> 10),
-    letter(d >> 5),
-    letter(d),
+    letterCode(a >> 15),
+    letterCode(a >> 10),
+    letterCode(a >> 5),
+    letterCode(a),
+    letterCode(b >> 15),
+    letterCode(b >> 10),
+    letterCode(b >> 5),
+    letterCode(b),
+    letterCode(c >> 15),
+    letterCode(c >> 10),
+    letterCode(c >> 5),
+    letterCode(c),
+    letterCode(d >> 15),
+    letterCode(d >> 10),
+    letterCode(d >> 5),
+    letterCode(d),
   )
 }
 
 /** Returns the character code of the base32 letter for the lowest five bits. */
-function letter(bits: number): number {
+function letterCode(bits: number): number {
   return alphabet[bits & 31] as number
 }
 

@@ -1,7 +1,7 @@
 // The listings are shortened output of iptables-save 1.8.9 and nft 1.0.6.
 
 import { expect, it } from 'vitest'
-import { listedFrontEnds } from './listed-front-ends.ts'
+import { parseUdpFrontEnds } from './listed-front-ends.ts'
 
 const iptables = `*filter
 -A KUBE-SERVICES -d 10.96.0.12/32 -p udp -m comment --comment "shop/idle has no endpoints" -m udp --dport 53 -j REJECT
@@ -51,7 +51,7 @@ it.each([
   ['nftables', nftables, ['10.96.0.10:53', 30_053], '10.244.1.5:5353'],
   ['the flat layout', flat, ['10.96.0.10:53', 30_054, 30_053], '10.244.1.5:5353'],
 ])('finds the UDP destinations in a listing of %s', (_name, listing, destinations, endpoint) => {
-  const found = listedFrontEnds(listing)
+  const found = parseUdpFrontEnds(listing)
   expect([...found.keys()]).toEqual(destinations)
-  expect(found.get(30_053)[0].serving).toContain(endpoint)
+  expect(found.get(30_053)[0].servingEndpoints).toContain(endpoint)
 })

@@ -3,7 +3,7 @@
 // entries to delete.
 
 import { joinHostPort } from '@kubewire/kube-model'
-import type { FrontEnds } from './stale-flows.ts'
+import type { UdpFrontEndIndex } from './stale-flows.ts'
 
 // In each of these two lists, the first pattern matches an iptables rule, and the second an element of an nftables
 // verdict map, such as `10.96.0.10 . udp . 53 : goto service-…` or `udp . 30053 : goto external-…`.
@@ -19,9 +19,9 @@ const nodePortPatterns = [
  * A UDP map of `--nftables-layout flat`, such as `flat/endpoints-ips-udp`. That layout has one map element for each
  * endpoint of a front end, and tells them apart by a number, the "slot".
  */
-const flatMaps = /map flat\/\w+-\w+-udp \{[^}]*/g
+const flatMapPattern = /map flat\/\w+-\w+-udp \{[^}]*/g
 /** An element of a flat map, whose key is `address . port . slot`, or `port . slot` for a NodePort. */
-const flatElements = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
+const flatElementPattern = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
 /**
  * The address and port of a DNAT target: in an iptables rule, in an nftables rule, or as the value of a map element.
  */
@@ -29,25 +29,27 @@ const endpointPattern = /(?:--to-destination|dnat to|\d :) \[?([\da-f.:]+?)\]?(?
 
 /**
  * Returns the UDP front ends in the output of `iptables-save` or `nft list table`. It does not work out which endpoint
- * belongs to which front end. All share one `serving` set, which has every DNAT target in the listing if there is a UDP
+ * belongs to which front end. All share one `servingEndpoints` set, which has every DNAT target in the listing if there is a UDP
  * NodePort, and is otherwise empty.
  */
-export function listedFrontEnds(listing: string): FrontEnds {
+export function parseUdpFrontEnds(listing: string): UdpFrontEndIndex {
   // A key is `address:port`, or the number of a NodePort.
-  const keys: (string | number)[] = []
-  for (const pattern of addressPatterns) for (const match of listing.matchAll(pattern)) keys.push(addressKey(match))
-  for (const pattern of nodePortPatterns) for (const [, port] of listing.matchAll(pattern)) keys.push(Number(port))
-  for (const [map] of listing.matchAll(flatMaps))
-    for (const [, address, port] of map.matchAll(flatElements))
-      keys.push(address === undefined ? Number(port) : joinHostPort(address, Number(port)))
+  const destinations: (string | number)[] = []
+  for (const pattern of addressPatterns)
+    for (const match of listing.matchAll(pattern)) destinations.push(hostPortOf(match))
+  for (const pattern of nodePortPatterns)
+    for (const [, port] of listing.matchAll(pattern)) destinations.push(Number(port))
+  for (const [map] of listing.matchAll(flatMapPattern))
+    for (const [, address, port] of map.matchAll(flatElementPattern))
+      destinations.push(address === undefined ? Number(port) : joinHostPort(address, Number(port)))
   // Another program may DNAT the same port number as a NodePort, so the caller needs the endpoints to recognize a
   // NodePort's conntrack entries. It does not need them for Service addresses, and most clusters have no UDP NodePort.
-  const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
-  const serving = new Set(endpoints.map(addressKey))
+  const endpoints = destinations.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
+  const servingEndpoints = new Set(endpoints.map(hostPortOf))
   // The Service's name is unknown, so the key is used instead.
-  return new Map(keys.map((key) => [key, [{ servicePort: String(key), serving }]]))
+  return new Map(destinations.map((key) => [key, [{ servicePort: String(key), servingEndpoints }]]))
 }
 
-function addressKey([, address, port]: RegExpMatchArray): string {
+function hostPortOf([, address, port]: RegExpMatchArray): string {
   return joinHostPort(String(address), Number(port))
 }

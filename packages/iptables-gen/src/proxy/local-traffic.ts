@@ -12,14 +12,14 @@ export type LocalDetector =
   | { readonly kind: 'interface'; readonly name: string }
 
 /** Returns the match for traffic from Pods. */
-export function localTrafficMatch(detector: LocalDetector): Match {
+export function podTrafficMatch(detector: LocalDetector): Match {
   return detector.kind === 'cidr'
     ? { kind: 'source', cidr: detector.cidr, asPrefix: true }
     : { kind: 'in-interface', name: detector.name }
 }
 
 /** Returns the match for traffic that is not from Pods. */
-export function notLocalTrafficMatch(detector: LocalDetector): Match {
+export function nonPodTrafficMatch(detector: LocalDetector): Match {
   return detector.kind === 'cidr'
     ? { kind: 'source', negated: true, cidr: detector.cidr, asPrefix: true }
     : { kind: 'in-interface', negated: true, name: detector.name }

@@ -36,7 +36,7 @@ export function sliceServiceKey(slice: EndpointSlice, family: IpFamily): string 
 }
 
 /** Returns the key of a port in `EndpointsByPort`. */
-export function endpointsKey(portName: string, protocol: string): string {
+export function portProtocolKey(portName: string, protocol: string): string {
   return `${portName}/${protocol}`
 }
 
@@ -96,7 +96,7 @@ function addSlice(
     addresses.push(isOfFamily ? ip : undefined)
     if (text !== undefined && !isOfFamily) {
       const message = `expected an address of family ${family}, found ${quoteFound(text)}`
-      problems.push(ignoredValue(slice, 'IPT_ENDPOINT_ADDRESS', `endpoints[${i}]`, message))
+      problems.push(ignoredValueProblem(slice, 'IPT_ENDPOINT_ADDRESS', `endpoints[${i}]`, message))
     }
   }
   const ports = slice.ports ?? emptyList
@@ -106,10 +106,10 @@ function addSlice(
     if (port === 0) continue
     if (!Number.isInteger(port) || port < 1 || port > 65_535) {
       const message = `expected a port number, found ${quoteFound(port)}`
-      problems.push(ignoredValue(slice, 'IPT_ENDPOINT_PORT', `ports[${i}]`, message))
+      problems.push(ignoredValueProblem(slice, 'IPT_ENDPOINT_PORT', `ports[${i}]`, message))
       continue
     }
-    const key = endpointsKey(name, protocol)
+    const key = portProtocolKey(name, protocol)
     const endpoints = byPort.get(key) ?? []
     byPort.set(key, endpoints)
     for (let j = 0; j < sliceEndpoints.length; j++) {
@@ -121,6 +121,6 @@ function addSlice(
 
 const emptyList: readonly never[] = []
 
-function ignoredValue(slice: EndpointSlice, code: string, path: string, message: string): Problem {
+function ignoredValueProblem(slice: EndpointSlice, code: string, path: string, message: string): Problem {
   return { code, severity: 'warning', object: refOf(slice, 'EndpointSlice'), path, message, fallback: 'it is ignored' }
 }

@@ -19,14 +19,14 @@ export interface ResolvedNodePorts {
   readonly includesLoopback: boolean
 }
 
-const all = { 4: '0.0.0.0/0', 6: '::/0' } as const
-const loopback = { 4: '127.0.0.0/8', 6: '::1/128' } as const
+const allAddressesCidr = { 4: '0.0.0.0/0', 6: '::/0' } as const
+const loopbackCidr = { 4: '127.0.0.0/8', 6: '::1/128' } as const
 
 /**
  * Resolves the setting for one IP family. If the list has no CIDR of that family after its keywords are expanded, all
  * addresses are selected.
  *
- * @param list - the setting: CIDRs and, as of kube-proxy 1.37, the keywords `primary`, `localhost` and `all`. Invalid
+ * @param list - the setting: CIDRs and, as of kube-proxy 1.37, the keywords `primary`, `localhost` and `allAddressesCidr`. Invalid
  * entries are ignored.
  * @param nodeIps - the node's IPs; `primary` selects those that are not loopback addresses
  * @param localAddresses - the addresses currently assigned to the node's interfaces
@@ -38,18 +38,18 @@ export function nodePortAddresses(
   localAddresses: readonly Ip[],
 ): ResolvedNodePorts {
   const cidrs = expandKeywords(list, nodeIps).filter((cidr) => cidr.family === family)
-  const effective = cidrs.length > 0 ? cidrs : [mustParseCidr(all[family])]
-  const includesLoopback = effective.some(
-    (cidr) => cidr.bits === 0 || contains(mustParseCidr(loopback[family]), cidr.address),
+  const effectiveCidrs = cidrs.length > 0 ? cidrs : [mustParseCidr(allAddressesCidr[family])]
+  const includesLoopback = effectiveCidrs.some(
+    (cidr) => cidr.bits === 0 || contains(mustParseCidr(loopbackCidr[family]), cidr.address),
   )
-  if (effective.some((cidr) => cidr.bits === 0)) return { addresses: { kind: 'all' }, includesLoopback }
-  const addresses = localAddresses.filter((ip) => effective.some((cidr) => contains(cidr, ip)))
+  if (effectiveCidrs.some((cidr) => cidr.bits === 0)) return { addresses: { kind: 'all' }, includesLoopback }
+  const addresses = localAddresses.filter((ip) => effectiveCidrs.some((cidr) => contains(cidr, ip)))
   return { addresses: { kind: 'some', addresses }, includesLoopback }
 }
 
 /** Reports whether an address is in 127.0.0.0/8 or is ::1. */
 export function isLoopback(ip: Ip): boolean {
-  return contains(mustParseCidr(loopback[ip.family]), ip)
+  return contains(mustParseCidr(loopbackCidr[ip.family]), ip)
 }
 
 function expandKeywords(list: readonly string[], nodeIps: readonly Ip[]): readonly Cidr[] {
@@ -60,9 +60,9 @@ function expandKeywords(list: readonly string[], nodeIps: readonly Ip[]): readon
           .filter((ip) => !isLoopback(ip))
           .map((ip) => mustParseCidr(`${ip.text}/${ip.family === 4 ? 32 : 128}`))
       case 'localhost':
-        return [mustParseCidr(loopback[4]), mustParseCidr(loopback[6])]
+        return [mustParseCidr(loopbackCidr[4]), mustParseCidr(loopbackCidr[6])]
       case 'all':
-        return [mustParseCidr(all[4]), mustParseCidr(all[6])]
+        return [mustParseCidr(allAddressesCidr[4]), mustParseCidr(allAddressesCidr[6])]
       default: {
         // The "sloppy" parser accepts leading zeros in IPv4, as in `010.0.0.0/8`.
         const cidr = parseCidrSloppy(entry)

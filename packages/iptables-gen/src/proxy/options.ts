@@ -3,7 +3,7 @@
 // KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1).
 
 import type { Ip, IpFamily } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { TextDigest } from './hash.ts'
 import type { LocalDetector } from './local-traffic.ts'
 import type { NodePortAddresses } from './node-addresses.ts'
@@ -56,7 +56,9 @@ export interface ProxyOptions {
 }
 
 /** Fills in kube-proxy's defaults. Only `family` and `nodeName` are required. */
-export function proxyOptions(given: Partial<ProxyOptions> & Pick<ProxyOptions, 'family' | 'nodeName'>): ProxyOptions {
+export function proxyOptions(
+  overrides: Partial<ProxyOptions> & Pick<ProxyOptions, 'family' | 'nodeName'>,
+): ProxyOptions {
   const defaults = {
     masqueradeBit: 14,
     masqueradeAll: false,
@@ -67,7 +69,7 @@ export function proxyOptions(given: Partial<ProxyOptions> & Pick<ProxyOptions, '
     allowsExternalIps: true,
     largeClusterEndpoints: 1000,
   } as const
-  const options = { ...defaults, ...definedOptions(given) }
+  const options = { ...defaults, ...withoutUndefined(overrides) }
   // Localhost NodePorts exist only for IPv4, regardless of the configuration (kube-proxy server_linux.go).
   return options.family === 6 ? { ...options, localhostNodePorts: false } : options
 }

@@ -3,7 +3,7 @@
 // count. Source: kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
 
 import { deepEqual, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
-import { type ServicePortInfo, servicePorts } from './service-port.ts'
+import { readServicePorts, type ServicePortInfo } from './service-port.ts'
 
 /** Tracks the pending Service changes in one IP family. */
 export interface ServiceChanges {
@@ -27,16 +27,16 @@ export interface ServiceChanges {
 export function createServiceChanges(family: IpFamily): ServiceChanges {
   // The applied state of each Service, by `namespace/name`. To save memory, this holds the Service objects, which the
   // caller's informer keeps anyway, and `portsOf` derives the fields that affect rules for each comparison.
-  const applied = new Map<string, Service>()
+  const appliedServices = new Map<string, Service>()
   // The latest state of each changed Service. `undefined` marks a deleted one.
   const pending = new Map<string, Service | undefined>()
   const portsOf = (service: Service | undefined): readonly ServicePortInfo[] =>
-    service === undefined ? [] : servicePorts(service, { family }).value
+    service === undefined ? [] : readServicePorts(service, { family }).value
   return {
     update(service, isDeleted = false) {
       const key = keyOf(service)
       const current = isDeleted ? undefined : service
-      if (deepEqual(portsOf(applied.get(key)), portsOf(current))) pending.delete(key)
+      if (deepEqual(portsOf(appliedServices.get(key)), portsOf(current))) pending.delete(key)
       else pending.set(key, current)
       return pending.size > 0
     },
@@ -44,14 +44,14 @@ export function createServiceChanges(family: IpFamily): ServiceChanges {
       return pending.size
     },
     ports() {
-      const current = new Map<string, Service | undefined>([...applied, ...pending])
+      const current = new Map<string, Service | undefined>([...appliedServices, ...pending])
       return [...current.values()].flatMap((service) => portsOf(service).map((port) => port.key))
     },
     accept() {
       const names = [...pending.keys()]
       for (const [key, service] of pending) {
-        if (service === undefined) applied.delete(key)
-        else applied.set(key, service)
+        if (service === undefined) appliedServices.delete(key)
+        else appliedServices.set(key, service)
       }
       pending.clear()
       return names

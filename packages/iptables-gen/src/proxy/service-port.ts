@@ -57,7 +57,7 @@ export interface ServicePortOptions {
 }
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
-const dnsLabel = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
+const dnsLabelPattern = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 
 /**
  * Reports whether kube-proxy handles a Service. It skips ExternalName Services, those that are headless or have no
@@ -80,12 +80,15 @@ export function isProxiedService(service: Service): boolean {
  * `IPT_SOURCE_RANGE` problems
  * @see kube-proxy pkg/proxy/serviceport.go
  */
-export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {
+export function readServicePorts(
+  service: Service,
+  options: ServicePortOptions,
+): WithProblems<readonly ServicePortInfo[]> {
   const clusterIpText = isProxiedService(service) ? clusterIpOf(service, options.family) : undefined
-  if (clusterIpText === undefined) return withProblems(none)
+  if (clusterIpText === undefined) return withProblems(emptyList)
   const parser = new ServiceParser(service)
   const { namespace = '', name = '' } = service.metadata ?? {}
-  if (!dnsLabel.test(name) || !dnsLabel.test(namespace)) {
+  if (!dnsLabelPattern.test(name) || !dnsLabelPattern.test(namespace)) {
     parser.addProblem(
       'IPT_SERVICE_NAME',
       'metadata.name',
@@ -94,12 +97,12 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
     )
     return withProblems([], parser.problems)
   }
-  const clusterIp = parser.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
+  const clusterIp = parser.parseAddresses([clusterIpText], 'spec.clusterIP', options.family)[0]
   if (clusterIp === undefined) return withProblems([], parser.problems)
   const serviceSettings = readServiceSettings(service, clusterIp, parser, options)
   const ports: ServicePortInfo[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
-    if (isValidServicePort(port)) ports.push(portInfo(port, serviceSettings))
+    if (isValidServicePort(port)) ports.push(buildPortInfo(port, serviceSettings))
     else
       parser.addProblem(
         'IPT_SERVICE_PORT',
@@ -112,7 +115,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
 }
 
 function isValidServicePort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
-  return isPort(port) && protocols.includes(protocol) && (name === '' || dnsLabel.test(name))
+  return isPort(port) && protocols.includes(protocol) && (name === '' || dnsLabelPattern.test(name))
 }
 
 const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
@@ -127,7 +130,7 @@ function readServiceSettings(
   { family, allowsExternalIps = true }: ServicePortOptions,
 ): ServiceSettings {
   const spec = service.spec ?? {}
-  const vips = (service.status?.loadBalancer?.ingress ?? none).flatMap(({ ip, ipMode }) => {
+  const vips = (service.status?.loadBalancer?.ingress ?? emptyList).flatMap(({ ip, ipMode }) => {
     const isVip = (ipMode ?? 'VIP') === 'VIP'
     return ip && isVip ? [ip] : []
   })
@@ -137,9 +140,11 @@ function readServiceSettings(
     namespace: service.metadata?.namespace ?? '',
     serviceName: service.metadata?.name ?? '',
     clusterIp,
-    externalIps: allowsExternalIps ? parser.addresses(spec.externalIPs ?? none, 'spec.externalIPs', family) : none,
-    vips: parser.addresses(vips, 'status.loadBalancer.ingress', family),
-    sourceRanges: parser.sourceRanges(spec.loadBalancerSourceRanges ?? none, family),
+    externalIps: allowsExternalIps
+      ? parser.parseAddresses(spec.externalIPs ?? emptyList, 'spec.externalIPs', family)
+      : emptyList,
+    vips: parser.parseAddresses(vips, 'status.loadBalancer.ingress', family),
+    sourceRanges: parser.parseSourceRanges(spec.loadBalancerSourceRanges ?? emptyList, family),
     isExternalLocal,
     isInternalLocal: spec.internalTrafficPolicy === 'Local',
   }
@@ -151,7 +156,7 @@ function readServiceSettings(
 
 // Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
 // built at startup.
-function portInfo(
+function buildPortInfo(
   { name = '', protocol = 'TCP', port, nodePort }: ServicePort,
   serviceSettings: ServiceSettings,
 ): ServicePortInfo {
@@ -179,12 +184,12 @@ function portInfo(
   return info
 }
 
-const none: readonly never[] = []
+const emptyList: readonly never[] = []
 
 // COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
 function usesExternalPolicy(spec: NonNullable<Service['spec']>): boolean {
   const type = spec.type ?? 'ClusterIP'
-  if (type === 'ClusterIP') return (spec.externalIPs ?? none).length > 0
+  if (type === 'ClusterIP') return (spec.externalIPs ?? emptyList).length > 0
   return type === 'LoadBalancer' || type === 'NodePort'
 }
 
@@ -200,10 +205,10 @@ function affinitySecondsOf(service: Service): number {
 
 /** Returns the unparsed cluster IP of a family, or `undefined` if the Service has none in that family. */
 function clusterIpOf(service: Service, family: IpFamily): string | undefined {
-  const { clusterIP = '', clusterIPs = none, ipFamilies = none } = service.spec ?? {}
-  const wanted = family === 4 ? 'IPv4' : 'IPv6'
+  const { clusterIP = '', clusterIPs = emptyList, ipFamilies = emptyList } = service.spec ?? {}
+  const familyName = family === 4 ? 'IPv4' : 'IPv6'
   if (ipFamilies.length > 0) {
-    const index = ipFamilies.indexOf(wanted)
+    const index = ipFamilies.indexOf(familyName)
     return index < 0 ? undefined : clusterIPs[index]
   }
   // Without `ipFamilies`, the Service is single-stack, and the form of its address gives the family.
@@ -216,7 +221,7 @@ function isPort(value: number): boolean {
 }
 
 /** Returns a range that matches no client: the unspecified address. */
-function emptyRange(family: IpFamily): Cidr {
+function matchNothingRange(family: IpFamily): Cidr {
   return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
 }
 
@@ -238,9 +243,9 @@ class ServiceParser {
    * Parses the addresses and keeps those of the family. Leading zeros are accepted. COMPAT: an address that is listed
    * twice gets its rules twice.
    */
-  addresses(texts: readonly string[], path: string, family: IpFamily): readonly Ip[] {
-    if (texts.length === 0) return none
-    const found: Ip[] = []
+  parseAddresses(texts: readonly string[], path: string, family: IpFamily): readonly Ip[] {
+    if (texts.length === 0) return emptyList
+    const ips: Ip[] = []
     for (const text of texts) {
       const ip = parseIpSloppy(text)
       if (ip === undefined)
@@ -250,9 +255,9 @@ class ServiceParser {
           `expected an IP address, found ${quoteFound(text)}`,
           'it is ignored',
         )
-      else if (ip.family === family) found.push(ip)
+      else if (ip.family === family) ips.push(ip)
     }
-    return found
+    return ips
   }
 
   /**
@@ -261,8 +266,8 @@ class ServiceParser {
    *
    * COMPAT: a /0 range gives an empty result (kube-proxy 1.36 pkg/proxy/serviceport.go).
    */
-  sourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
-    if (texts.length === 0) return none
+  parseSourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
+    if (texts.length === 0) return emptyList
     const ranges: Cidr[] = []
     let hasInvalid = false
     for (const text of texts) {
@@ -277,7 +282,7 @@ class ServiceParser {
         )
       } else if (cidr.family === family) ranges.push(cidr)
     }
-    if (hasInvalid && ranges.length === 0) return [emptyRange(family)]
+    if (hasInvalid && ranges.length === 0) return [matchNothingRange(family)]
     return ranges.some((range) => range.bits === 0) ? [] : ranges
   }
 }

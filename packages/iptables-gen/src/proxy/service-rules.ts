@@ -1,4 +1,4 @@
-// Generates the iptables rules of one Service, in two stages. `readService` resolves the Service and its EndpointSlices
+// Generates the iptables rules of one Service, in two stages. `resolveService` resolves the Service and its EndpointSlices
 // into ports with endpoints, and only that result is stored. `serviceRuleGenerators` generates the rules from it on
 // demand: the Service's own chains, such as KUBE-SVC-…, and its rules in shared chains, such as KUBE-SERVICES.
 //
@@ -9,16 +9,16 @@ import { compareText, type EndpointSlice, type Problem, type Service } from '@ku
 import type { Chain } from '../ruleset/chain.ts'
 import type { PartGenerator, TablePart } from '../ruleset/part-table.ts'
 import { categorizeEndpoints } from './categorize-endpoints.ts'
-import { endpointNamer, servicePortHash } from './chain-names.ts'
+import { createEndpointChainNamer, servicePortHash } from './chain-names.ts'
 import type { EndpointInfo } from './endpoint.ts'
-import { type EndpointsByPort, endpointsKey, mergeSlices } from './merge-slices.ts'
+import { type EndpointsByPort, mergeSlices, portProtocolKey } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
-import { endpointSections, ownSections, sharedSections } from './sections/registry.ts'
+import { endpointSections, portChainSections, sharedChainSections } from './sections/registry.ts'
 import type { PortView, PortWithChainNames, SectionContext, SharedChainRules } from './sections/section.ts'
-import { type ServicePortInfo, servicePorts } from './service-port.ts'
+import { readServicePorts, type ServicePortInfo } from './service-port.ts'
 
 /** A resolved Service, from which its rules can be generated. */
-export interface ServiceRules extends TablePart {
+export interface ResolvedService extends TablePart {
   /** The Service's `namespace/name`. */
   readonly key: string
   readonly service: Service
@@ -35,31 +35,35 @@ export interface ServiceRules extends TablePart {
   readonly isLargeCluster: boolean
 }
 
-/** A `ServiceRules` whose `isLargeCluster` is set later, once the endpoints of all Services have been counted. */
-export type ServiceRulesDraft = Omit<ServiceRules, 'isLargeCluster'> & { isLargeCluster: boolean }
+/** A `ResolvedService` whose `isLargeCluster` is set later, once the endpoints of all Services have been counted. */
+export type ResolvedServiceDraft = Omit<ResolvedService, 'isLargeCluster'> & { isLargeCluster: boolean }
 
 const noProblems: readonly Problem[] = []
 
 /** Resolves a Service's ports, and selects the endpoints of each. */
-export function readService(
+export function resolveService(
   key: string,
   service: Service,
   slices: readonly EndpointSlice[],
   options: ProxyOptions,
-): ServiceRulesDraft {
-  const parsed = servicePorts(service, options)
-  const merged = mergeSlices(slices, options)
+): ResolvedServiceDraft {
+  const portsResult = readServicePorts(service, options)
+  const endpointsResult = mergeSlices(slices, options)
   let endpointCount = 0
-  const ports = parsed.value.map((info): PortView => {
-    const all = merged.value.get(endpointsKey(info.portName, info.protocol)) ?? noEndpoints
+  const ports = portsResult.value.map((info): PortView => {
+    const all = endpointsResult.value.get(portProtocolKey(info.portName, info.protocol)) ?? noEndpoints
     endpointCount += all.length
     const hash = servicePortHash(info.id, info.protocol, options.digest)
     const view = { facts: info, all, endpoints: categorizeEndpoints(all, info, options), hash }
-    return info.healthCheckNodePort === undefined ? view : { ...view, localReady: countLocalReady(merged.value) }
+    return info.healthCheckNodePort === undefined
+      ? view
+      : { ...view, localReady: countLocalReady(endpointsResult.value) }
   })
   if (ports.length > 1) ports.sort((a, b) => compareText(a.facts.key, b.facts.key))
   const problems =
-    parsed.problems.length + merged.problems.length === 0 ? noProblems : [...parsed.problems, ...merged.problems]
+    portsResult.problems.length + endpointsResult.problems.length === 0
+      ? noProblems
+      : [...portsResult.problems, ...endpointsResult.problems]
   return { key, service, slices, ports, endpointCount, problems, isLargeCluster: false }
 }
 
@@ -82,32 +86,34 @@ export function haveSameSlices(a: readonly EndpointSlice[], b: readonly Endpoint
  * Returns the functions that generate a Service's part of one iptables table: its own chains, its rules in the shared
  * chains, and an estimate of its size.
  */
-export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOptions): PartGenerator<ServiceRules> {
-  const mark = 2 ** options.masqueradeBit
-  const withComments: SectionContext = { options, mark, isLargeCluster: false }
-  const withoutComments: SectionContext = { options, mark, isLargeCluster: true }
-  const contextOf = (service: ServiceRules): SectionContext => (service.isLargeCluster ? withoutComments : withComments)
+export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOptions): PartGenerator<ResolvedService> {
+  const masqueradeMark = 2 ** options.masqueradeBit
+  const withComments: SectionContext = { options, masqueradeMark, isLargeCluster: false }
+  const withoutComments: SectionContext = { options, masqueradeMark, isLargeCluster: true }
+  const contextOf = (service: ResolvedService): SectionContext =>
+    service.isLargeCluster ? withoutComments : withComments
   return {
-    ownChains: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
-    sharedRules: (service) => sharedRules(service, table, contextOf(service)),
-    estimateOwnRules: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
+    generateOwnChains: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
+    generateSharedRules: (service) => sharedRules(service, table, contextOf(service)),
+    estimateOwnRuleCount: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
   }
 }
 
 // Estimates the rules in a Service's own chains: about three for each endpoint, and two more for each port.
-function estimateOwnRuleCount({ ports }: ServiceRules): number {
+function estimateOwnRuleCount({ ports }: ResolvedService): number {
   let count = 0
   for (const { endpoints } of ports) if (endpoints.hasEndpoints) count += 3 * endpoints.reachable.length + 2
   return count
 }
 
-function ownChains({ ports }: ServiceRules, context: SectionContext): readonly Chain[] {
+function ownChains({ ports }: ResolvedService, context: SectionContext): readonly Chain[] {
   const chains: Chain[] = []
-  for (const view of ports) {
-    const port = withChainNames(view, context)
+  for (const portView of ports) {
+    const port = withChainNames(portView, context)
     const portStart = chains.length
-    // Several of `ownSections` may add to the same chain, so their results are merged. Endpoint chains are separate.
-    for (const section of ownSections) for (const chain of section(port, context)) addChain(chains, chain, portStart)
+    // Several of `portChainSections` may add to the same chain, so their results are merged. Endpoint chains are separate.
+    for (const section of portChainSections)
+      for (const chain of section(port, context)) addChain(chains, chain, portStart)
     for (const section of endpointSections) for (const chain of section(port, context)) chains.push(chain)
   }
   return chains
@@ -126,13 +132,13 @@ function addChain(chains: Chain[], chain: Chain, portStart: number): void {
 }
 
 function sharedRules(
-  { ports }: ServiceRules,
+  { ports }: ResolvedService,
   table: 'filter' | 'nat',
   context: SectionContext,
 ): readonly SharedChainRules[] {
   let collected: readonly SharedChainRules[] = noRules
   for (const port of ports)
-    for (const section of sharedSections[table]) {
+    for (const section of sharedChainSections[table]) {
       const rules = section(port, context)
       if (rules.length > 0) collected = collected.length === 0 ? rules : [...collected, ...rules]
     }
@@ -148,13 +154,16 @@ function withChainNames(
   { facts: info, endpoints, all, hash }: PortView,
   { options }: SectionContext,
 ): PortWithChainNames {
-  return { facts: info, endpoints, all, hash, chainsOf: chainsNamer(info, options) }
+  return { facts: info, endpoints, all, hash, endpointChainNames: createCachingChainNamer(info, options) }
 }
 
 // Returns a function that gives the chain name of each endpoint in a list. It caches the result for the last list,
 // because hashing is slow, and the rules that pick an endpoint usually need the same list as the endpoint chains.
-function chainsNamer({ id, protocol }: ServicePortInfo, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
-  const nameOf = endpointNamer(id, protocol, digest)
+function createCachingChainNamer(
+  { id, protocol }: ServicePortInfo,
+  { digest }: ProxyOptions,
+): PortWithChainNames['endpointChainNames'] {
+  const nameOf = createEndpointChainNamer(id, protocol, digest)
   let cachedEndpoints: readonly EndpointInfo[] | undefined
   let names: readonly string[] = []
   return (endpoints) => {

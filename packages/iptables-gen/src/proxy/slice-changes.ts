@@ -36,7 +36,7 @@ export interface SliceChanges {
 /** Creates a tracker in which no EndpointSlice has been accepted yet. */
 export function createSliceChanges(family: IpFamily): SliceChanges {
   // The accepted slices by Service. Most Services have one slice, for which an array takes less memory than a map.
-  const accepted = new Map<string, readonly EndpointSlice[]>()
+  const acceptedSlices = new Map<string, readonly EndpointSlice[]>()
   /** Changed slices by Service and then by the slice's `namespace/name`. `undefined` marks a deleted slice. */
   const pending = new Map<string, Map<string, EndpointSlice | undefined>>()
   return {
@@ -48,7 +48,7 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
       const changes = pending.get(service) ?? new Map<string, EndpointSlice | undefined>()
       const previous = changes.has(sliceKey)
         ? changes.get(sliceKey)
-        : accepted.get(service)?.find((old) => keyOf(old) === sliceKey)
+        : acceptedSlices.get(service)?.find((old) => keyOf(old) === sliceKey)
       const isUnchanged = isDeleted ? previous === undefined : deepEqual(previous, slice)
       if (isUnchanged) return false
       pending.set(service, changes.set(sliceKey, isDeleted ? undefined : slice))
@@ -58,17 +58,17 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
       return pending.size
     },
     slicesOf(service) {
-      return accepted.get(service) ?? none
+      return acceptedSlices.get(service) ?? noSlices
     },
     accept() {
       const services = [...pending.keys()]
       let touchesUdp = false
       for (const [service, changes] of pending) {
-        const before = accepted.get(service) ?? none
+        const before = acceptedSlices.get(service) ?? noSlices
         touchesUdp ||= before.some(hasUdpEndpoints) || [...changes.values()].some(hasUdpEndpoints)
         const after = applyChanges(before, changes)
-        if (after.length === 0) accepted.delete(service)
-        else accepted.set(service, after)
+        if (after.length === 0) acceptedSlices.delete(service)
+        else acceptedSlices.set(service, after)
       }
       pending.clear()
       return { services, touchesUdp }
@@ -76,7 +76,7 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
   }
 }
 
-const none: readonly EndpointSlice[] = []
+const noSlices: readonly EndpointSlice[] = []
 
 function applyChanges(
   before: readonly EndpointSlice[],

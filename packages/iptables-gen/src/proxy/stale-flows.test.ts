@@ -3,7 +3,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { buildRuleset } from './build-ruleset.ts'
 import { proxyOptions } from './options.ts'
-import { servesNodePorts, staleFlows } from './stale-flows.ts'
+import { nodePortAddressPredicate, staleFlows } from './stale-flows.ts'
 
 const udp = [{ name: 'sip', port: 5060, protocol: 'UDP' }]
 const pods = (name, ...addresses) => endpointSlice(`shop/${name}`, addresses, { ports: udp })
@@ -90,6 +90,8 @@ it.each([
   [some('192.0.2.1', '127.0.0.1', '::1'), false, ['192.0.2.1']],
 ])('selects the local addresses that serve NodePorts, case %#', (nodePortAddresses, localhostNodePorts, served) => {
   const local = ['192.0.2.1', '192.0.2.2', '127.0.0.1', '::1']
-  const serves = servesNodePorts({ nodePortAddresses, localhostNodePorts }, (address) => local.includes(address))
+  const serves = nodePortAddressPredicate({ nodePortAddresses, localhostNodePorts }, (address) =>
+    local.includes(address),
+  )
   expect([...local, '127.0.0.53', '203.0.113.9'].filter(serves)).toEqual(served)
 })

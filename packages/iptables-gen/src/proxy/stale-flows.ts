@@ -36,20 +36,20 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
 /** A UDP Service port at a destination, with its serving endpoints as `ip:port`. */
 export interface UdpFrontEnd {
   readonly servicePort: string
-  readonly serving: ReadonlySet<string>
+  readonly servingEndpoints: ReadonlySet<string>
 }
 
 /** The front ends by destination, such as `'10.96.0.10:53'` or the NodePort `30053`. */
-export type FrontEnds = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
+export type UdpFrontEndIndex = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
-export type AddressTest = (address: string) => boolean
+export type AddressPredicate = (address: string) => boolean
 
 /**
  * Returns the conntrack entries that are addressed to a UDP Service port, but whose replies do not come from one of its
  * serving endpoints.
  *
- * Only the `serving` condition matters, not readiness, termination, traffic policies or hints. If Services share a
+ * Only the `servingEndpoints` condition matters, not readiness, termination, traffic policies or hints. If Services share a
  * destination, the endpoints of all of them count. As an exception, entries for a NodePort without any serving endpoint
  * are kept, as in kube-proxy.
  *
@@ -61,41 +61,46 @@ export function staleFlows<F extends TrackedFlow>(
   ports: readonly PortView[],
   isNodePortAddress: (address: string) => boolean = () => true,
 ): readonly StaleFlow<F>[] {
-  const frontEnds = frontEndsOf(ports)
+  const frontEnds = indexUdpFrontEnds(ports)
   const stale: StaleFlow<F>[] = []
   for (const flow of flows) {
-    const portsAtDestination = frontEndsAt(flow, frontEnds, isNodePortAddress)
+    const portsAtDestination = findFrontEndsOfFlow(flow, frontEnds, isNodePortAddress)
     const [first] = portsAtDestination
-    if (first === undefined || isServed(flow, portsAtDestination)) continue
-    const reason = portsAtDestination.some(({ serving }) => serving.size > 0) ? 'endpoint-gone' : 'no-serving-endpoint'
+    if (first === undefined || repliesFromEndpoint(flow, portsAtDestination)) continue
+    const reason = portsAtDestination.some(({ servingEndpoints }) => servingEndpoints.size > 0)
+      ? 'endpoint-gone'
+      : 'no-serving-endpoint'
     stale.push({ flow, servicePort: first.servicePort, reason })
   }
   return stale
 }
 
 /** Indexes the UDP Service ports by destination. A NodePort without a serving endpoint is left out. */
-export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
+export function indexUdpFrontEnds(ports: Iterable<PortView>): UdpFrontEndIndex {
   const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
   // `facts` has the port's settings from its Service, in which `vips` are the load balancer IPs. `all` has every
   // endpoint of the port, including those that this node does not use.
   for (const { facts: portInfo, all } of ports) {
     if (portInfo.protocol !== 'UDP') continue
-    const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
+    const servingEndpoints = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
     const ips = [portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps]
     const destinations: (string | number)[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
     // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
-    if (portInfo.nodePort !== undefined && serving.size > 0) destinations.push(portInfo.nodePort)
+    if (portInfo.nodePort !== undefined && servingEndpoints.size > 0) destinations.push(portInfo.nodePort)
     for (const destination of destinations)
-      frontEnds.set(destination, [...(frontEnds.get(destination) ?? []), { servicePort: portInfo.id, serving }])
+      frontEnds.set(destination, [
+        ...(frontEnds.get(destination) ?? []),
+        { servicePort: portInfo.id, servingEndpoints },
+      ])
   }
   return frontEnds
 }
 
 /** Returns the Service ports at a conntrack entry's original destination, or none if the entry is not UDP. */
-export function frontEndsAt(
+export function findFrontEndsOfFlow(
   flow: TrackedFlow,
-  frontEnds: FrontEnds,
-  isNodePortAddress: AddressTest,
+  frontEnds: UdpFrontEndIndex,
+  isNodePortAddress: AddressPredicate,
 ): readonly UdpFrontEnd[] {
   if (flow.protocol !== 'udp') return []
   const byAddress = frontEnds.get(joinHostPort(flow.destination, flow.destinationPort)) ?? []
@@ -104,19 +109,19 @@ export function frontEndsAt(
 }
 
 /** Reports whether the entry's reply source is a serving endpoint of one of the Service ports. */
-export function isServed(flow: TrackedFlow, frontEnds: readonly UdpFrontEnd[]): boolean {
+export function repliesFromEndpoint(flow: TrackedFlow, frontEnds: readonly UdpFrontEnd[]): boolean {
   const reply = joinHostPort(flow.replySource, flow.replySourcePort)
-  return frontEnds.some(({ serving }) => serving.has(reply))
+  return frontEnds.some(({ servingEndpoints }) => servingEndpoints.has(reply))
 }
 
 /**
  * Returns a predicate that reports whether the node serves NodePorts on an address. It never does on `::1`, because
  * localhost NodePorts exist only for IPv4. `isLocal` reports whether an address belongs to the node.
  */
-export function servesNodePorts(
+export function nodePortAddressPredicate(
   { nodePortAddresses, localhostNodePorts }: Pick<ProxyOptions, 'nodePortAddresses' | 'localhostNodePorts'>,
-  isLocal: AddressTest,
-): AddressTest {
+  isLocal: AddressPredicate,
+): AddressPredicate {
   return (address) => {
     if (address === '::1') return false
     const isLoopback = address.startsWith('127.')

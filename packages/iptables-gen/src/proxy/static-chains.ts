@@ -1,15 +1,15 @@
 // Builds the static part of the filter and nat tables: the built-in chains with kube-proxy's jumps, and the shared
 // chains, such as KUBE-SERVICES, with the rules that do not depend on any Service.
 //
-// A "section" is a function that generates one kind of rule. In each chain, the rules of `firstSections` precede the
-// rules of Services, and those of `lastSections` follow them. `jumpHooks` lists the jumps from built-in chains.
+// A "section" is a function that generates one kind of rule. In each chain, the rules of `leadingStaticSections` precede the
+// rules of Services, and those of `trailingStaticSections` follow them. `jumpHooks` lists the jumps from built-in chains.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { StaticChain, StaticChains } from '../ruleset/part-table.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { chainNames } from './chain-names.ts'
 import { jumpHooks } from './sections/jump-hooks.ts'
-import { firstSections, lastSections } from './sections/registry.ts'
+import { leadingStaticSections, trailingStaticSections } from './sections/registry.ts'
 import type { SectionContext, StaticSection } from './sections/section.ts'
 
 /** The static chains of each table. */
@@ -19,7 +19,7 @@ export interface StaticTables {
 }
 
 // The chains that exist even without rules, because kube-proxy declares them in every run of iptables-restore.
-const declaredChains = {
+const alwaysDeclaredChains = {
   filter: [
     chainNames.services,
     chainNames.externalServices,
@@ -31,47 +31,52 @@ const declaredChains = {
 } as const
 
 /**
- * Builds the static chains. If they equal `before`, the previous result, it returns that object, so that callers can
+ * Builds the static chains. If they equal `previousTables`, the previous result, it returns that object, so that callers can
  * compare by identity.
  */
-export function buildStaticTables(context: SectionContext, before: StaticTables | undefined): StaticTables {
-  const first = runSections(firstSections, context)
-  const last = runSections(lastSections, context)
+export function buildStaticTables(context: SectionContext, previousTables: StaticTables | undefined): StaticTables {
+  const first = runSections(leadingStaticSections, context)
+  const last = runSections(trailingStaticSections, context)
   const tables = { filter: buildStaticChains('filter', first, last), nat: buildStaticChains('nat', first, last) }
-  return before !== undefined && deepEqual(before, tables) ? before : tables
+  return previousTables !== undefined && deepEqual(previousTables, tables) ? previousTables : tables
 }
 
 /** Rules by table and chain name, with keys such as `nat KUBE-SERVICES`. */
 type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
-/** Builds one table's built-in chains, the chains that they jump to, and the `declaredChains`. */
+/** Builds one table's built-in chains, the chains that they jump to, and the `alwaysDeclaredChains`. */
 function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): StaticChains {
   const chains = new Map<string, StaticChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)
-  for (const name of [...targets, ...declaredChains[table]]) {
+  for (const name of [...targets, ...alwaysDeclaredChains[table]]) {
     const key = `${table} ${name}`
-    chains.set(name, { name, first: first.get(key) ?? [], last: last.get(key) ?? [] })
+    chains.set(name, { name, leadingRules: first.get(key) ?? [], trailingRules: last.get(key) ?? [] })
   }
   return chains
 }
 
 /** Calls the rule generators in order, and groups their rules by `table chain`. */
 function runSections(sections: readonly StaticSection[], context: SectionContext): RulesByChain {
-  const lists = new Map<string, Rule[]>()
+  const rulesByChain = new Map<string, Rule[]>()
   for (const section of sections) {
     for (const { table, name, rules } of section(context)) {
       const key = `${table} ${name}`
-      lists.set(key, [...(lists.get(key) ?? []), ...rules])
+      rulesByChain.set(key, [...(rulesByChain.get(key) ?? []), ...rules])
     }
   }
-  return lists
+  return rulesByChain
 }
 
 // Each jump is inserted at the head of its chain, so the chain has them in the reverse order of `jumpHooks`.
 function buildBuiltInChains(table: 'filter' | 'nat'): StaticChains {
   const chains = new Map<string, StaticChain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table))
-    chains.set(from, { name: from, first: [rule, ...(chains.get(from)?.first ?? [])], last: [], policy: 'ACCEPT' })
+    chains.set(from, {
+      name: from,
+      leadingRules: [rule, ...(chains.get(from)?.leadingRules ?? [])],
+      trailingRules: [],
+      policy: 'ACCEPT',
+    })
   return chains
 }
 

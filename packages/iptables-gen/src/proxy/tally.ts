@@ -3,10 +3,10 @@
 
 import type { PartChange } from '../ruleset/part-table.ts'
 import { type HealthCheck, healthChecks } from './health-checks.ts'
-import type { ServiceRules } from './service-rules.ts'
+import type { ResolvedService } from './service-rules.ts'
 
 /** Totals over all Services, for metrics and health checks. */
-export interface Tally {
+export interface ServiceTotals {
   /**
    * The number of Service ports whose internal or external traffic policy is Local but that have endpoints only on
    * other nodes. kube-proxy exports it as a metric.
@@ -20,21 +20,27 @@ export interface Tally {
 }
 
 /** The totals for a cluster without Services. */
-export const emptyTally: Tally = { noLocalEndpoints: { internal: 0, external: 0 }, healthChecks: new Map() }
+export const emptyServiceTotals: ServiceTotals = {
+  noLocalEndpoints: { internal: 0, external: 0 },
+  healthChecks: new Map(),
+}
 
 /**
  * Returns the totals after applying `changes` to `before`, which is not modified. Each change has one Service's old and
  * new state. The old state is absent if the Service was added, and the new state if it was removed.
  */
-export function tallyAfterChanges(before: Tally, changes: readonly PartChange<ServiceRules>[]): Tally {
+export function totalsAfterChanges(
+  before: ServiceTotals,
+  changes: readonly PartChange<ResolvedService>[],
+): ServiceTotals {
   const noLocalEndpoints = { ...before.noLocalEndpoints }
   // A copy of `before.healthChecks`, made only if a changed Service has or had a health check node port.
   let checks: Map<string, HealthCheck> | undefined
   for (const change of changes) {
-    countNoLocal(change.before, -1, noLocalEndpoints)
-    countNoLocal(change.after, 1, noLocalEndpoints)
-    const oldChecks = checksOf(change.before)
-    const newChecks = checksOf(change.after)
+    addNoLocalEndpointCounts(change.before, -1, noLocalEndpoints)
+    addNoLocalEndpointCounts(change.after, 1, noLocalEndpoints)
+    const oldChecks = healthChecksOf(change.before)
+    const newChecks = healthChecksOf(change.after)
     if (oldChecks.size + newChecks.size === 0) continue
     checks ??= new Map(before.healthChecks)
     for (const key of oldChecks.keys()) checks.delete(key)
@@ -45,7 +51,7 @@ export function tallyAfterChanges(before: Tally, changes: readonly PartChange<Se
 
 const noChecks: ReadonlyMap<string, HealthCheck> = new Map()
 
-function checksOf(service: ServiceRules | undefined): ReadonlyMap<string, HealthCheck> {
+function healthChecksOf(service: ResolvedService | undefined): ReadonlyMap<string, HealthCheck> {
   const hasHealthCheck = service?.ports.some((port) => port.facts.healthCheckNodePort !== undefined)
   return service === undefined || !hasHealthCheck ? noChecks : healthChecks(service.ports)
 }
@@ -54,8 +60,8 @@ function checksOf(service: ServiceRules | undefined): ReadonlyMap<string, Health
  * Adds `sign` to `sums` for each port that has endpoints, but none that its internal or external traffic policy allows
  * (`hasInternal`, `hasExternal`). Only the Local policy can cause that.
  */
-function countNoLocal(
-  service: ServiceRules | undefined,
+function addNoLocalEndpointCounts(
+  service: ResolvedService | undefined,
   sign: 1 | -1,
   sums: { internal: number; external: number },
 ): void {

@@ -22,7 +22,7 @@ const isOnNode = (address) => address === '192.0.2.1'
 function start() {
   const [builder, tracker] = [createRulesetBuilder(), createUdpFlowTracker()]
   const build = (objects) => builder.build(snapshotOf(objects), proxyOptions({ family: 4, nodeName: 'edge-1' }))
-  return { tracker, build, install: (objects, isFull = false) => tracker.installed(build(objects), isFull) }
+  return { tracker, build, install: (objects, isFull = false) => tracker.recordInstalledRules(build(objects), isFull) }
 }
 
 it.each([
@@ -89,7 +89,7 @@ it.each([
   const { tracker, install } = start()
   install(before, true)
   expect(install(after)).toBe(true)
-  expect(tracker.staleFinder(isOnNode)(one)).toBe(isStale ? 'shop/dns:dns' : undefined)
+  expect(tracker.createStaleFlowCheck(isOnNode)(one)).toBe(isStale ? 'shop/dns:dns' : undefined)
 })
 
 it('requests a cleanup after a full sync, but not after a TCP Service is added', () => {
@@ -115,9 +115,9 @@ it('forgets a removed address only after a cleanup that started after the remova
   const early = tracker.beginCleanUp()
   install([])
   early()
-  expect(tracker.staleFinder(isOnNode)(toPod)).toBeDefined()
+  expect(tracker.createStaleFlowCheck(isOnNode)(toPod)).toBeDefined()
   tracker.beginCleanUp()()
-  expect(tracker.staleFinder(isOnNode)(toPod)).toBeUndefined()
+  expect(tracker.createStaleFlowCheck(isOnNode)(toPod)).toBeUndefined()
 })
 
 it('requests a cleanup after a full sync even if a Service has no endpoints', () => {
@@ -139,30 +139,30 @@ it('remembers an address that was removed again during a cleanup', () => {
   install([dns(), pod])
   install([])
   finish()
-  expect(tracker.staleFinder(isOnNode)(toPod)).toBeDefined()
+  expect(tracker.createStaleFlowCheck(isOnNode)(toPod)).toBeDefined()
 })
 
 const savedRule = (address) => `-A KUBE-SERVICES -d ${address}/32 -p udp -m udp --dport 53 -j KUBE-SVC-A\n`
 
 it('deletes only the flows of a Service that was deleted while the proxy was down', () => {
   const { tracker, install } = start()
-  tracker.inherit(savedRule('10.96.0.10') + savedRule('10.96.0.11'))
+  tracker.recordPreviousRules(savedRule('10.96.0.10') + savedRule('10.96.0.11'))
   install([dns(), pod], true)
   const flows = ['10.96.0.10', '10.96.0.11', '10.96.0.12'].map((address) => flow(address, 53, '10.244.1.5'))
-  expect(flows.map(tracker.staleFinder(isOnNode))).toEqual([undefined, '10.96.0.11:53', undefined])
+  expect(flows.map(tracker.createStaleFlowCheck(isOnNode))).toEqual([undefined, '10.96.0.11:53', undefined])
 })
 
 it('requests a cleanup if the last UDP Service was deleted while the proxy was down', () => {
   const { tracker, install } = start()
-  tracker.inherit(savedRule('10.96.0.10'))
+  tracker.recordPreviousRules(savedRule('10.96.0.10'))
   expect([install([], true), install([])]).toEqual([true, false])
 })
 
 it('remembers only the newest 10,000 removed addresses while cleanups fail', () => {
   const { tracker } = start()
   const addresses = Array.from({ length: 10_001 }, (_, i) => `10.96.${i >> 8}.${i & 255}`)
-  tracker.inherit(addresses.map(savedRule).join(''))
-  const isStale = tracker.staleFinder(isOnNode)
+  tracker.recordPreviousRules(addresses.map(savedRule).join(''))
+  const isStale = tracker.createStaleFlowCheck(isOnNode)
   expect(addresses.slice(0, 2).map((address) => isStale(flow(address, 53, '10.244.1.5')))).toEqual([
     undefined,
     '10.96.0.1:53',
@@ -187,9 +187,9 @@ it('agrees with staleFlows while objects change and syncs fail', () => {
     const isFull = hasFailed
     hasFailed = seed % 7 === 0
     if (hasFailed) continue
-    tracker.installed(built, isFull)
+    tracker.recordInstalledRules(built, isFull)
     tracker.beginCleanUp()()
-    expect(flows.filter(tracker.staleFinder(isOnNode))).toEqual(
+    expect(flows.filter(tracker.createStaleFlowCheck(isOnNode))).toEqual(
       staleFlows(flows, built.ports, isOnNode).map((stale) => stale.flow),
     )
   }

@@ -8,14 +8,14 @@
 // removed `address:port`, or sends a removed NodePort's packets to one of its former endpoints.
 
 import { joinHostPort } from '@kubewire/kube-model'
-import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
-import { listedFrontEnds } from './listed-front-ends.ts'
+import { type BuiltRuleset, findChangedPorts } from './build-ruleset.ts'
+import { parseUdpFrontEnds } from './listed-front-ends.ts'
 import type { PortView } from './sections/section.ts'
 import {
-  type AddressTest,
-  frontEndsAt,
-  frontEndsOf,
-  isServed as repliesFromEndpoint,
+  type AddressPredicate,
+  findFrontEndsOfFlow,
+  indexUdpFrontEnds,
+  repliesFromEndpoint,
   type TrackedFlow,
   type UdpFrontEnd,
 } from './stale-flows.ts'
@@ -26,17 +26,17 @@ export interface UdpFlowTracker {
    * Records the UDP destinations in the rules of a previous run, given as the output of `iptables-save` or `nft list
    * table`. They count as removed unless the installed rules have them too.
    */
-  inherit(listing: string): void
+  recordPreviousRules(listing: string): void
   /**
    * Records that the kernel accepted these rules, and returns whether a conntrack cleanup is needed. All rulesets must
-   * come from one `RulesetBuilder`. With `isFull` (a full sync), all Service ports count as changed.
+   * come from one `RulesetBuilder`. With `isFullSync` (a full sync), all Service ports count as changed.
    */
-  installed(built: BuiltRuleset, isFull: boolean): boolean
+  recordInstalledRules(built: BuiltRuleset, isFullSync: boolean): boolean
   /**
    * Returns a function that checks a conntrack entry against the installed rules. It gives the Service port's name if
    * the entry is stale, and otherwise `undefined`. `isNodePortAddress` reports whether an address serves NodePorts.
    */
-  staleFinder(isNodePortAddress: AddressTest): (flow: TrackedFlow) => string | undefined
+  createStaleFlowCheck(isNodePortAddress: AddressPredicate): (flow: TrackedFlow) => string | undefined
   /**
    * Call this when a cleanup starts, and call the returned function if it succeeds. That function forgets the
    * destinations that were removed before the cleanup started.
@@ -48,7 +48,7 @@ export interface UdpFlowTracker {
 type Destination = string | number
 
 // Limits the number of remembered destinations, in case cleanups keep failing.
-const maxRemoved = 10_000
+const maxRemovedDestinations = 10_000
 
 /** Creates a tracker that knows no Service port yet. */
 export function createUdpFlowTracker(): UdpFlowTracker {
@@ -56,44 +56,45 @@ export function createUdpFlowTracker(): UdpFlowTracker {
   // destination again, they take precedence over this map.
   const removedDestinations = new Map<Destination, readonly UdpFrontEnd[]>()
   let lastInstalled: BuiltRuleset | undefined
-  const remember = (key: Destination, frontEnds: readonly UdpFrontEnd[]): void => {
+  const rememberRemoved = (key: Destination, frontEnds: readonly UdpFrontEnd[]): void => {
     removedDestinations.set(key, frontEnds)
     for (const oldest of removedDestinations.keys()) {
-      if (removedDestinations.size <= maxRemoved) break
+      if (removedDestinations.size <= maxRemovedDestinations) break
       removedDestinations.delete(oldest)
     }
   }
   return {
-    inherit(listing) {
-      for (const [key, frontEnds] of listedFrontEnds(listing)) remember(key, frontEnds)
+    recordPreviousRules(listing) {
+      for (const [key, frontEnds] of parseUdpFrontEnds(listing)) rememberRemoved(key, frontEnds)
     },
-    installed(built, isFull) {
+    recordInstalledRules(built, isFullSync) {
       const changes =
-        isFull || lastInstalled === undefined
+        isFullSync || lastInstalled === undefined
           ? [{ before: lastInstalled?.ports ?? [], after: built.ports }]
-          : changedPorts(lastInstalled, built)
+          : findChangedPorts(lastInstalled, built)
       lastInstalled = built
       const before = changes.flatMap((change) => change.before.filter(isUdp))
       const after = changes.flatMap((change) => change.after.filter(isUdp))
-      const kept = frontEndsOf(after)
-      for (const [key, frontEnds] of frontEndsOf(before)) if (!kept.has(key)) remember(key, frontEnds)
+      const remainingFrontEnds = indexUdpFrontEnds(after)
+      for (const [key, frontEnds] of indexUdpFrontEnds(before))
+        if (!remainingFrontEnds.has(key)) rememberRemoved(key, frontEnds)
       const changedUdpPorts = [...before, ...after]
-      if (isFull) return changedUdpPorts.length > 0 || removedDestinations.size > 0
+      if (isFullSync) return changedUdpPorts.length > 0 || removedDestinations.size > 0
       // A partial sync needs a cleanup only if a changed port has or had endpoints. A Service that arrives before its
       // EndpointSlices is thus checked once they arrive.
       return changedUdpPorts.some(({ all: allEndpoints }) => allEndpoints.length > 0)
     },
-    staleFinder(isNodePortAddress) {
+    createStaleFlowCheck(isNodePortAddress) {
       const ports = lastInstalled?.ports.filter(isUdp) ?? []
-      const current = frontEndsOf(ports)
-      // `current` omits NodePorts that have no serving endpoint. This set has all NodePorts.
+      const installedFrontEnds = indexUdpFrontEnds(ports)
+      // `installedFrontEnds` omits NodePorts that have no serving endpoint. This set has all NodePorts.
       const nodePorts = new Set(ports.map(({ facts: portInfo }) => portInfo.nodePort))
       return (flow) => {
-        const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
+        const currentFrontEnds = findFrontEndsOfFlow(flow, installedFrontEnds, isNodePortAddress)
         if (currentFrontEnds.length > 0)
           return repliesFromEndpoint(flow, currentFrontEnds) ? undefined : currentFrontEnds[0]?.servicePort
         if (flow.protocol !== 'udp') return undefined
-        return removedServicePort(flow, removedDestinations, nodePorts, isNodePortAddress)
+        return findRemovedServicePort(flow, removedDestinations, nodePorts, isNodePortAddress)
       }
     },
     beginCleanUp() {
@@ -111,11 +112,11 @@ export function createUdpFlowTracker(): UdpFlowTracker {
  * Checks a UDP entry whose destination has no front end in the installed rules. Returns the name of the Service port
  * that used to be there if the entry is stale.
  */
-function removedServicePort(
+function findRemovedServicePort(
   flow: TrackedFlow,
   removedDestinations: ReadonlyMap<Destination, readonly UdpFrontEnd[]>,
   currentNodePorts: ReadonlySet<number | undefined>,
-  isNodePortAddress: AddressTest,
+  isNodePortAddress: AddressPredicate,
 ): string | undefined {
   const destination = joinHostPort(flow.destination, flow.destinationPort)
   const wasTranslated = joinHostPort(flow.replySource, flow.replySourcePort) !== destination
@@ -126,7 +127,7 @@ function removedServicePort(
   // As in kube-proxy, keep the entries of a NodePort that still exists but has lost its endpoints.
   if (currentNodePorts.has(flow.destinationPort)) return undefined
   // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
-  const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
+  const byNodePort = findFrontEndsOfFlow(flow, removedDestinations, isNodePortAddress)
   return byNodePort.find((frontEnd) => repliesFromEndpoint(flow, [frontEnd]))?.servicePort
 }
 

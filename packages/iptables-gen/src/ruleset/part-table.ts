@@ -7,7 +7,7 @@
 // class implements `ReadonlyMap`, so other code can treat it as an ordinary table.
 
 import { compareText } from '@kubewire/kube-model'
-import { oncePer } from '../once-per.ts'
+import { memoizeByIdentity } from '../once-per.ts'
 import type { Chain, Policy } from './chain.ts'
 import type { Rule } from './rule.ts'
 
@@ -23,20 +23,20 @@ export interface TablePart {
 /** Generates the rules of a part. */
 export interface PartGenerator<P extends TablePart> {
   /** Returns the chains that belong to the part alone. */
-  ownChains(part: P): readonly Chain[]
+  generateOwnChains(part: P): readonly Chain[]
   /** Returns the rules that the part adds to the static chains, in order. A chain may appear more than once. */
-  sharedRules(part: P): readonly Chain[]
-  /** Estimates the number of rules in `ownChains`, without generating them. Returns 0 only if there are none. */
-  estimateOwnRules(part: P): number
+  generateSharedRules(part: P): readonly Chain[]
+  /** Estimates the number of rules in `generateOwnChains`, without generating them. Returns 0 only if there are none. */
+  estimateOwnRuleCount(part: P): number
 }
 
-/** A static chain. The rules that parts add to it go between `first` and `last`. */
+/** A static chain. The rules that parts add to it go between `leadingRules` and `trailingRules`. */
 export interface StaticChain {
   readonly name: string
   /** Present only on iptables' built-in chains, such as PREROUTING, so the code uses it to recognize them. */
   readonly policy?: Policy
-  readonly first: readonly Rule[]
-  readonly last: readonly Rule[]
+  readonly leadingRules: readonly Rule[]
+  readonly trailingRules: readonly Rule[]
 }
 
 /** The static chains of a table, which exist regardless of its parts, by name. */
@@ -53,7 +53,7 @@ export interface PartChange<P extends TablePart> {
  * array without keeping that array in memory. A WeakRef would not do: it keeps its target alive until the running
  * synchronous code has finished, and that code may create thousands of tables.
  */
-const identityTokenOf = oncePer((_: readonly TablePart[]) => Symbol())
+const identityTokenOf = memoizeByIdentity((_: readonly TablePart[]) => Symbol())
 
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<string, Chain> {
@@ -67,7 +67,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   /** The number of rules in each static chain, recorded when it is generated. */
   readonly #staticRuleCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
-  /** Set by `with`: the changes from the previous table, and the identity token of that table's list of parts. */
+  /** Set by `withChanges`: the changes from the previous table, and the identity token of that table's list of parts. */
   #sincePrevious: { readonly partsToken: symbol; readonly changes: readonly PartChange<P>[] } | undefined
 
   constructor(generator: PartGenerator<P>, staticChains: StaticChains, parts: readonly P[]) {
@@ -80,7 +80,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
    * Returns a new table with the given static chains and parts, in time proportional to `changes`. The caller must pass
    * as `changes` the complete difference between this table's parts and the new ones.
    */
-  with(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
+  withChanges(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const next = new PartTable(this.generator, staticChains, parts)
     next.#ownRuleCounts = this.#ownRuleCounts
     next.#sincePrevious = { partsToken: identityTokenOf(this.parts), changes }
@@ -88,8 +88,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     if (this.#ruleCount === undefined) return next
     let count = this.#ruleCount + countStaticRules(staticChains) - countStaticRules(this.staticChains)
     for (const change of changes) {
-      if (change.after !== undefined) count += this.#countPart(change.after)
-      if (change.before !== undefined) count -= this.#countPart(change.before)
+      if (change.after !== undefined) count += this.#countPartRules(change.after)
+      if (change.before !== undefined) count -= this.#countPartRules(change.before)
     }
     next.#ruleCount = count
     return next
@@ -107,17 +107,17 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   get ruleCount(): number {
     if (this.#ruleCount !== undefined) return this.#ruleCount
     const names = [...this.staticChains.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
-    const missing = new Set(names.filter((name) => !this.#staticRuleCounts.has(name)))
+    const uncountedChains = new Set(names.filter((name) => !this.#staticRuleCounts.has(name)))
     // Called for its side effect: generating the chains records their rule counts.
-    if (missing.size > 0) this.generateStaticChains(missing)
+    if (uncountedChains.size > 0) this.generateStaticChains(uncountedChains)
     const staticCount = names.reduce((sum, name) => sum + (this.#staticRuleCounts.get(name) ?? 0), 0)
     this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwnChainRules(part), staticCount)
     return this.#ruleCount
   }
 
   /** Generates the chains of one part. The result is not cached. */
-  ownChains(part: P): readonly Chain[] {
-    const chains = this.generator.ownChains(part)
+  generateOwnChains(part: P): readonly Chain[] {
+    const chains = this.generator.generateOwnChains(part)
     this.#ownRuleCounts.set(part, countRulesOf(chains))
     return chains
   }
@@ -129,15 +129,15 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
 
   /** Generates the static chains, including the rules of all parts. `names` limits the result to those chains. */
   generateStaticChains(names?: ReadonlySet<string>): ReadonlyMap<string, Chain> {
-    const wanted = names ?? new Set(this.staticChains.keys())
-    const rulesOf = new Map<string, Rule[]>()
-    for (const name of this.staticChains.keys()) if (wanted.has(name)) rulesOf.set(name, [])
-    for (const { name, rules } of this.generateStaticPieces(wanted)) {
-      const all = rulesOf.get(name) as Rule[]
+    const wantedNames = names ?? new Set(this.staticChains.keys())
+    const rulesByChain = new Map<string, Rule[]>()
+    for (const name of this.staticChains.keys()) if (wantedNames.has(name)) rulesByChain.set(name, [])
+    for (const { name, rules } of this.generateStaticPieces(wantedNames)) {
+      const all = rulesByChain.get(name) as Rule[]
       for (const rule of rules) all.push(rule)
     }
     const chains = new Map<string, Chain>()
-    for (const [name, rules] of rulesOf) {
+    for (const [name, rules] of rulesByChain) {
       const policy = this.staticChains.get(name)?.policy
       chains.set(name, policy === undefined ? { name, rules } : { name, rules, policy })
     }
@@ -145,27 +145,27 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   /**
-   * Like `generateStaticChains`, but yields the rules in pieces: every chain's `first` rules, then the rules of each
-   * part, then every chain's `last` rules. Running it to the end records the chains' rule counts.
+   * Like `generateStaticChains`, but yields the rules in pieces: every chain's `leadingRules` rules, then the rules of each
+   * part, then every chain's `trailingRules` rules. Running it to the end records the chains' rule counts.
    */
   *generateStaticPieces(names: ReadonlySet<string>): Generator<Chain> {
     const counts = new Map<string, number>()
-    for (const [name, { first }] of this.staticChains) {
+    for (const [name, { leadingRules }] of this.staticChains) {
       if (!names.has(name)) continue
-      counts.set(name, first.length)
-      if (first.length > 0) yield { name, rules: first }
+      counts.set(name, leadingRules.length)
+      if (leadingRules.length > 0) yield { name, rules: leadingRules }
     }
     for (const part of this.parts)
-      for (const piece of this.generator.sharedRules(part)) {
+      for (const piece of this.generator.generateSharedRules(part)) {
         const count = counts.get(piece.name)
         if (count === undefined) continue
         counts.set(piece.name, count + piece.rules.length)
         yield piece
       }
     for (const [name, count] of counts) {
-      const { last } = this.staticChains.get(name) as StaticChain
-      this.#staticRuleCounts.set(name, count + last.length)
-      if (last.length > 0) yield { name, rules: last }
+      const { trailingRules } = this.staticChains.get(name) as StaticChain
+      this.#staticRuleCounts.set(name, count + trailingRules.length)
+      if (trailingRules.length > 0) yield { name, rules: trailingRules }
     }
   }
 
@@ -176,8 +176,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   staticChainWithoutParts(name: string): Chain {
     const chain = this.staticChains.get(name)
     if (chain === undefined) throw new Error(`${name} is no chain of the frame`)
-    const { policy, first, last } = chain
-    const rules = [...first, ...last]
+    const { policy, leadingRules, trailingRules } = chain
+    const rules = [...leadingRules, ...trailingRules]
     this.#staticRuleCounts.set(name, rules.length)
     return policy === undefined ? { name, rules } : { name, rules, policy }
   }
@@ -217,14 +217,14 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   #countOwnChainRules(part: P): number {
-    return this.#ownRuleCounts.get(part) ?? countRulesOf(this.ownChains(part))
+    return this.#ownRuleCounts.get(part) ?? countRulesOf(this.generateOwnChains(part))
   }
 
   // Counts the rules in the part's own chains and those that it adds to the static chains. Unlike `ruleCount`, it does
   // not exclude built-in chains, so a part must not add rules to them.
-  #countPart(part: P): number {
+  #countPartRules(part: P): number {
     let count = this.#countOwnChainRules(part)
-    for (const { rules } of this.generator.sharedRules(part)) count += rules.length
+    for (const { rules } of this.generator.generateSharedRules(part)) count += rules.length
     return count
   }
 
@@ -236,7 +236,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
 
   #generateAllChains(): ReadonlyMap<string, Chain> {
     const chains = new Map(this.generateStaticChains())
-    for (const part of this.parts) for (const chain of this.ownChains(part)) chains.set(chain.name, chain)
+    for (const part of this.parts) for (const chain of this.generateOwnChains(part)) chains.set(chain.name, chain)
     return chains
   }
 }
@@ -265,10 +265,10 @@ function countRulesOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }
 
-/** Counts the `first` and `last` rules of the static chains that are not built in. */
+/** Counts the `leadingRules` and `trailingRules` rules of the static chains that are not built in. */
 function countStaticRules(staticChains: StaticChains): number {
   let count = 0
-  for (const { policy, first, last } of staticChains.values())
-    if (policy === undefined) count += first.length + last.length
+  for (const { policy, leadingRules, trailingRules } of staticChains.values())
+    if (policy === undefined) count += leadingRules.length + trailingRules.length
   return count
 }

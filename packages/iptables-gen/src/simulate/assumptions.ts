@@ -10,20 +10,20 @@ export interface MatchAssumption {
   /** Identifies what is being tested. Assumptions with different subjects are independent of each other. */
   readonly subject: string
   /** For interface matches, the interface name, which may end in the wildcard `+`. Empty for other matches. */
-  readonly name: string
+  readonly interfaceName: string
   readonly isTrue: boolean
 }
 
 /** Everything that one path has assumed so far. */
-export interface Assumed {
+export interface PathAssumptions {
   /** The assumptions that are all true on this path. */
-  readonly established: readonly MatchAssumption[]
+  readonly trueAssumptions: readonly MatchAssumption[]
   /** One entry for each rule that was assumed not to match. At least one assumption in each entry is false. */
   readonly missedRules: readonly (readonly MatchAssumption[])[]
 }
 
 /** The initial state of every path. */
-export const nothingAssumed: Assumed = { established: [], missedRules: [] }
+export const noAssumptions: PathAssumptions = { trueAssumptions: [], missedRules: [] }
 
 /**
  * Returns the assumption that a match succeeds.
@@ -36,32 +36,32 @@ export const nothingAssumed: Assumed = { established: [], missedRules: [] }
 export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const isNegated = 'negated' in match && match.negated === true
   const isTrue = !isNegated
-  if (match.kind === 'in-interface') return { subject: match.kind, name: match.name, isTrue }
+  if (match.kind === 'in-interface') return { subject: match.kind, interfaceName: match.name, isTrue }
   // DNAT changes the route, and can change the result of a set or address type match. Including `isDnat` in the subject
   // keeps assumptions from before and after DNAT apart.
   const { isDnat } = packet
-  if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, name: match.name, isTrue }
+  if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, interfaceName: match.name, isTrue }
   // Any other match is identified by all its fields except the `!`, so only an identical match has the same subject.
   const isStateful = match.kind === 'opaque' && match.module !== 'owner'
   const scope = isStateful || match.kind === 'physdev' ? ruleId : ''
-  return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, scope }), name: '', isTrue }
+  return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, scope }), interfaceName: '', isTrue }
 }
 
 /** Adds the assumption that all of `added` are true. Returns `undefined` if that contradicts the path. */
 export function assumeAll(
-  { established, missedRules }: Assumed,
+  { trueAssumptions, missedRules }: PathAssumptions,
   added: readonly MatchAssumption[],
-): Assumed | undefined {
-  if (added.some((assumption) => isImplied(established, opposite(assumption)))) return undefined
-  const all = [...established, ...added]
+): PathAssumptions | undefined {
+  if (added.some((assumption) => isImplied(trueAssumptions, opposite(assumption)))) return undefined
+  const all = [...trueAssumptions, ...added]
   const makesMissedRuleMatch = missedRules.some((miss) => miss.every((assumption) => isImplied(all, assumption)))
-  return makesMissedRuleMatch ? undefined : { established: all, missedRules }
+  return makesMissedRuleMatch ? undefined : { trueAssumptions: all, missedRules }
 }
 
 /** Adds the assumption that at least one of `added` is false. Returns `undefined` if that contradicts the path. */
-export function assumeNotAll(assumed: Assumed, added: readonly MatchAssumption[]): Assumed | undefined {
+export function assumeNotAll(assumed: PathAssumptions, added: readonly MatchAssumption[]): PathAssumptions | undefined {
   // Drop those that are already known to be true. If only one remains, it must be the false one.
-  const undecided = added.filter((assumption) => !isImplied(assumed.established, assumption))
+  const undecided = added.filter((assumption) => !isImplied(assumed.trueAssumptions, assumption))
   if (undecided.length === 0) return undefined
   return undecided.length === 1
     ? assumeAll(assumed, undecided.map(opposite))
@@ -77,11 +77,14 @@ function isImplied(established: readonly MatchAssumption[], assumption: MatchAss
   return established.some((known) => {
     if (known.subject !== assumption.subject) return false
     // `-i eth0` implies `-i eth+`.
-    if (assumption.isTrue) return known.isTrue && covers(assumption.name, known.name)
+    if (assumption.isTrue) return known.isTrue && coversInterface(assumption.interfaceName, known.interfaceName)
     // `! -i eth+` implies `! -i eth0`.
-    if (!known.isTrue) return covers(known.name, assumption.name)
+    if (!known.isTrue) return coversInterface(known.interfaceName, assumption.interfaceName)
     // `-i eth0` implies `! -i cni+`, because no interface matches both.
-    return !covers(known.name, assumption.name) && !covers(assumption.name, known.name)
+    return (
+      !coversInterface(known.interfaceName, assumption.interfaceName) &&
+      !coversInterface(assumption.interfaceName, known.interfaceName)
+    )
   })
 }
 
@@ -89,6 +92,6 @@ function isImplied(established: readonly MatchAssumption[], assumption: MatchAss
  * Reports whether `pattern` matches every interface that `name` does. For a match that is not about an interface, both
  * are empty, so the result is true.
  */
-function covers(pattern: string, name: string): boolean {
+function coversInterface(pattern: string, name: string): boolean {
   return pattern.endsWith('+') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
 }

@@ -2,7 +2,7 @@
 // every packet would be tested against the rules of every Service.
 
 import { familyBits, groupBy } from '@kubewire/kube-model'
-import { oncePer } from '../once-per.ts'
+import { memoizeByIdentity } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 
@@ -13,7 +13,7 @@ const maxUnindexedRules = 32
  * Returns the rules that could match the packet, with their indexes, in chain order. The result stays valid while the
  * packet traverses the chain, because a rule that changes the destination, such as DNAT, also ends the traversal.
  */
-export function candidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
+export function findCandidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
   const { destination, destinationPort, isDestinationUnknown } = packet
   if (rules.length <= maxUnindexedRules || isDestinationUnknown || destinationPort === undefined) return rules.entries()
   const index = rulesByDestination(rules)
@@ -23,13 +23,13 @@ export function candidateRules(rules: readonly Rule[], packet: PacketState): Ite
 }
 
 // Files each rule under one key: the single address that it requires, or else its single port, or else `undefined`.
-// `oncePer` caches the index for each list of rules.
-const rulesByDestination = oncePer((rules: readonly Rule[]) =>
-  groupBy(rules.entries(), ([, rule]) => soleDestination(rule).address ?? soleDestination(rule).port),
+// `memoizeByIdentity` caches the index for each list of rules.
+const rulesByDestination = memoizeByIdentity((rules: readonly Rule[]) =>
+  groupBy(rules.entries(), ([, rule]) => exactDestinationOf(rule).address ?? exactDestinationOf(rule).port),
 )
 
 /** Returns the single destination address and the single destination port that a rule requires, if it has them. */
-export function soleDestination({ matches }: Rule): { readonly address?: string; readonly port?: number } {
+export function exactDestinationOf({ matches }: Rule): { readonly address?: string; readonly port?: number } {
   const sole: { address?: string; port?: number } = {}
   for (const match of matches) {
     // A /32 or /128 prefix is a single address.

@@ -9,25 +9,25 @@ export interface HookStage {
   readonly table: TableName
 }
 
-function stages(hook: HookStage['hook'], ...tables: readonly TableName[]): readonly HookStage[] {
+function stagesAtHook(hook: HookStage['hook'], ...tables: readonly TableName[]): readonly HookStage[] {
   return tables.map((table) => ({ hook, table }))
 }
 
 /** For an incoming packet, before the routing decision. */
-export const prerouting: readonly HookStage[] = stages('PREROUTING', 'raw', 'mangle', 'nat')
+export const preroutingStages: readonly HookStage[] = stagesAtHook('PREROUTING', 'raw', 'mangle', 'nat')
 /**
  * For a packet that the host sent to itself, as it comes back in. It skips the nat table, which it traversed on the way
  * out.
  */
-export const loopback: readonly HookStage[] = [
-  ...stages('PREROUTING', 'raw', 'mangle'),
-  ...stages('INPUT', 'mangle', 'filter', 'security'),
+export const loopbackStages: readonly HookStage[] = [
+  ...stagesAtHook('PREROUTING', 'raw', 'mangle'),
+  ...stagesAtHook('INPUT', 'mangle', 'filter', 'security'),
 ]
 /** For a packet delivered to a local process. Here the nat table, which does SNAT, follows the filter table. */
-export const input: readonly HookStage[] = stages('INPUT', 'mangle', 'filter', 'security', 'nat')
+export const inputStages: readonly HookStage[] = stagesAtHook('INPUT', 'mangle', 'filter', 'security', 'nat')
 /** For a packet routed through the host. */
-export const forward: readonly HookStage[] = stages('FORWARD', 'mangle', 'filter', 'security')
+export const forwardStages: readonly HookStage[] = stagesAtHook('FORWARD', 'mangle', 'filter', 'security')
 /** For a packet sent by a local process. */
-export const output: readonly HookStage[] = stages('OUTPUT', 'raw', 'mangle', 'nat', 'filter', 'security')
+export const outputStages: readonly HookStage[] = stagesAtHook('OUTPUT', 'raw', 'mangle', 'nat', 'filter', 'security')
 /** For a packet that is leaving the host. */
-export const postrouting: readonly HookStage[] = stages('POSTROUTING', 'mangle', 'nat')
+export const postroutingStages: readonly HookStage[] = stagesAtHook('POSTROUTING', 'mangle', 'nat')

@@ -6,12 +6,20 @@
 // resulting paths through the rules, and ends as one `Outcome`.
 
 import { parseIp } from '@kubewire/kube-model'
-import { initialPacketState, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
+import { initialPacketState, isDeliveredLocally, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
-import { nothingAssumed } from './assumptions.ts'
-import { forward, type HookStage, input, loopback, output, postrouting, prerouting } from './hooks.ts'
+import { noAssumptions } from './assumptions.ts'
+import {
+  forwardStages,
+  type HookStage,
+  inputStages,
+  loopbackStages,
+  outputStages,
+  postroutingStages,
+  preroutingStages,
+} from './hooks.ts'
 import type { Outcome, Trace, TraceStep } from './trace.ts'
-import { type ChainResult, type PacketBranch, type StepList, type WalkLimits, walkChain } from './walk-chain.ts'
+import { type ChainResult, type PacketBranch, type SimulationLimits, type StepList, walkChain } from './walk-chain.ts'
 
 /** The number of times that one simulation may fork at a match that it cannot evaluate. */
 const maxForks = 2000
@@ -30,57 +38,57 @@ const maxForks = 2000
  */
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
   // All branches share and update this object, which bounds the work of the whole simulation.
-  const limits: WalkLimits = { forksLeft: maxForks, isCut: false, matchCount: 0 }
-  const run: Run = { ruleset, limits, outcomes: [] }
+  const limits: SimulationLimits = { forksLeft: maxForks, hasHitForkLimit: false, matchCount: 0 }
+  const run: SimulationState = { ruleset, limits, outcomes: [] }
   const start: PacketBranch = {
     packet: initialPacketState(packet, machine),
     probability: 1,
     steps: undefined,
-    assumed: nothingAssumed,
+    pathAssumptions: noAssumptions,
   }
-  if (packet.entry === 'local') runOutgoing(run, start)
-  else runArriving(run, start)
-  return { packet, outcomes: run.outcomes, isCut: limits.isCut }
+  if (packet.entry === 'local') runOutgoingPacket(run, start)
+  else runIncomingPacket(run, start)
+  return { packet, outcomes: run.outcomes, isCut: limits.hasHitForkLimit }
 }
 
-interface Run {
+interface SimulationState {
   readonly ruleset: Ruleset
-  readonly limits: WalkLimits
+  readonly limits: SimulationLimits
   readonly outcomes: Outcome[]
 }
 
-function runArriving(run: Run, start: PacketBranch): void {
+function runIncomingPacket(run: SimulationState, start: PacketBranch): void {
   // A packet that is denied in PREROUTING has not been routed yet, and is reported as forwarded.
-  for (const branch of runStages(run, prerouting, [start], 'forward')) {
-    if (isForThisMachine(branch.packet)) {
-      for (const end of runStages(run, input, [branch], 'input')) finishAccepted(run, end, 'input')
+  for (const branch of runStages(run, preroutingStages, [start], 'forward')) {
+    if (isDeliveredLocally(branch.packet)) {
+      for (const end of runStages(run, inputStages, [branch], 'input')) recordAccepted(run, end, 'input')
     } else {
-      for (const end of runStages(run, [...forward, ...postrouting], [branch], 'forward'))
-        finishAccepted(run, end, 'forward')
+      for (const end of runStages(run, [...forwardStages, ...postroutingStages], [branch], 'forward'))
+        recordAccepted(run, end, 'forward')
     }
   }
 }
 
-function runOutgoing(run: Run, start: PacketBranch): void {
-  const afterOutput = runStages(run, output, [withOutInterface(start, start)], 'output').map((branch) =>
+function runOutgoingPacket(run: SimulationState, start: PacketBranch): void {
+  const afterOutput = runStages(run, outputStages, [withOutInterface(start, start)], 'output').map((branch) =>
     withOutInterface(branch, start),
   )
-  for (const branch of runStages(run, postrouting, afterOutput, 'output')) {
-    if (!isForThisMachine(branch.packet)) {
-      finishAccepted(run, branch, 'output')
+  for (const branch of runStages(run, postroutingStages, afterOutput, 'output')) {
+    if (!isDeliveredLocally(branch.packet)) {
+      recordAccepted(run, branch, 'output')
       continue
     }
     // A packet that the host sends to itself comes back in on `lo`, with its source as SNAT left it.
     const source = parseIp(branch.packet.snatSource ?? '') ?? branch.packet.source
-    const back = { ...branch, packet: { ...branch.packet, source, inInterface: 'lo' } }
-    for (const end of runStages(run, loopback, [back], 'input')) finishAccepted(run, end, 'input')
+    const loopedBackBranch = { ...branch, packet: { ...branch.packet, source, inInterface: 'lo' } }
+    for (const end of runStages(run, loopbackStages, [loopedBackBranch], 'input')) recordAccepted(run, end, 'input')
   }
 }
 
 // Sets the output interface: `lo` for a local destination, and otherwise the interface that the packet had at `start`.
 // It is called both before and after OUTPUT, because DNAT there reroutes the packet.
 function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBranch {
-  const outInterface = isForThisMachine(branch.packet) ? 'lo' : start.packet.outInterface
+  const outInterface = isDeliveredLocally(branch.packet) ? 'lo' : start.packet.outInterface
   return { ...branch, packet: { ...branch.packet, outInterface } }
 }
 
@@ -89,40 +97,40 @@ function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBran
  * and returns the paths that continue. `path` is the route through the host that those outcomes report.
  */
 function runStages(
-  run: Run,
+  run: SimulationState,
   stages: readonly HookStage[],
   start: readonly PacketBranch[],
   path: Outcome['path'],
 ): readonly PacketBranch[] {
-  let active = start
+  let activeBranches = start
   for (const stage of stages) {
     const next: PacketBranch[] = []
-    for (const branch of active) {
+    for (const branch of activeBranches) {
       for (const result of runStage(run, stage, branch)) {
-        if (result.end === 'drop' || result.end === 'reject') finishDenied(run, result, path)
+        if (result.exit === 'drop' || result.exit === 'reject') recordDenied(run, result, path)
         else next.push(result.branch)
       }
     }
-    active = next
+    activeBranches = next
   }
-  return active
+  return activeBranches
 }
 
-function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly ChainResult[] {
+function runStage(run: SimulationState, stage: HookStage, branch: PacketBranch): readonly ChainResult[] {
   const table = run.ruleset.tables[stage.table]
   const chain = table?.get(stage.hook)
   // The nat table sees only the first packet of a connection.
   const startsConnection = branch.packet.connection === 'NEW' && !branch.packet.isUntracked
   const isSkipped = stage.table === 'nat' && !startsConnection
-  if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'fall-through' }]
+  if (table === undefined || chain === undefined || isSkipped) return [{ branch, exit: 'fall-through' }]
   // `isBeforeTracking` means that conntrack has not seen the packet yet. Discard the previous stage's value.
   const { isBeforeTracking: _, ...rest } = branch.packet
   // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
-  const precedesConntrack = stage.table === 'raw' && !loopback.includes(stage)
+  const precedesConntrack = stage.table === 'raw' && !loopbackStages.includes(stage)
   const packet: PacketState = { ...rest, hook: stage.hook, ...(precedesConntrack ? { isBeforeTracking: true } : {}) }
   return walkChain(table, chain, { ...branch, packet }, stage, run.limits).map((result) => {
     // A packet that gets no verdict from the rules falls through to the chain's policy, which matters only if DROP.
-    if (result.end !== 'fall-through' || chain.policy !== 'DROP') return result
+    if (result.exit !== 'fall-through' || chain.policy !== 'DROP') return result
     const step: TraceStep = {
       table: stage.table,
       hook: stage.hook,
@@ -131,27 +139,27 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
       position: 0,
       before: result.branch.packet,
     }
-    return { branch: { ...result.branch, steps: { step, previous: result.branch.steps } }, end: 'drop' as const }
+    return { branch: { ...result.branch, steps: { step, previous: result.branch.steps } }, exit: 'drop' as const }
   })
 }
 
-function finishDenied(run: Run, { branch, end, rejectsWith }: ChainResult, path: Outcome['path']): void {
-  const verdict = end === 'reject' ? 'reject' : 'drop'
-  run.outcomes.push({ ...outcome(branch, path, verdict), ...(rejectsWith === undefined ? {} : { rejectsWith }) })
+function recordDenied(run: SimulationState, { branch, exit, rejectsWith }: ChainResult, path: Outcome['path']): void {
+  const verdict = exit === 'reject' ? 'reject' : 'drop'
+  run.outcomes.push({ ...buildOutcome(branch, path, verdict), ...(rejectsWith === undefined ? {} : { rejectsWith }) })
 }
 
-function finishAccepted(run: Run, branch: PacketBranch, path: Outcome['path']): void {
-  run.outcomes.push(outcome(branch, path, 'accept'))
+function recordAccepted(run: SimulationState, branch: PacketBranch, path: Outcome['path']): void {
+  run.outcomes.push(buildOutcome(branch, path, 'accept'))
 }
 
-function outcome(branch: PacketBranch, path: Outcome['path'], verdict: Outcome['verdict']): Outcome {
-  const steps = toArray(branch.steps)
+function buildOutcome(branch: PacketBranch, path: Outcome['path'], verdict: Outcome['verdict']): Outcome {
+  const steps = stepsOldestFirst(branch.steps)
   const assumptions = steps.flatMap((step) => step.assumes ?? [])
   return { verdict, probability: branch.probability, packet: branch.packet, path, steps, assumptions }
 }
 
 // A `StepList` is linked from the newest step to the oldest. This returns the steps oldest first.
-function toArray(list: StepList | undefined): readonly TraceStep[] {
+function stepsOldestFirst(list: StepList | undefined): readonly TraceStep[] {
   const steps: TraceStep[] = []
   for (let entry = list; entry !== undefined; entry = entry.previous) steps.push(entry.step)
   return steps.reverse()

@@ -54,4 +54,4 @@ export interface Trace {
  * The prefix that identifies an assumption about a `-j` target which the simulator does not support. The full text is
  * "the unmodelled target NAME neither changes nor drops the packet".
  */
-export const unmodelledTarget = 'the unmodelled target'
+export const unmodelledTargetPrefix = 'the unmodelled target'

@@ -10,10 +10,10 @@ import type { Rule } from '../ruleset/rule.ts'
 import type { Table } from '../ruleset/ruleset.ts'
 import type { TargetEffect } from '../target/define.ts'
 import { targetDefinition } from '../target/registry.ts'
-import { type Assumed, assumeAll, assumeNotAll, assumptionOf } from './assumptions.ts'
-import { candidateRules } from './candidate-rules.ts'
+import { assumeAll, assumeNotAll, assumptionOf, type PathAssumptions } from './assumptions.ts'
+import { findCandidateRules } from './candidate-rules.ts'
 import type { HookStage } from './hooks.ts'
-import { type TraceStep, unmodelledTarget } from './trace.ts'
+import { type TraceStep, unmodelledTargetPrefix } from './trace.ts'
 
 /** A linked list of steps, newest first. Branches share its tail. */
 export interface StepList {
@@ -27,7 +27,7 @@ export interface PacketBranch {
   readonly probability: number
   readonly steps: StepList | undefined
   /** What this path has assumed about matches that cannot be evaluated, so that later rules stay consistent with it. */
-  readonly assumed: Assumed
+  readonly pathAssumptions: PathAssumptions
 }
 
 /** How a path left a rule or chain. */
@@ -37,16 +37,16 @@ export interface ChainResult {
    * `fall-through` means no verdict, so the next rule runs. `returned` leaves the current chain, after RETURN or after
    * the target chain of a goto has ended.
    */
-  readonly end: 'fall-through' | 'returned' | 'accept' | 'drop' | 'reject'
+  readonly exit: 'fall-through' | 'returned' | 'accept' | 'drop' | 'reject'
   readonly rejectsWith?: string
 }
 
 /** The limits of one simulation, shared by all chains that the packet traverses. */
-export interface WalkLimits {
+export interface SimulationLimits {
   /** How many more times a path may fork at a match that cannot be evaluated. */
   forksLeft: number
   /** Set once a fork has been refused because `forksLeft` was used up. The results may then lack some paths. */
-  isCut: boolean
+  hasHitForkLimit: boolean
   /** The number of rule matches so far, over all paths. */
   matchCount: number
 }
@@ -63,7 +63,7 @@ export function walkChain(
   chain: Chain,
   start: PacketBranch,
   stage: HookStage,
-  limits: WalkLimits,
+  limits: SimulationLimits,
   depth = 0,
 ): readonly ChainResult[] {
   if (depth > maxDepth)
@@ -71,19 +71,19 @@ export function walkChain(
   const results: ChainResult[] = []
   // The paths that are still in this chain, and so reach the next rule.
   let activeBranches: PacketBranch[] = [start]
-  for (const [i, rule] of candidateRules(chain.rules, start.packet)) {
+  for (const [i, rule] of findCandidateRules(chain.rules, start.packet)) {
     if (activeBranches.length === 0) break
     const next: PacketBranch[] = []
     for (const branch of activeBranches) {
-      const chance = chanceOf(rule, branch.packet)
+      const chance = evaluateMatches(rule, branch.packet)
       if (chance.probability === 0) {
         next.push(branch)
         continue
       }
       if (++limits.matchCount > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
-      const possible = { rule, chain, position: i + 1, chance }
-      for (const result of runRule(possible, branch, { table, stage, limits, depth })) {
-        if (result.end === 'fall-through') next.push(result.branch)
+      const candidate = { rule, chain, position: i + 1, chance }
+      for (const result of runRule(candidate, branch, { table, stage, limits, depth })) {
+        if (result.exit === 'fall-through') next.push(result.branch)
         else results.push(result)
       }
     }
@@ -91,19 +91,19 @@ export function walkChain(
   }
   // The calling chain continues both when the packet reaches the end of this chain and when it returns early.
   return [
-    ...results.map((result) => (result.end === 'returned' ? { ...result, end: 'fall-through' as const } : result)),
-    ...activeBranches.map((branch) => ({ branch, end: 'fall-through' as const })),
+    ...results.map((result) => (result.exit === 'returned' ? { ...result, exit: 'fall-through' as const } : result)),
+    ...activeBranches.map((branch) => ({ branch, exit: 'fall-through' as const })),
   ]
 }
 
 /** The chance that a rule matches, given that its `unknown` matches, which cannot be evaluated, all succeed. */
 interface RuleChance {
   readonly probability: number
-  readonly unknown: readonly Match[]
+  readonly unevaluatedMatches: readonly Match[]
 }
 
 /** A rule that may match the packet, with its 1-based position in its chain. */
-interface PossibleRule {
+interface CandidateRule {
   readonly rule: Rule
   readonly chain: Chain
   readonly position: number
@@ -111,74 +111,74 @@ interface PossibleRule {
 }
 
 /** The arguments of `walkChain` that a jump passes on to the next chain. */
-interface Walk {
+interface WalkContext {
   readonly table: Table
   readonly stage: HookStage
-  readonly limits: WalkLimits
+  readonly limits: SimulationLimits
   readonly depth: number
 }
 
-function chanceOf(rule: Rule, packet: PacketState): RuleChance {
+function evaluateMatches(rule: Rule, packet: PacketState): RuleChance {
   let probability = 1
   let unknown: Match[] | undefined
   for (const match of rule.matches) {
     const definition = matchDefinition(match)
     // The result is a boolean, `unknown`, or the probability of a random match.
     const result = definition.evaluate(match, packet)
-    if (result === false) return { probability: 0, unknown: [] }
+    if (result === false) return { probability: 0, unevaluatedMatches: [] }
     if (result === 'unknown') unknown = [...(unknown ?? []), match]
     else if (result !== true) probability *= result
   }
-  return { probability, unknown: unknown ?? [] }
+  return { probability, unevaluatedMatches: unknown ?? [] }
 }
 
 // Returns the paths through a rule that may match. A path on which it does not match, if there is one, comes first.
-function runRule(possible: PossibleRule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
-  const { rule, chain, position, chance } = possible
+function runRule(candidate: CandidateRule, branch: PacketBranch, walk: WalkContext): readonly ChainResult[] {
+  const { rule, chain, position, chance } = candidate
   const { stage } = walk
-  const skipped = (changes?: Partial<PacketBranch>): ChainResult => ({
+  const skipRule = (changes?: Partial<PacketBranch>): ChainResult => ({
     branch: { ...branch, ...changes },
-    end: 'fall-through',
+    exit: 'fall-through',
   })
   // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
-  const pathsIfMatched = (assumed: Assumed): readonly ChainResult[] => [
+  const pathsIfMatched = (pathAssumptions: PathAssumptions): readonly ChainResult[] => [
     ...(chance.probability < 1
-      ? [skipped({ assumed, probability: branch.probability * (1 - chance.probability) })]
+      ? [skipRule({ pathAssumptions, probability: branch.probability * (1 - chance.probability) })]
       : []),
-    ...applyTarget(rule, enterRule({ ...branch, assumed }, possible, stage), walk),
+    ...applyTarget(rule, recordMatchedRule({ ...branch, pathAssumptions }, candidate, stage), walk),
   ]
-  if (chance.unknown.length === 0) return pathsIfMatched(branch.assumed)
+  if (chance.unevaluatedMatches.length === 0) return pathsIfMatched(branch.pathAssumptions)
   // For a match that cannot be evaluated, a path assumes an outcome and keeps to it in later rules. Some matches can
   // give a different result in each rule, so `ruleId` limits the assumption about them to this rule.
   const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
-  const assumptions = chance.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
+  const assumptions = chance.unevaluatedMatches.map((condition) => assumptionOf(condition, branch.packet, ruleId))
   // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
   // that case out.
-  const assumedIfMatched = assumeAll(branch.assumed, assumptions)
-  const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
-  if (assumedIfMatched === undefined) return [skipped()]
+  const assumedIfMatched = assumeAll(branch.pathAssumptions, assumptions)
+  const assumedIfMissed = assumeNotAll(branch.pathAssumptions, assumptions)
+  if (assumedIfMatched === undefined) return [skipRule()]
   if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
-  if (!takeFork(walk.limits)) return [skipped()]
+  if (!takeFork(walk.limits)) return [skipRule()]
   const results = pathsIfMatched(assumedIfMatched)
   // Do not fork the path for a rule without an effect, such as one that only logs or counts.
-  const hasEffect = results.some((result) => result.end !== 'fall-through' || result.branch.packet !== branch.packet)
-  if (!hasEffect) return [skipped()]
-  return [skipped({ assumed: assumedIfMissed }), ...results]
+  const hasEffect = results.some((result) => result.exit !== 'fall-through' || result.branch.packet !== branch.packet)
+  if (!hasEffect) return [skipRule()]
+  return [skipRule({ pathAssumptions: assumedIfMissed }), ...results]
 }
 
 // Uses up one fork, and returns false if none is left. Each rule that cannot be evaluated may double the number of
 // paths, so past the limit such rules are assumed not to match.
-function takeFork(limits: WalkLimits): boolean {
+function takeFork(limits: SimulationLimits): boolean {
   limits.forksLeft--
   if (limits.forksLeft >= 0) return true
-  limits.isCut = true
+  limits.hasHitForkLimit = true
   return false
 }
 
 /** Records a matched rule as a step of the branch, and applies any `-m recent --set`. The target is not applied yet. */
-function enterRule(
+function recordMatchedRule(
   branch: PacketBranch,
-  { rule, chain, position, chance }: PossibleRule,
+  { rule, chain, position, chance }: CandidateRule,
   stage: HookStage,
 ): PacketBranch {
   const step: TraceStep = {
@@ -189,8 +189,8 @@ function enterRule(
     rule,
     before: branch.packet,
     ...(chance.probability < 1 ? { probability: chance.probability } : {}),
-    ...(chance.unknown.length > 0
-      ? { assumes: chance.unknown.map((condition) => matchDefinition(condition).describe(condition)) }
+    ...(chance.unevaluatedMatches.length > 0
+      ? { assumes: chance.unevaluatedMatches.map((condition) => matchDefinition(condition).describe(condition)) }
       : {}),
   }
   return {
@@ -201,48 +201,48 @@ function enterRule(
   }
 }
 
-function applyTarget(rule: Rule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
-  if (rule.target === undefined) return [{ branch, end: 'fall-through' }]
+function applyTarget(rule: Rule, branch: PacketBranch, walk: WalkContext): readonly ChainResult[] {
+  if (rule.target === undefined) return [{ branch, exit: 'fall-through' }]
   const effect = targetDefinition(rule.target).simulate(rule.target, branch.packet)
   switch (effect.kind) {
     case 'continue':
-      return [{ branch: withPacket(branch, effect.packet), end: 'fall-through' }]
+      return [{ branch: withPacket(branch, effect.packet), exit: 'fall-through' }]
     case 'accept':
-      return [{ branch: withPacket(withAssumption(branch, effect.assumes), effect.packet), end: 'accept' }]
+      return [{ branch: withPacket(withAssumption(branch, effect.assumption), effect.packet), exit: 'accept' }]
     case 'drop':
-      return [{ branch, end: 'drop' }]
+      return [{ branch, exit: 'drop' }]
     case 'reject':
-      return [{ branch, end: 'reject', rejectsWith: effect.with }]
+      return [{ branch, exit: 'reject', rejectsWith: effect.rejectType }]
     case 'jump':
       return jumpTo(effect, branch, walk)
     case 'return':
-      return [{ branch, end: 'returned' }]
+      return [{ branch, exit: 'returned' }]
     case 'unknown':
-      return pastUnknownTarget(branch, rule.target.kind === 'opaque' ? rule.target.name : rule.target.kind)
+      return forkAtUnknownTarget(branch, rule.target.kind === 'opaque' ? rule.target.name : rule.target.kind)
   }
 }
 
 /** Forks the path at a target that is not modelled, because it may either continue with the next rule or accept. */
-function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
-  const branch = withAssumption(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
+function forkAtUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
+  const branch = withAssumption(entered, `${unmodelledTargetPrefix} ${name} neither changes nor drops the packet`)
   return [
-    { branch, end: 'fall-through' },
-    { branch, end: 'accept' },
+    { branch, exit: 'fall-through' },
+    { branch, exit: 'accept' },
   ]
 }
 
 function jumpTo(
   effect: Extract<TargetEffect, { readonly kind: 'jump' }>,
   branch: PacketBranch,
-  walk: Walk,
+  walk: WalkContext,
 ): readonly ChainResult[] {
   const chain = walk.table.get(effect.chain)
-  if (chain === undefined) return [{ branch, end: 'fall-through' }]
+  if (chain === undefined) return [{ branch, exit: 'fall-through' }]
   const results = walkChain(walk.table, chain, branch, walk.stage, walk.limits, walk.depth + 1)
-  // After a jump (`returns`), the current chain continues. After a goto, reaching the end of the target chain also ends
+  // After a jump (`returnsToCaller`), the current chain continues. After a goto, reaching the end of the target chain also ends
   // the current chain.
-  if (effect.returns) return results
-  return results.map((result) => (result.end === 'fall-through' ? { ...result, end: 'returned' as const } : result))
+  if (effect.returnsToCaller) return results
+  return results.map((result) => (result.exit === 'fall-through' ? { ...result, exit: 'returned' as const } : result))
 }
 
 /** Adds an assumption, if there is one, to the branch's last step. */

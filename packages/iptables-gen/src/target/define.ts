@@ -7,16 +7,16 @@ import type { PacketState } from '../packet.ts'
 /** The effect of a target on a simulated packet. With `continue`, the next rule gets the possibly changed packet. */
 export type TargetEffect =
   | { readonly kind: 'continue'; readonly packet: PacketState }
-  /** `returns` is false for a goto (`-g`), after which the packet does not return to the current chain. */
-  | { readonly kind: 'jump'; readonly chain: string; readonly returns: boolean }
+  /** `returnsToCaller` is false for a goto (`-g`), after which the packet does not return to the current chain. */
+  | { readonly kind: 'jump'; readonly chain: string; readonly returnsToCaller: boolean }
   | { readonly kind: 'return' }
   /**
-   * Ends the traversal of this table at this hook. `assumes` describes an assumption that the result depends on, such
+   * Ends the traversal of this table at this hook. `assumption` describes an assumption that the result depends on, such
    * as that a proxy listens on a TPROXY port.
    */
-  | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumes?: string }
+  | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumption?: string }
   | { readonly kind: 'drop' }
-  | { readonly kind: 'reject'; readonly with: string }
+  | { readonly kind: 'reject'; readonly rejectType: string }
   /** The target is not modelled, so the simulator traces two paths: the packet continues, or it is accepted. */
   | { readonly kind: 'unknown' }
 
@@ -26,14 +26,14 @@ export interface TargetDefinition<T extends { readonly kind: string }> {
   /** The names after `-j` that this definition parses. Empty for a jump to a chain. */
   readonly names: readonly string[]
   /** The number of values that each option takes, by option name. */
-  readonly options: { readonly [name: string]: number }
+  readonly valueCountByOption: { readonly [name: string]: number }
   /**
    * Prints the text after `-j`: the target's name and its options, with values quoted where necessary. `style` selects
    * the IP family, and either iptables-restore or iptables-save syntax.
    */
   print(target: T, style: PrintStyle): string
   /** Builds the target from the options after `-j name`. Returns `undefined` if an option or value is not supported. */
-  parse(options: readonly RuleOption[], name: string): T | undefined
+  parse(valueCountByOption: readonly RuleOption[], name: string): T | undefined
   simulate(target: T, packet: PacketState): TargetEffect
   /** Describes what happens to the packet, such as "is dropped", for traces. */
   describe(target: T): string

@@ -14,11 +14,11 @@ export interface DnatTarget {
  * Supports a single address and port. With a range or further options, `parse` returns `undefined`, and the target is
  * kept as unparsed text.
  */
-export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
+export const dnatTarget: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   kind: 'dnat',
   names: ['DNAT'],
   // The number of values that each option takes.
-  options: { '--to-destination': 1 },
+  valueCountByOption: { '--to-destination': 1 },
   print: ({ address, port }) => `DNAT --to-destination ${port === undefined ? address : joinHostPort(address, port)}`,
   parse: ([option, ...rest]) => {
     if (rest.length > 0) return undefined

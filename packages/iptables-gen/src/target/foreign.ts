@@ -23,31 +23,31 @@ const passiveTargets = [
 const leaveUnchanged: TargetSimulation = (_, packet) => ({ kind: 'continue', packet })
 
 /** The simulation of each target, by name. */
-export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<string, TargetSimulation>([
+export const foreignTargetSimulations: ReadonlyMap<string, TargetSimulation> = new Map<string, TargetSimulation>([
   ...passiveTargets.map((name) => [name, leaveUnchanged] as const),
-  ['NOTRACK', (_, packet) => conntrackTarget(['--notrack'], packet)],
-  ['CT', conntrackTarget],
+  ['NOTRACK', (_, packet) => simulateCt(['--notrack'], packet)],
+  ['CT', simulateCt],
   ['MASQUERADE', (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } })],
-  ['SNAT', snat],
-  ['REDIRECT', redirect],
-  ['DNAT', dnatWithOptions],
-  ['NETMAP', netmap],
-  ['TPROXY', tproxy],
-  ['CONNMARK', connmark],
-  ['SET', forgetSet],
+  ['SNAT', simulateSnat],
+  ['REDIRECT', simulateRedirect],
+  ['DNAT', simulateDnatWithOptions],
+  ['NETMAP', simulateNetmap],
+  ['TPROXY', simulateTproxy],
+  ['CONNMARK', simulateConnmark],
+  ['SET', simulateSet],
 ])
 
 // The first NOTRACK or CT rule decides whether conntrack tracks the packet. `isBeforeTracking` is true until then.
 // Later rules have no effect, nor do rules for a packet that comes back over loopback, which is already tracked
 // (Linux, xt_CT.c).
-function conntrackTarget(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateCt(args: readonly string[], packet: PacketState): TargetEffect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
   const untracked = args.includes('--notrack') ? { isUntracked: true } : {}
   return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...untracked } }
 }
 
 /** Simulates SET by treating the modified ipset's contents as unknown from then on. */
-function forgetSet(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateSet(args: readonly string[], packet: PacketState): TargetEffect {
   const ipSets = new Map(packet.machine.ipSets)
   const wasKnown = ipSets.delete(valueAfter(args, '--add-set') ?? valueAfter(args, '--del-set') ?? '')
   return { kind: 'continue', packet: wasKnown ? { ...packet, machine: { ...packet.machine, ipSets } } : packet }
@@ -57,7 +57,7 @@ function forgetSet(args: readonly string[], packet: PacketState): TargetEffect {
  * Simulates DNAT with `--persistent`, `--random`, only a port, or a port range. A range is supported only if it
  * contains the packet's port, which is then kept.
  */
-function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateDnatWithOptions(args: readonly string[], packet: PacketState): TargetEffect {
   const to = valueAfter(args, '--to-destination') ?? valueAfter(args, '--to') ?? ''
   // The form is `ADDRESS[:FIRST[-LAST]]`, with brackets around an IPv6 address. Without a port, the brackets are
   // optional: the pattern then fails, and all of `to` is the address.
@@ -79,7 +79,7 @@ function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEf
  * Simulates NETMAP, which replaces the network part of an address and keeps the host part. It changes the destination
  * in PREROUTING and OUTPUT, and the source at the other hooks.
  */
-function netmap(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateNetmap(args: readonly string[], packet: PacketState): TargetEffect {
   const network = parseCidr(valueAfter(args, '--to') ?? '')
   if (network === undefined) return { kind: 'unknown' }
   const hostMask = network.last - network.first
@@ -90,7 +90,7 @@ function netmap(args: readonly string[], packet: PacketState): TargetEffect {
 }
 
 /** Simulates TPROXY, which hands the packet to a local port without NAT, and optionally changes its mark. */
-function tproxy(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateTproxy(args: readonly string[], packet: PacketState): TargetEffect {
   // `--on-port 0` means the packet's own destination port.
   const proxyPort = Number(valueAfter(args, '--on-port')) || packet.destinationPort
   const bits = parseMark(valueAfter(args, '--tproxy-mark') ?? '0/0')
@@ -98,11 +98,11 @@ function tproxy(args: readonly string[], packet: PacketState): TargetEffect {
   return {
     kind: 'accept',
     packet: { ...packet, proxyPort, mark: ((packet.mark & ~bits.mask) ^ bits.value) >>> 0 },
-    assumes: `a transparent proxy listens on port ${proxyPort} and a routing rule delivers the packet locally`,
+    assumption: `a transparent proxy listens on port ${proxyPort} and a routing rule delivers the packet locally`,
   }
 }
 
-function snat(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateSnat(args: readonly string[], packet: PacketState): TargetEffect {
   const snatSource = valueAfter(args, '--to-source') ?? valueAfter(args, '--to')
   return snatSource === undefined
     ? { kind: 'unknown' }
@@ -111,7 +111,7 @@ function snat(args: readonly string[], packet: PacketState): TargetEffect {
 
 // A locally generated packet is redirected to loopback. An incoming one is redirected to the address of its interface,
 // which is known only if the host has exactly one non-loopback address of that family.
-function redirect(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateRedirect(args: readonly string[], packet: PacketState): TargetEffect {
   const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
   // A port range, such as `8000-8010`, is not modelled.
@@ -127,22 +127,25 @@ function redirect(args: readonly string[], packet: PacketState): TargetEffect {
 }
 
 /** Simulates CONNMARK, which sets the connection's mark or copies bits between it and the packet's mark. */
-function connmark(args: readonly string[], packet: PacketState): TargetEffect {
+function simulateConnmark(args: readonly string[], packet: PacketState): TargetEffect {
   // Without a conntrack entry there is no connection mark.
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
   const maskOf = (option: string): number =>
     Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? 0xffffffff)
   // Like `--set-xmark`, this clears the bits of `mask` and then XORs `bits` in.
-  const set = (field: 'mark' | 'connectionMark', mask: number, bits: number): TargetEffect => {
+  const setMarkBits = (field: 'mark' | 'connectionMark', mask: number, bits: number): TargetEffect => {
     const old = packet[field] ?? 0
     const value = ((old & ~mask) ^ bits) >>> 0
     return { kind: 'continue', packet: value === old ? packet : { ...packet, [field]: value } }
   }
-  if (args.includes('--save-mark')) return set('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
-  if (args.includes('--restore-mark')) return set('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
+  if (args.includes('--save-mark')) return setMarkBits('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
+  if (args.includes('--restore-mark'))
+    return setMarkBits('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
   // The remaining options, such as `--set-xmark`, have the same syntax as those of MARK.
   const bits = markTarget.parse([{ name: args[0] ?? '', negated: false, values: args.slice(1) }], 'MARK')
   const hasFurtherOptions = args.length > 2
-  return bits === undefined || hasFurtherOptions ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
+  return bits === undefined || hasFurtherOptions
+    ? { kind: 'unknown' }
+    : setMarkBits('connectionMark', bits.mask, bits.value)
 }

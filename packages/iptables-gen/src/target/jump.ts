@@ -11,12 +11,12 @@ export interface JumpTarget {
 }
 
 /** Unlike a target such as `DNAT`, a jump has no fixed name after `-j`, so `names` is empty. */
-export const jump: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
+export const jumpTarget: TargetDefinition<JumpTarget> = defineTarget<JumpTarget>({
   kind: 'jump',
   names: [],
-  options: {},
+  valueCountByOption: {},
   print: (target) => quoteArgument(target.chain),
   parse: (options, name) => (options.length === 0 ? { kind: 'jump', chain: name } : undefined),
-  simulate: (target) => ({ kind: 'jump', chain: target.chain, returns: target.isGoto !== true }),
+  simulate: (target) => ({ kind: 'jump', chain: target.chain, returnsToCaller: target.isGoto !== true }),
   describe: (target) => `${target.isGoto ? 'goes' : 'jumps'} to ${target.chain}`,
 })

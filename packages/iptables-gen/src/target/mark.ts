@@ -1,6 +1,6 @@
 // Prints, parses and simulates the iptables target MARK, with which kube-proxy flags packets for masquerading.
 
-import { longHex, parseMark, printMark } from '../match/mark.ts'
+import { parseMark, printMark, printPaddedHex } from '../match/mark.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 
 /** `-j MARK --set-xmark VALUE/MASK`, which clears the bits in the mask and then XORs the value. */
@@ -19,10 +19,10 @@ export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>
   kind: 'mark',
   names: ['MARK'],
   // The number of values that each option takes.
-  options: { '--set-xmark': 1, '--set-mark': 1, '--or-mark': 1, '--xor-mark': 1, '--and-mark': 1 },
+  valueCountByOption: { '--set-xmark': 1, '--set-mark': 1, '--or-mark': 1, '--xor-mark': 1, '--and-mark': 1 },
   print: ({ value, mask }, { form }) => {
-    if (form === 'restore' && value === mask) return `MARK --or-mark ${longHex(value)}`
-    if (form === 'restore' && mask === 0) return `MARK --xor-mark ${longHex(value)}`
+    if (form === 'restore' && value === mask) return `MARK --or-mark ${printPaddedHex(value)}`
+    if (form === 'restore' && mask === 0) return `MARK --xor-mark ${printPaddedHex(value)}`
     return `MARK --set-xmark ${printMark(value, mask)}`
   },
   parse: ([option, ...rest]) => {
@@ -49,7 +49,7 @@ export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>
     packet: { ...packet, mark: ((packet.mark & ~mask) ^ value) >>> 0 },
   }),
   describe: ({ value, mask }) => {
-    if (value === mask) return `is marked with ${longHex(value)}`
-    return mask === 0 ? `has the mark bits ${longHex(value)} flipped` : `gets mark ${printMark(value, mask)}`
+    if (value === mask) return `is marked with ${printPaddedHex(value)}`
+    return mask === 0 ? `has the mark bits ${printPaddedHex(value)} flipped` : `gets mark ${printMark(value, mask)}`
   },
 })

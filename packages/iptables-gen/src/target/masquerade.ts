@@ -8,10 +8,10 @@ export interface MasqueradeTarget {
   readonly randomFully?: boolean
 }
 
-export const masquerade: TargetDefinition<MasqueradeTarget> = defineTarget<MasqueradeTarget>({
+export const masqueradeTarget: TargetDefinition<MasqueradeTarget> = defineTarget<MasqueradeTarget>({
   kind: 'masquerade',
   names: ['MASQUERADE'],
-  options: { '--random-fully': 0 },
+  valueCountByOption: { '--random-fully': 0 },
   print: (target) => (target.randomFully ? 'MASQUERADE --random-fully' : 'MASQUERADE'),
   parse: (options) => (options.length > 0 ? { kind: 'masquerade', randomFully: true } : { kind: 'masquerade' }),
   simulate: (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } }),

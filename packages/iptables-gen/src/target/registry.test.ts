@@ -8,7 +8,7 @@ import type { Rule } from '../ruleset/rule.ts'
 import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
-import { type Target, targetDefinition, targets } from './registry.ts'
+import { type Target, targetDefinition, targetDefinitions } from './registry.ts'
 
 const packet = initialPacketState(
   {
@@ -24,8 +24,8 @@ const packet = initialPacketState(
 
 /** The target's source file, restore form, save form, and expected effect on the packet above. */
 const rows: readonly (readonly [string, string, string, object])[] = [
-  ['jump', '-j KUBE-SVC-A', '-j KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returns: true }],
-  ['jump', '-g KUBE-SVC-A', '-g KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returns: false }],
+  ['jump', '-j KUBE-SVC-A', '-j KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returnsToCaller: true }],
+  ['jump', '-g KUBE-SVC-A', '-g KUBE-SVC-A', { kind: 'jump', chain: 'KUBE-SVC-A', returnsToCaller: false }],
   ['verdict', '-j ACCEPT', '-j ACCEPT', { kind: 'accept' }],
   ['verdict', '-j DROP', '-j DROP', { kind: 'drop' }],
   ['verdict', '-j RETURN', '-j RETURN', { kind: 'return' }],
@@ -33,13 +33,13 @@ const rows: readonly (readonly [string, string, string, object])[] = [
     'reject',
     '-j REJECT',
     '-j REJECT --reject-with icmp-port-unreachable',
-    { kind: 'reject', with: 'icmp-port-unreachable' },
+    { kind: 'reject', rejectType: 'icmp-port-unreachable' },
   ],
   [
     'reject',
     '-j REJECT --reject-with tcp-reset',
     '-j REJECT --reject-with tcp-reset',
-    { kind: 'reject', with: 'tcp-reset' },
+    { kind: 'reject', rejectType: 'tcp-reset' },
   ],
   [
     'dnat',
@@ -91,7 +91,7 @@ describe('every target', () => {
 
   it('has a row in the table of this test', () => {
     const seen = new Set(rows.map(([, text]) => read(text).target?.kind))
-    expect(targets.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
+    expect(targetDefinitions.map(({ kind }) => kind).filter((kind) => !seen.has(kind))).toEqual([])
   })
 
   it('parses and prints a DNAT to a bracketed IPv6 address', () => {

@@ -1,14 +1,21 @@
 // Lists the supported iptables targets, for the parser, the printer and the simulator. To add one, create a file in
-// this directory and add it to `Target` and `targets`.
+// this directory and add it to `Target` and `targetDefinitions`.
 
 import type { TargetDefinition } from './define.ts'
-import { type DnatTarget, dnat } from './dnat.ts'
-import { type JumpTarget, jump } from './jump.ts'
+import { type DnatTarget, dnatTarget } from './dnat.ts'
+import { type JumpTarget, jumpTarget } from './jump.ts'
 import { type MarkTarget, markTarget } from './mark.ts'
-import { type MasqueradeTarget, masquerade } from './masquerade.ts'
+import { type MasqueradeTarget, masqueradeTarget } from './masquerade.ts'
 import { type OpaqueTarget, opaqueTarget } from './opaque.ts'
-import { type RejectTarget, reject } from './reject.ts'
-import { type AcceptTarget, accept, type DropTarget, drop, type ReturnTarget, returnTarget } from './verdict.ts'
+import { type RejectTarget, rejectTarget } from './reject.ts'
+import {
+  type AcceptTarget,
+  acceptTarget,
+  type DropTarget,
+  dropTarget,
+  type ReturnTarget,
+  returnTarget,
+} from './verdict.ts'
 
 /** The action of an iptables rule, such as `-j DNAT` or a jump to a chain. */
 export type Target =
@@ -27,20 +34,22 @@ export type Target =
  *
  * The cast is needed because each definition accepts only its own kind. `targetDefinition` selects it by that kind.
  */
-export const targets: readonly TargetDefinition<Target>[] = [
-  jump,
+export const targetDefinitions: readonly TargetDefinition<Target>[] = [
+  jumpTarget,
   returnTarget,
-  accept,
-  drop,
-  reject,
-  dnat,
-  masquerade,
+  acceptTarget,
+  dropTarget,
+  rejectTarget,
+  dnatTarget,
+  masqueradeTarget,
   markTarget,
   opaqueTarget,
 ] as readonly unknown[] as readonly TargetDefinition<Target>[]
 
-const byKind = new Map(targets.map((definition) => [definition.kind, definition]))
-const byName = new Map(targets.flatMap((definition) => definition.names.map((name) => [name, definition] as const)))
+const byKind = new Map(targetDefinitions.map((definition) => [definition.kind, definition]))
+const byName = new Map(
+  targetDefinitions.flatMap((definition) => definition.names.map((name) => [name, definition] as const)),
+)
 
 /** Returns the definition that prints and simulates a target. */
 export function targetDefinition(target: Target): TargetDefinition<Target> {
@@ -50,6 +59,6 @@ export function targetDefinition(target: Target): TargetDefinition<Target> {
 }
 
 /** Returns the definition that parses `-j NAME`, or `undefined` for a chain or an unsupported target. */
-export function targetOfName(name: string): TargetDefinition<Target> | undefined {
+export function targetDefinitionByName(name: string): TargetDefinition<Target> | undefined {
   return byName.get(name)
 }

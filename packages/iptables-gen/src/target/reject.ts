@@ -16,11 +16,11 @@ const portUnreachable: { readonly [family: number]: string } = {
   6: 'icmp6-port-unreachable',
 }
 
-export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>({
+export const rejectTarget: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>({
   kind: 'reject',
   names: ['REJECT'],
   // The option takes one value.
-  options: { '--reject-with': 1 },
+  valueCountByOption: { '--reject-with': 1 },
   print: (target, { form, family }) => {
     // iptables-save (the `save` form) prints the default type, whereas kube-proxy's input to iptables-restore omits it.
     const rejectType = target.with ?? (form === 'save' ? portUnreachable[family] : undefined)
@@ -30,6 +30,6 @@ export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>
     const rejectType = option?.values[0]
     return rejectType === undefined ? { kind: 'reject' } : { kind: 'reject', with: rejectType }
   },
-  simulate: (target, packet) => ({ kind: 'reject', with: target.with ?? portUnreachable[packet.family] ?? '' }),
+  simulate: (target, packet) => ({ kind: 'reject', rejectType: target.with ?? portUnreachable[packet.family] ?? '' }),
   describe: (target) => (target.with === undefined ? 'is rejected' : `is rejected with ${target.with}`),
 })

@@ -17,20 +17,20 @@ export interface ReturnTarget {
   readonly kind: 'return'
 }
 
-export const accept: TargetDefinition<AcceptTarget> = defineTarget<AcceptTarget>({
+export const acceptTarget: TargetDefinition<AcceptTarget> = defineTarget<AcceptTarget>({
   kind: 'accept',
   names: ['ACCEPT'],
-  options: {},
+  valueCountByOption: {},
   print: () => 'ACCEPT',
   parse: () => ({ kind: 'accept' }),
   simulate: (_, packet) => ({ kind: 'accept', packet }),
   describe: () => 'is accepted',
 })
 
-export const drop: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
+export const dropTarget: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
   kind: 'drop',
   names: ['DROP'],
-  options: {},
+  valueCountByOption: {},
   print: () => 'DROP',
   parse: () => ({ kind: 'drop' }),
   simulate: () => ({ kind: 'drop' }),
@@ -40,7 +40,7 @@ export const drop: TargetDefinition<DropTarget> = defineTarget<DropTarget>({
 export const returnTarget: TargetDefinition<ReturnTarget> = defineTarget<ReturnTarget>({
   kind: 'return',
   names: ['RETURN'],
-  options: {},
+  valueCountByOption: {},
   print: () => 'RETURN',
   parse: () => ({ kind: 'return' }),
   simulate: () => ({ kind: 'return' }),

@@ -20,9 +20,9 @@ import { type PacketSetup, podNetworks } from './packet-setup.ts'
 /**
  * Adds a Node if the objects contain a DaemonSet but no Node, so that the DaemonSet has a Pod on the node under test.
  */
-export function withNode(objects: readonly KubeObject[], name: string): readonly KubeObject[] {
-  const has = (wanted: string): boolean => objects.some(({ kind }) => kind === wanted)
-  return has('DaemonSet') && !has('Node')
+export function withNodeForDaemonSets(objects: readonly KubeObject[], name: string): readonly KubeObject[] {
+  const hasKind = (wanted: string): boolean => objects.some(({ kind }) => kind === wanted)
+  return hasKind('DaemonSet') && !hasKind('Node')
     ? [...objects, { apiVersion: 'v1', kind: 'Node', metadata: { name } }]
     : objects
 }
@@ -43,16 +43,16 @@ const possiblePodNetworks = [
  * Reports whether an address belongs to a Pod. Returns `undefined` if neither the setup nor the objects determine that.
  */
 export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: ClusterSnapshot): boolean | undefined {
-  const isIn = (texts: readonly string[]): boolean =>
+  const isInCidrs = (texts: readonly string[]): boolean =>
     texts.flatMap((text) => parseCidr(text) ?? []).some((network) => contains(network, client))
   // `podNetworks` returns the test's `podCidr`, or a default. Only an explicit `podCidr` rules out other addresses.
   if (podNetworks(setup).some((network) => contains(network, client))) return true
   if (setup.podCidr !== undefined) return false
   const nodePodCidrs = [...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])
-  if (isIn(nodePodCidrs)) return true
+  if (isInCidrs(nodePodCidrs)) return true
   if ([...pods].some(({ spec, status }) => !spec?.hostNetwork && status?.podIP === client.text)) return true
   // An address in a possible Pod network may or may not be a Pod. The IPv6 documentation range counts as external.
-  return isIn(possiblePodNetworks) && !isIn(['2001:db8::/32']) ? undefined : false
+  return isInCidrs(possiblePodNetworks) && !isInCidrs(['2001:db8::/32']) ? undefined : false
 }
 
 /**

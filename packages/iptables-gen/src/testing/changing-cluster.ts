@@ -6,50 +6,50 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import type { ProxySnapshot } from '../proxy/build-ruleset.ts'
 
 /** The maximum number of Services in a `ChangingCluster`. */
-export const serviceCount = 6
+export const maxServiceCount = 6
 
 /** A change that replaces one Service, replaces its endpoints, or deletes it. Deletion keeps its EndpointSlice. */
 export interface ServiceMutation {
   /** Selects the Service, which is named `shop/s<index>`. */
-  readonly index: number
+  readonly serviceIndex: number
   readonly kind: 'service' | 'endpoints' | 'gone'
   readonly type: 'ClusterIP' | 'NodePort' | 'LoadBalancer'
   /** Sets `externalTrafficPolicy: Local`, except on a ClusterIP Service. A LoadBalancer also gets source ranges. */
-  readonly isLocal: boolean
+  readonly hasLocalPolicy: boolean
   /** Whether the Service has `sessionAffinity: ClientIP`. */
-  readonly isSticky: boolean
+  readonly hasSessionAffinity: boolean
   /** Adds a UDP port, and an external IP that all such Services share. */
   readonly hasTwoPorts: boolean
   /** The last octet of each endpoint's address. Odd ones are on the node `edge-1`, and even ones on `edge-2`. */
-  readonly endpoints: readonly number[]
+  readonly endpointOctets: readonly number[]
 }
 
 /**
- * `changeOf` takes an integer from 0 to `changeCount - 1`. The count is the product of its choices: the Service, 4
+ * `decodeMutation` takes an integer from 0 to `changeCount - 1`. The count is the product of its choices: the Service, 4
  * entries for the kind of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
  */
-export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
+export const mutationCount: number = maxServiceCount * 4 * 3 * 8 * 512
 
 /** Decodes an integer into a change, so that a test can generate changes from random numbers. */
-export function changeOf(code: number): ServiceMutation {
+export function decodeMutation(code: number): ServiceMutation {
   let rest = code
   // Takes one choice from the number: the remainder is the choice, and the quotient is left for the later ones.
-  const take = (choices: number): number => {
+  const takeChoice = (choices: number): number => {
     const choice = rest % choices
     rest = Math.floor(rest / choices)
     return choice
   }
-  const pick = <T>(choices: readonly [T, ...T[]]): T => choices[take(choices.length)] ?? choices[0]
-  const isSet = (): boolean => take(2) === 1
+  const pick = <T>(choices: readonly [T, ...T[]]): T => choices[takeChoice(choices.length)] ?? choices[0]
+  const takeFlag = (): boolean => takeChoice(2) === 1
   return {
-    index: take(serviceCount),
-    // `endpoints` is listed twice to make it the most frequent change.
+    serviceIndex: takeChoice(maxServiceCount),
+    // `endpointOctets` is listed twice to make it the most frequent change.
     kind: pick(['service', 'endpoints', 'endpoints', 'gone']),
     type: pick(['ClusterIP', 'NodePort', 'LoadBalancer']),
-    isLocal: isSet(),
-    isSticky: isSet(),
-    hasTwoPorts: isSet(),
-    endpoints: Array.from({ length: 9 }, (_, i) => i + 1).filter(isSet),
+    hasLocalPolicy: takeFlag(),
+    hasSessionAffinity: takeFlag(),
+    hasTwoPorts: takeFlag(),
+    endpointOctets: Array.from({ length: 9 }, (_, i) => i + 1).filter(takeFlag),
   }
 }
 
@@ -60,16 +60,19 @@ export class ChangingCluster {
   readonly services: Map<string, Service> = new Map()
   readonly slices: Map<string, EndpointSlice> = new Map()
 
-  apply({ index, kind, ...shape }: ServiceMutation): string {
-    const key = `shop/s${index}`
+  apply({ serviceIndex, kind, ...shape }: ServiceMutation): string {
+    const key = `shop/s${serviceIndex}`
     if (kind === 'gone') this.services.delete(key)
-    if (kind === 'service') this.services.set(key, serviceOfShape(key, index, shape))
+    if (kind === 'service') this.services.set(key, buildService(key, serviceIndex, shape))
     if (kind === 'endpoints')
       this.slices.set(
         key,
         endpointSlice(
           key,
-          shape.endpoints.map((n) => ({ addresses: [`10.244.${index}.${n}`], nodeName: n % 2 ? 'edge-1' : 'edge-2' })),
+          shape.endpointOctets.map((n) => ({
+            addresses: [`10.244.${serviceIndex}.${n}`],
+            nodeName: n % 2 ? 'edge-1' : 'edge-2',
+          })),
           { ports: [{ name: 'http', port: 8080 }] },
         ),
       )
@@ -86,7 +89,7 @@ export class ChangingCluster {
   }
 }
 
-function serviceOfShape(key: string, index: number, shape: Omit<ServiceMutation, 'index' | 'kind'>): Service {
+function buildService(key: string, index: number, shape: Omit<ServiceMutation, 'serviceIndex' | 'kind'>): Service {
   const nodePort = shape.type === 'ClusterIP' ? {} : { nodePort: 30_000 + index }
   return service(
     key,
@@ -97,11 +100,13 @@ function serviceOfShape(key: string, index: number, shape: Omit<ServiceMutation,
         { name: 'http', port: 80, ...nodePort },
         ...(shape.hasTwoPorts ? [{ name: 'dns', port: 53, protocol: 'UDP' as const }] : []),
       ],
-      ...(shape.isSticky ? { sessionAffinity: 'ClientIP' } : {}),
+      ...(shape.hasSessionAffinity ? { sessionAffinity: 'ClientIP' } : {}),
       // The shared external IP makes several Services compete for one address and port.
       ...(shape.hasTwoPorts ? { externalIPs: ['192.0.2.200'] } : {}),
-      ...(shape.isLocal && shape.type !== 'ClusterIP' ? { externalTrafficPolicy: 'Local' } : {}),
-      ...(shape.isLocal && shape.type === 'LoadBalancer' ? { loadBalancerSourceRanges: ['203.0.113.0/24'] } : {}),
+      ...(shape.hasLocalPolicy && shape.type !== 'ClusterIP' ? { externalTrafficPolicy: 'Local' } : {}),
+      ...(shape.hasLocalPolicy && shape.type === 'LoadBalancer'
+        ? { loadBalancerSourceRanges: ['203.0.113.0/24'] }
+        : {}),
     },
     shape.type === 'LoadBalancer' ? { status: { loadBalancer: { ingress: [{ ip: `198.51.100.${index + 1}` }] } } } : {},
   )

@@ -30,8 +30,8 @@ import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import {
   type ConnectionEnd,
   type MatchResult,
-  objectsUnderTest,
-  parsePlace,
+  normalizeMatcherInput,
+  parseConnectionEnd,
   resolveConnectionEnd,
 } from '@kubewire/kube-model/internal'
 import { explainPacket } from '../explain.ts'
@@ -39,8 +39,19 @@ import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
 import type { Outcome } from '../simulate/trace.ts'
-import { isPodAddress, whyFailureIsInconclusive, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
-import { defaultNodeAddress, localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
+import {
+  isPodAddress,
+  whyFailureIsInconclusive,
+  withNodeForDaemonSets,
+  withPlaceholderLoadBalancer,
+} from './assumed-setup.ts'
+import {
+  defaultNodeAddress,
+  localAddressCidrs,
+  type PacketSetup,
+  podNetworks,
+  proxyOptionsForSetup,
+} from './packet-setup.ts'
 
 /** The arguments of `toDeliver`. `isSourceRewritten` says whether to expect masquerading, if that is tested. */
 interface Expectation {
@@ -64,10 +75,10 @@ interface TestInput {
   readonly problems: readonly Problem[]
 }
 
-/** One item of `landsOn`, as a predicate on the text that `resultOf` returns. */
-type ExpectedResult = (result: string) => boolean
+/** One item of `landsOn`, as a predicate on the text that `describeOutcome` returns. */
+type ResultPredicate = (result: string) => boolean
 
-const serviceReference = /^(?:svc|services?)\//i
+const serviceReferencePattern = /^(?:svc|services?)\//i
 
 /** The matcher `toDeliver`, for `expect.extend` of jest or vitest. */
 export const packetMatchers: { readonly toDeliver: typeof toDeliver } = { toDeliver }
@@ -96,16 +107,16 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     throw new Error('expected three strings: the client, the destination and where the packet lands')
   if (!['boolean', 'undefined'].includes(typeof isSourceRewritten))
     throw new Error(`expected true or false for isSourceRewritten, found ${quoteFound(isSourceRewritten)}`)
-  // `objectsUnderTest` validates the objects. `manifestSnapshot` invents any missing IPs and EndpointSlices.
-  const objects = withNode(objectsUnderTest(setup?.objects), setup.node)
+  // `normalizeMatcherInput` validates the objects. `manifestSnapshot` invents any missing IPs and EndpointSlices.
+  const objects = withNodeForDaemonSets(normalizeMatcherInput(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot, problems }
   // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
   const nodeAddress = setup.nodeAddresses?.[0] ?? defaultNodeAddress
   const clientText = from.replace(/^node( +|$)/, '') || nodeAddress
-  const source = connectionEndOf(clientText, input).ip
-  if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
-  const match = (client: Client): MatchResult => matchFrom(client, setup, input, expectation, rules)
+  const source = resolveTestAddress(clientText, input).ip
+  if (serviceReferencePattern.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
+  const match = (client: Client): MatchResult => matchPacketFromClient(client, setup, input, expectation, rules)
   // A client that is not a bare IP address is either the node, or a Pod or workload.
   const isNamedClient = parseIp(from) === undefined
   if (isNamedClient) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
@@ -122,7 +133,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
 }
 
 /** Simulates the packet for a client that is known to be, or not to be, a Pod, and compares the result. */
-function matchFrom(
+function matchPacketFromClient(
   { source, isPod, usesLoadBalancer }: Client,
   setup: PacketSetup,
   input: TestInput,
@@ -143,7 +154,7 @@ function matchFrom(
     .map((token) => parseExpectedResult(token, input))
   const clientSetup = isPod ? withPodNetworkOf(source, setup) : setup
   const trace = simulatePacket(
-    rules ?? buildRuleset({ ...snapshot, services }, optionsOf(clientSetup, source.family)).ruleset,
+    rules ?? buildRuleset({ ...snapshot, services }, proxyOptionsForSetup(clientSetup, source.family)).ruleset,
     {
       entry: from.startsWith('node') ? 'local' : 'arriving',
       protocol,
@@ -154,9 +165,9 @@ function matchFrom(
       destinationPort: destination.port,
       inInterface: 'eth0',
     },
-    { localAddresses: localPrefixes(withNodeAddresses(setup, snapshot)) },
+    { localAddresses: localAddressCidrs(withNodeAddresses(setup, snapshot)) },
   )
-  const actualResults = [...new Set(trace.outcomes.map(resultOf))].sort()
+  const actualResults = [...new Set(trace.outcomes.map(describeOutcome))].sort()
   const isMasqueraded = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
   const isSourceAsExpected = isSourceRewritten === undefined || isSourceRewritten === isMasqueraded
   const pass = areResultsAsExpected(actualResults, expectedResults) && isSourceAsExpected
@@ -169,15 +180,15 @@ function matchFrom(
     if (reason !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${reason}`)
   }
   const message = (): string => {
-    const named = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
-    const summary = `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}`
+    const resultsWithPodNames = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
+    const summary = `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${resultsWithPodNames} with its ${isMasqueraded ? 'source rewritten' : 'own source'}`
     return `${summary}\n${printServiceSteps(explainPacket(trace), problems)}`.trimEnd()
   }
   return { pass, message }
 }
 
 /** Reports whether every actual result is expected, and every expected result occurs. */
-function areResultsAsExpected(actual: readonly string[], expected: readonly ExpectedResult[]): boolean {
+function areResultsAsExpected(actual: readonly string[], expected: readonly ResultPredicate[]): boolean {
   const areAllExpected = actual.every((result) => expected.some((matches) => matches(result)))
   const areAllFound = expected.every((matches) => actual.some(matches))
   return areAllExpected && areAllFound
@@ -199,11 +210,11 @@ function resolveDestination(
   input: TestInput,
 ): ResolvedDestination {
   const [, target = '', protocolSuffix] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
-  const { ip: targetIp, port, protocol: serviceProtocol } = connectionEndOf(target, input)
+  const { ip: targetIp, port, protocol: serviceProtocol } = resolveTestAddress(target, input)
   const service = [...input.snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(targetIp.text))
   // Source ranges apply only at a load balancer IP, which manifests lack, so such a Service gets a placeholder.
   const placeholder =
-    serviceReference.test(target) && usesLoadBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
+    serviceReferencePattern.test(target) && usesLoadBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
   const ip = placeholder?.ip ?? targetIp
   if (port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
   if (ip.family !== source.family)
@@ -235,16 +246,16 @@ function printServiceSteps(explanation: Explanation, problems: readonly Problem[
 }
 
 /** Returns where a path ends: `ip:port`, `untouched`, `rejected` or `dropped`. */
-function resultOf({ verdict, packet }: Outcome): string {
+function describeOutcome({ verdict, packet }: Outcome): string {
   if (verdict !== 'accept') return verdict === 'drop' ? 'dropped' : 'rejected'
   return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
 }
 
 /** Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. */
-function connectionEndOf(text: string, input: TestInput): ConnectionEnd {
+function resolveTestAddress(text: string, input: TestInput): ConnectionEnd {
   // First expand a short name or a workload to a full name such as `service/shop/tea`, and then look up its address.
   const resolved = resolveConnectionEnd(text, input)
-  return parsePlace(resolved.text, resolved.snapshot)
+  return parseConnectionEnd(resolved.expandedText, resolved.snapshot)
 }
 
 function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): PacketSetup {
@@ -252,7 +263,7 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
   return { ...setup, nodeAddresses: setup.nodeAddresses ?? [defaultNodeAddress, ...statusAddresses] }
 }
 
-function parseExpectedResult(token: string, input: TestInput): ExpectedResult {
+function parseExpectedResult(token: string, input: TestInput): ResultPredicate {
   if (['untouched', 'rejected', 'dropped'].includes(token)) return (result) => result === token
   const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)
@@ -260,7 +271,7 @@ function parseExpectedResult(token: string, input: TestInput): ExpectedResult {
     throw new Error(
       `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(token)}`,
     )
-  const { ip, port } = parsePlace(resolved.text, resolved.snapshot)
+  const { ip, port } = parseConnectionEnd(resolved.expandedText, resolved.snapshot)
   // `ip` is only one address of a workload. Any address of any of its Pods satisfies the expectation.
   const podIps = (resolved.pods ?? []).flatMap(({ status }) => status?.podIPs ?? [])
   const addresses = [ip.text, ...podIps.map((podIp) => podIp.ip)]

@@ -10,12 +10,12 @@ export interface NftLoadModel {
    * The sets and maps. `head` is the definition without the elements, such as `type ipv4_addr;`. `elements` maps the
    * key of each element to its full text.
    */
-  readonly containers: Map<string, { readonly head: string; readonly elements: Map<string, string> }>
+  readonly setsAndMaps: Map<string, { readonly definition: string; readonly elements: Map<string, string> }>
 }
 
 /** Returns the model of a kernel without the table. */
 export function emptyNftLoadModel(): NftLoadModel {
-  return { chains: new Map(), containers: new Map() }
+  return { chains: new Map(), setsAndMaps: new Map() }
 }
 
 /**
@@ -26,18 +26,19 @@ export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)
   // At the end of the transaction, every chain, set or map that a rule or element refers to must exist.
   for (const [name, { rules }] of model.chains)
-    for (const rule of rules) for (const referenced of namesIn(rule)) requireName(model, referenced, `chain ${name}`)
-  for (const [name, { elements }] of model.containers)
+    for (const rule of rules)
+      for (const referenced of referencedNames(rule)) assertNameExists(model, referenced, `chain ${name}`)
+  for (const [name, { elements }] of model.setsAndMaps)
     for (const element of elements.values())
-      for (const referenced of namesIn(element)) requireName(model, referenced, `map ${name}`)
+      for (const referenced of referencedNames(element)) assertNameExists(model, referenced, `map ${name}`)
 }
 
 /** Prints the model in a canonical order, for comparison. */
-export function printNftLoadModel({ chains, containers }: NftLoadModel): string {
+export function printNftLoadModel({ chains, setsAndMaps }: NftLoadModel): string {
   const lines = [
     ...[...chains].map(([name, { hook, rules }]) => `chain ${name} ${hook}\n${rules.join('\n')}`),
-    ...[...containers].map(
-      ([name, { head, elements }]) => `${name} ${head}\n${[...elements.values()].sort().join('\n')}`,
+    ...[...setsAndMaps].map(
+      ([name, { definition, elements }]) => `${name} ${definition}\n${[...elements.values()].sort().join('\n')}`,
     ),
   ]
   return lines.sort().join('\n')
@@ -50,12 +51,12 @@ function applyLine(model: NftLoadModel, line: string): void {
   const command = `${verb} ${kind}`
   if (command === 'add chain') addChain(model, name, body)
   else if (command === 'add rule') addRules(model, name, [body])
-  else if (command === 'add set' || command === 'add map') addContainer(model, name, body)
+  else if (command === 'add set' || command === 'add map') addSetOrMap(model, name, body)
   else if (command === 'add element') addElements(model, name, withoutBraces(body))
   else if (command === 'delete element') deleteElement(model, name, withoutBraces(body))
   else if (command === 'flush chain') setRules(model, name, [])
   else if (command === 'delete chain') deleteChain(model, name)
-  else if (command === 'delete set' || command === 'delete map') model.containers.delete(name)
+  else if (command === 'delete set' || command === 'delete map') model.setsAndMaps.delete(name)
   else if (command === 'delete table') for (const map of Object.values(model)) map.clear()
   else if (command !== 'add table') throw new Error(`not known: ${line}`)
 }
@@ -87,13 +88,13 @@ function deleteChain(model: NftLoadModel, name: string): void {
   model.chains.delete(name)
 }
 
-function addContainer(model: NftLoadModel, name: string, body: string): void {
+function addSetOrMap(model: NftLoadModel, name: string, body: string): void {
   // The body is `{ DEFINITION; elements = { A, B }; }`, in which the elements are optional.
-  const [, head = '', elements] = /^\{ (.*?;) ?(?:elements = \{ (.*) \}; )?\}$/.exec(body) ?? []
-  const existing = model.containers.get(name)
-  if (existing !== undefined && withoutTimeout(existing.head) !== withoutTimeout(head))
+  const [, definition = '', elements] = /^\{ (.*?;) ?(?:elements = \{ (.*) \}; )?\}$/.exec(body) ?? []
+  const existing = model.setsAndMaps.get(name)
+  if (existing !== undefined && withoutTimeout(existing.definition) !== withoutTimeout(definition))
     throw new Error(`${name} is another one`)
-  model.containers.set(name, { head, elements: existing?.elements ?? new Map() })
+  model.setsAndMaps.set(name, { definition, elements: existing?.elements ?? new Map() })
   if (elements !== undefined) addElements(model, name, elements)
 }
 
@@ -103,10 +104,10 @@ function withoutTimeout(head: string): string {
 }
 
 function addElements(model: NftLoadModel, name: string, list: string): void {
-  const container = model.containers.get(name)
+  const container = model.setsAndMaps.get(name)
   if (container === undefined) throw new Error(`no set or map ${name}`)
   for (const element of list.split(', ')) {
-    const key = keyOf(element)
+    const key = elementKeyOf(element)
     const existing = container.elements.get(key)
     if (existing !== undefined && existing !== element) throw new Error(`${key} is in ${name} with another value`)
     container.elements.set(key, element)
@@ -114,19 +115,19 @@ function addElements(model: NftLoadModel, name: string, list: string): void {
 }
 
 function deleteElement(model: NftLoadModel, name: string, key: string): void {
-  if (model.containers.get(name)?.elements.delete(key) !== true) throw new Error(`${key} is not in ${name}`)
+  if (model.setsAndMaps.get(name)?.elements.delete(key) !== true) throw new Error(`${key} is not in ${name}`)
 }
 
 /** Returns the key of an element, which is written `KEY [comment "…"] [: VALUE]`. */
-function keyOf(element: string): string {
+function elementKeyOf(element: string): string {
   return element.replace(/ (?:comment "|: ).*$/, '')
 }
 
 /** Returns the chains (`jump NAME`, `goto NAME`), sets and maps (`@NAME`) that a rule or element refers to. */
-function namesIn(text: string): readonly string[] {
+function referencedNames(text: string): readonly string[] {
   return [...text.matchAll(/(?:goto|jump|@)\s?([^\s,}]+)/g)].map(([, name = '']) => name)
 }
 
-function requireName({ chains, containers }: NftLoadModel, name: string, where: string): void {
-  if (!chains.has(name) && !containers.has(name)) throw new Error(`${where} names ${name}, which is not there`)
+function assertNameExists({ chains, setsAndMaps }: NftLoadModel, name: string, referrer: string): void {
+  if (!chains.has(name) && !setsAndMaps.has(name)) throw new Error(`${referrer} names ${name}, which is not there`)
 }

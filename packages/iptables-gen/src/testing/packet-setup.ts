@@ -11,7 +11,7 @@ import {
   quoteFound,
   zoneLabel,
 } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { type ProxyOptions, proxyOptions } from '../proxy/options.ts'
 
 /** The objects of a packet test, and the node whose rules are tested. */
@@ -47,7 +47,7 @@ export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: Pac
 }
 
 /** Returns the rule generator's options for the node under test. Sources in the Pod network count as Pods. */
-export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
+export function proxyOptionsForSetup(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   const podNetwork = podNetworks(setup).find((network) => network.family === family)
   const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
     | Node
@@ -62,12 +62,12 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
     ...(podNetwork === undefined ? {} : { detector: { kind: 'cidr', cidr: podNetwork } }),
     ...(zone === undefined ? {} : { zone }),
     ...(nodeIp === undefined ? {} : { nodeIp }),
-    ...definedOptions(setup.options),
+    ...withoutUndefined(setup.options),
   })
 }
 
 /** Returns the node's local addresses, including loopback. */
-export function localPrefixes(setup: PacketSetup): readonly Cidr[] {
+export function localAddressCidrs(setup: PacketSetup): readonly Cidr[] {
   const texts = [...(setup.nodeAddresses ?? [defaultNodeAddress]), '::1']
   const addresses = texts.flatMap((text) => parseIp(text) ?? []).map((ip) => `${ip.text}/${familyBits(ip.family)}`)
   return [...addresses, '127.0.0.0/8'].flatMap((text) => parseCidr(text) ?? [])

@@ -36,7 +36,7 @@ const hairpin = [
   endpointSlice('shop/one', [localEndpoint('10.244.1.5')]),
 ]
 
-const edge = service(
+const localPolicyService = service(
   'shop/edge',
   {
     type: 'LoadBalancer',
@@ -48,9 +48,9 @@ const edge = service(
   },
   { status: { loadBalancer: { ingress: [{ ip: '203.0.113.80' }, { ip: '203.0.113.81', ipMode: 'Proxy' }] } } },
 )
-const edgeSlice = endpointSlice('shop/edge', [localEndpoint('10.244.1.6'), remoteEndpoint('10.244.2.6')])
+const localPolicySlice = endpointSlice('shop/edge', [localEndpoint('10.244.1.6'), remoteEndpoint('10.244.2.6')])
 
-const withoutLocalEndpoint = [edge, endpointSlice('shop/edge', [remoteEndpoint('10.244.2.6')])]
+const withoutLocalEndpoint = [localPolicyService, endpointSlice('shop/edge', [remoteEndpoint('10.244.2.6')])]
 
 const withSourceRanges = [
   service(
@@ -66,7 +66,7 @@ const withSourceRanges = [
   endpointSlice('shop/api', [localEndpoint('10.244.1.7')]),
 ]
 
-const empty = [
+const withoutEndpoints = [
   service('shop/gone', {
     type: 'NodePort',
     clusterIP: '10.96.4.8',
@@ -109,7 +109,7 @@ export const packetTables: readonly PacketTable[] = [
   },
   {
     title: 'externalTrafficPolicy: Local',
-    setup: { objects: [edge, edgeSlice], node: 'edge-1' },
+    setup: { objects: [localPolicyService, localPolicySlice], node: 'edge-1' },
     rows: [
       [
         '198.51.100.9',
@@ -158,7 +158,7 @@ export const packetTables: readonly PacketTable[] = [
   },
   {
     title: 'a service without endpoints',
-    setup: { objects: empty, node: 'edge-1' },
+    setup: { objects: withoutEndpoints, node: 'edge-1' },
     rows: [
       ['10.244.1.9', '10.96.4.8:80', 'rejected', false, 'the cluster IP is rejected'],
       ['203.0.113.9', '192.0.2.11:30082', 'rejected', false, 'the node port is rejected'],

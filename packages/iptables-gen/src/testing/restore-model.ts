@@ -4,7 +4,7 @@
 /** The rule lines, without `-A CHAIN`, by table and chain. */
 export type RestoreModel = Map<string, Map<string, string[]>>
 
-const builtIn: { readonly [table: string]: readonly string[] } = {
+const builtInChains: { readonly [table: string]: readonly string[] } = {
   filter: ['INPUT', 'FORWARD', 'OUTPUT'],
   nat: ['PREROUTING', 'INPUT', 'OUTPUT', 'POSTROUTING'],
 }
@@ -12,7 +12,10 @@ const builtIn: { readonly [table: string]: readonly string[] } = {
 /** Returns the model of a kernel with only the empty built-in chains. */
 export function emptyRestoreModel(): RestoreModel {
   return new Map(
-    Object.entries(builtIn).map(([table, chains]) => [table, new Map(chains.map((name) => [name, [] as string[]]))]),
+    Object.entries(builtInChains).map(([table, chains]) => [
+      table,
+      new Map(chains.map((name) => [name, [] as string[]])),
+    ]),
   )
 }
 
@@ -36,7 +39,8 @@ export function printRestoreModel(model: RestoreModel): string {
   const parts: string[] = []
   for (const [table, chains] of model) {
     parts.push(`*${table}`)
-    for (const name of chains.keys()) parts.push(`:${name} ${builtIn[table]?.includes(name) ? 'ACCEPT' : '-'} [0:0]`)
+    for (const name of chains.keys())
+      parts.push(`:${name} ${builtInChains[table]?.includes(name) ? 'ACCEPT' : '-'} [0:0]`)
     for (const [name, rules] of chains) for (const rule of rules) parts.push(`-A ${name} ${rule}`)
     parts.push('COMMIT')
   }

@@ -3,30 +3,31 @@
 // so the rules of any program can be read.
 
 import type { MatchDefinition, RuleOption } from '../match/define.ts'
-import { type Match, matchOfHeaderOption, matchOfModule } from '../match/registry.ts'
+import { findMatchByHeaderOption, findMatchByModule, type Match } from '../match/registry.ts'
 import { type Rule, rule } from '../ruleset/rule.ts'
-import { type Target, targetOfName } from '../target/registry.ts'
+import { type Target, targetDefinitionByName } from '../target/registry.ts'
 
 /** Parses the arguments after `-A CHAIN`. `isChain` reports whether a name after `-j` is a chain, not a target. */
-export function parseRuleArguments(given: readonly string[], isChain: (name: string) => boolean): Rule {
-  const args = given.includes('!') ? withNegationsFirst(given) : given
-  const state: ParserState = { header: [], modules: [], target: undefined }
+export function parseRuleArguments(originalArgs: readonly string[], isChain: (name: string) => boolean): Rule {
+  const args = originalArgs.includes('!') ? withNegationsFirst(originalArgs) : originalArgs
+  const state: ParserState = { headerMatches: [], modules: [], target: undefined }
   let i = 0
   while (i < args.length) i = readOption(args, i, state, isChain)
   const modules = state.modules.map(finishModule)
-  return rule([...state.header, ...modules], state.target && finishTarget(state.target, isChain))
+  return rule([...state.headerMatches, ...modules], state.target && finishTarget(state.target, isChain))
 }
 
 /** Moves each `!` before its option. Before version 1.4.3, iptables wrote `-s ! ADDRESS` for `! -s ADDRESS`. */
-function withNegationsFirst(given: readonly string[]): readonly string[] {
-  const args = [...given]
-  for (const [i, arg] of given.entries())
-    if (arg.startsWith('-') && given[i + 1] === '!' && /^\w/.test(given[i + 2] ?? '')) args.splice(i, 2, '!', arg)
+function withNegationsFirst(originalArgs: readonly string[]): readonly string[] {
+  const args = [...originalArgs]
+  for (const [i, arg] of originalArgs.entries())
+    if (arg.startsWith('-') && originalArgs[i + 1] === '!' && /^\w/.test(originalArgs[i + 2] ?? ''))
+      args.splice(i, 2, '!', arg)
   return args
 }
 
 /** A `-m` module whose options are still being read. `definition` is absent if the module is unsupported. */
-interface Module {
+interface PendingModule {
   readonly name: string
   readonly definition: MatchDefinition<Match> | undefined
   readonly options: RuleOption[]
@@ -42,12 +43,12 @@ interface PendingTarget {
 
 interface ParserState {
   /** The "header" matches: those that need no `-m` module, such as `-s` and `-p`. */
-  readonly header: Match[]
-  readonly modules: Module[]
+  readonly headerMatches: Match[]
+  readonly modules: PendingModule[]
   target: PendingTarget | undefined
 }
 
-const longNames: { readonly [name: string]: string } = {
+const shortNameByLongOption: { readonly [name: string]: string } = {
   '--source': '-s',
   '--src': '-s',
   '--destination': '-d',
@@ -71,10 +72,10 @@ function readOption(
   const negated = args[index] === '!'
   const start = negated ? index + 1 : index
   const arg = args[start] ?? ''
-  const name = longNames[arg] ?? arg
+  const name = shortNameByLongOption[arg] ?? arg
   if (name === '-m') {
     const module = args[start + 1] ?? ''
-    state.modules.push({ name: module, definition: matchOfModule(module), options: [] })
+    state.modules.push({ name: module, definition: findMatchByModule(module), options: [] })
     return start + 2
   }
   if (name === '-j' || name === '-g') {
@@ -86,14 +87,14 @@ function readOption(
     }
     return start + 2
   }
-  const header = matchOfHeaderOption(name)
+  const headerDefinition = findMatchByHeaderOption(name)
   // The second argument is the module name, which a header match does not have.
-  const match = header?.parse([{ name, negated, values: [args[start + 1] ?? ''] }], '')
+  const match = headerDefinition?.parse([{ name, negated, values: [args[start + 1] ?? ''] }], '')
   if (match !== undefined) {
-    state.header.push(match)
+    state.headerMatches.push(match)
     return start + 2
   }
-  const { options, arity } = ownerOfOption(arg, state, isChain)
+  const { options, arity } = resolveOptionOwner(arg, state, isChain)
   let end = start + 1
   if (arity !== undefined) end += arity
   else while (end < args.length && !startsOption(args[end] ?? '')) end++
@@ -110,9 +111,10 @@ interface OptionOwner {
 }
 
 /** Finds the module or target that an option belongs to. It may add a module to `state`. */
-function ownerOfOption(name: string, state: ParserState, isChain: (name: string) => boolean): OptionOwner {
+function resolveOptionOwner(name: string, state: ParserState, isChain: (name: string) => boolean): OptionOwner {
   const knownModule =
-    transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
+    findOrAddTransportModule(name, state) ??
+    state.modules.findLast((module) => module.definition?.valueCountByOption[name] !== undefined)
   const target = state.target
   // An option after the target, with no `-m` in between, normally belongs to the target. But handwritten rules may put
   // match options last, as in `-p tcp -j ACCEPT --dport 80`, so a module that knows the option takes precedence.
@@ -120,13 +122,13 @@ function ownerOfOption(name: string, state: ParserState, isChain: (name: string)
   const followsTarget = target !== undefined && target.modulesBefore === state.modules.length
   const isMatchOption = knownModule !== undefined && name !== '--mask'
   if (followsTarget && !isMatchOption) {
-    const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
+    const arity = isChain(target.name) ? undefined : targetDefinitionByName(target.name)?.valueCountByOption[name]
     return { options: target.options, arity }
   }
   // An option before any `-m`, such as `-f`, is kept in a module without a name.
   if (state.modules.length === 0) state.modules.push({ name: '', definition: undefined, options: [] })
-  const { options, definition } = knownModule ?? (state.modules.at(-1) as Module)
-  return { options, arity: definition?.options[name] }
+  const { options, definition } = knownModule ?? (state.modules.at(-1) as PendingModule)
+  return { options, arity: definition?.valueCountByOption[name] }
 }
 
 const transportOptions = new Set(['--dport', '--sport', '--destination-port', '--source-port', '--syn', '--tcp-flags'])
@@ -136,12 +138,12 @@ const transportOptions = new Set(['--dport', '--sport', '--destination-port', '-
  * the module if the rule has only `-p tcp`. Returns `undefined` for other options, and if the protocol has no such
  * module.
  */
-function transportModule(option: string, { header, modules }: ParserState): Module | undefined {
+function findOrAddTransportModule(option: string, { headerMatches, modules }: ParserState): PendingModule | undefined {
   if (!transportOptions.has(option)) return undefined
   // After `-m multiport`, `--dport` is an abbreviation of that module's `--dports`.
   if (modules.at(-1)?.name === 'multiport' && option.endsWith('port')) return undefined
-  const name = header.find((match) => match.kind === 'protocol')?.protocol ?? ''
-  const definition = matchOfModule(name)
+  const name = headerMatches.find((match) => match.kind === 'protocol')?.protocol ?? ''
+  const definition = findMatchByModule(name)
   if (definition?.kind !== 'ports') return undefined
   if (!modules.some((module) => module.name === name)) modules.push({ name, definition, options: [] })
   return modules.findLast((module) => module.name === name)
@@ -151,16 +153,16 @@ function startsOption(arg: string): boolean {
   return arg === '!' || /^-{1,2}[a-zA-Z]/.test(arg)
 }
 
-function finishModule({ name, definition, options }: Module): Match {
-  const hasKnownOptions = options.every((option) => definition?.options[option.name] !== undefined)
+function finishModule({ name, definition, options }: PendingModule): Match {
+  const hasKnownOptions = options.every((option) => definition?.valueCountByOption[option.name] !== undefined)
   const match = hasKnownOptions ? definition?.parse(options, name) : undefined
   return match ?? { kind: 'opaque', module: name, words: argumentsOf(options) }
 }
 
 function finishTarget({ name, isGoto, options }: PendingTarget, isChain: (name: string) => boolean): Target {
-  const definition = isGoto || isChain(name) ? undefined : targetOfName(name)
+  const definition = isGoto || isChain(name) ? undefined : targetDefinitionByName(name)
   const hasKnownOptions =
-    definition !== undefined && options.every((option) => definition.options[option.name] !== undefined)
+    definition !== undefined && options.every((option) => definition.valueCountByOption[option.name] !== undefined)
   const target = hasKnownOptions ? definition.parse(options, name) : undefined
   if (target !== undefined) return target
   if (isGoto) return { kind: 'jump', chain: name, isGoto: true }

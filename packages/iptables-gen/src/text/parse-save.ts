@@ -37,7 +37,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   // The chains of the current table. Before the first table and in an unknown one, lines are skipped silently.
   let chains: Map<string, ChainDraft> | undefined
   const lines = text.split('\n').map((line) => line.trim())
-  const declared = declaredChains(lines)
+  const declaredChainNames = collectChainNames(lines)
   lines.forEach((line, i) => {
     const report = (code: string, message: string, fallback: string): void => {
       const object = { kind: 'File', name: fileName }
@@ -59,7 +59,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
       else report('IPT_SAVE_TABLE', `expected a table name, found ${quoteFound(line)}`, 'this table is skipped')
       return
     }
-    if (chains !== undefined && !readLine(line, chains, declared))
+    if (chains !== undefined && !readLine(line, chains, declaredChainNames))
       report('IPT_SAVE_LINE', `expected a chain or a rule, found ${quoteFound(line)}`, 'this line is skipped')
   })
   return withProblems({ family, tables: finishTables(tables) }, problems)
@@ -67,13 +67,13 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
 
 // Collects the chain names of all tables, which tell whether `-j NAME` is a jump to a chain or another target. This is
 // a separate pass, because a rule may jump to a chain that is declared later in the text.
-function declaredChains(lines: readonly string[]): ReadonlySet<string> {
+function collectChainNames(lines: readonly string[]): ReadonlySet<string> {
   const names = lines.flatMap((line) => /^(?::|-N )(\S+)/.exec(line)?.[1] ?? [])
   return new Set(names)
 }
 
 /** Applies one line to the table's chains. Returns false if the line is invalid. */
-function readLine(line: string, chains: Map<string, ChainDraft>, declared: ReadonlySet<string>): boolean {
+function readLine(line: string, chains: Map<string, ChainDraft>, declaredChainNames: ReadonlySet<string>): boolean {
   if (line.startsWith(':')) return readDeclaration(line, chains)
   // `iptables-save -c` puts the counters, `[PACKETS:BYTES]`, before each rule.
   const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
@@ -81,12 +81,12 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
   // These commands are accepted, but do not create, flush or delete a chain in the result.
   if (command === '-X' || command === '-F' || command === '-N') return name !== ''
   if (command !== '-A' && command !== '-I') return false
-  if (!isName(name) || !hasValidNames(args)) return false
+  if (!isValidName(name) || !hasValidNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }
   if (!chains.has(name)) chains.set(name, chain)
   // `-I CHAIN [POSITION] …` inserts at a 1-based position, or at the head of the chain if none is given.
   const hasPosition = command === '-I' && /^[1-9]\d*$/.test(args[2] ?? '')
-  const rule = parseRuleArguments(args.slice(hasPosition ? 3 : 2), (target) => declared.has(target))
+  const rule = parseRuleArguments(args.slice(hasPosition ? 3 : 2), (target) => declaredChainNames.has(target))
   if (command === '-A') chain.rules.push(rule)
   else chain.rules.splice(hasPosition ? Number(args[2]) - 1 : 0, 0, rule)
   return true
@@ -95,14 +95,14 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
 /** Reads `:NAME POLICY [PACKETS:BYTES]`, which declares a chain. The policy is `-` unless the chain is built in. */
 function readDeclaration(line: string, chains: Map<string, ChainDraft>): boolean {
   const [name = '', policy = ''] = line.slice(1).split(' ')
-  if (!isName(name)) return false
+  if (!isValidName(name)) return false
   chains.set(name, { policy: policy === 'ACCEPT' || policy === 'DROP' ? policy : undefined, rules: [] })
   return true
 }
 
 // iptables never quotes the name of a chain, module or target. So a name is valid only if it has no whitespace, quotes,
 // backslashes or control characters.
-function isName(arg: string): boolean {
+function isValidName(arg: string): boolean {
   return /^[^\s"'\\\p{Cc}]+$/u.test(arg)
 }
 
@@ -110,7 +110,7 @@ function isName(arg: string): boolean {
 function hasValidNames(args: readonly string[]): boolean {
   for (let i = 0; i < args.length; i++) {
     const takesName = args[i] === '-m' || args[i] === '-j' || args[i] === '-g'
-    if (takesName && !isName(args[i + 1] ?? '')) return false
+    if (takesName && !isValidName(args[i + 1] ?? '')) return false
   }
   return true
 }

@@ -22,7 +22,7 @@ export function printRestoreChain(chain: Chain, family: IpFamily): string {
 /** Prints the rules of a chain as iptables-save does, each ending with a newline. */
 export function printSaveChain(chain: Chain, family: IpFamily): string {
   let text = ''
-  for (const rule of chain.rules) text += ruleLine(chain, printSaveRule(rule, family))
+  for (const rule of chain.rules) text += printRuleLine(chain, printSaveRule(rule, family))
   return text
 }
 
@@ -42,7 +42,8 @@ export function printRestore(ruleset: Ruleset): string {
     const table = ruleset.tables[name]
     if (table === undefined) continue
     const chains: Chain[] = []
-    for (const chain of table.values()) if (chain.policy === undefined && !isSharedAndEmpty(chain)) chains.push(chain)
+    for (const chain of table.values())
+      if (chain.policy === undefined && !isEmptyKubeFirewall(chain)) chains.push(chain)
     chains.sort((a, b) => compareText(a.name, b.name))
     parts.push(`*${name}\n`)
     for (const chain of chains) parts.push(`:${chain.name} - [0:0]\n`)
@@ -70,10 +71,10 @@ export function printSave(ruleset: Ruleset): string {
   return text
 }
 
-function ruleLine(chain: Chain, args: string): string {
+function printRuleLine(chain: Chain, args: string): string {
   return args === '' ? `-A ${chain.name}\n` : `-A ${chain.name} ${args}\n`
 }
 
-function isSharedAndEmpty(chain: Chain): boolean {
+function isEmptyKubeFirewall(chain: Chain): boolean {
   return chain.name === 'KUBE-FIREWALL' && chain.rules.length === 0
 }

@@ -66,7 +66,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
 export function printSaveRule(rule: Rule, family: IpFamily): string {
   const style = saveStyles[family]
   const { matches } = rule
-  const headerCount = headerLength(matches)
+  const headerCount = countHeaderMatches(matches)
   let text = ''
   for (const kind of saveHeaderOrder)
     for (let i = 0; i < headerCount; i++) {
@@ -85,7 +85,7 @@ function joinArguments(text: string, args: string): string {
 }
 
 /** Counts the header matches at the start of a rule. */
-function headerLength(matches: readonly Match[]): number {
+function countHeaderMatches(matches: readonly Match[]): number {
   let length = 0
   while (length < matches.length && matchDefinition(matches[length] as Match).syntax === 'header') length += 1
   return length

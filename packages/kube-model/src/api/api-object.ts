@@ -5,7 +5,7 @@
 import type { JsonObject } from './json.ts'
 
 /** The `metadata` of an API object. */
-export interface Meta extends JsonObject {
+export interface ApiObjectMeta extends JsonObject {
   name?: string
   generateName?: string
   namespace?: string
@@ -26,7 +26,7 @@ export interface Meta extends JsonObject {
 export interface ApiObject extends JsonObject {
   apiVersion: string
   kind: string
-  metadata: Meta
+  metadata: ApiObjectMeta
 }
 
 /** Returns an object's key within its resource: `namespace/name`, or `name` if it is cluster-scoped. */
@@ -35,17 +35,17 @@ export function storageKey(namespace: string | undefined, name: string): string 
 }
 
 /** Returns the `storageKey` of an object. */
-export function keyOfObject(object: ApiObject): string {
+export function storageKeyOf(object: ApiObject): string {
   return storageKey(object.metadata.namespace, object.metadata.name ?? '')
 }
 
 /** Formats a time as the API does, in UTC with whole seconds: `2024-05-01T12:00:00Z`. */
-export function printTime(nowMs: number): string {
+export function printApiTimestamp(nowMs: number): string {
   return `${new Date(nowMs).toISOString().slice(0, 19)}Z`
 }
 
 /** Deletes the keys whose value is `undefined`, in place, so that they do not affect comparison or printing. */
-export function withoutUndefined<T extends JsonObject>(object: T): T {
+export function deleteUndefinedKeys<T extends JsonObject>(object: T): T {
   for (const key of Object.keys(object)) if (object[key] === undefined) delete object[key]
   return object
 }

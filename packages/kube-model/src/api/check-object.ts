@@ -8,9 +8,9 @@ import { forbiddenField, invalidValue } from './field-error.ts'
 import { numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { validateIngress } from './validate-ingress.ts'
 import { dnsLabelProblem, subdomainProblem, validateMeta } from './validate-meta.ts'
-import { validatePolicyPorts } from './validate-policy.ts'
+import { validateNetworkPolicyPorts } from './validate-policy.ts'
 import { setServiceDefaults, validateService } from './validate-service.ts'
-import { validateSlice } from './validate-slice.ts'
+import { validateEndpointSlice } from './validate-slice.ts'
 
 /** A validation error, with the API server's message. */
 export interface ObjectFault {
@@ -34,7 +34,7 @@ function validateByKind(object: ApiObject): readonly FieldError[] {
     case 'EndpointSlice': {
       // The validator expects defaults to have been applied.
       const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
-      return validateSlice({ ...object, ports }, undefined)
+      return validateEndpointSlice({ ...object, ports }, undefined)
     }
     case 'Ingress': {
       // The API server validates an update less strictly than a creation. An Ingress with a UID came from a cluster and
@@ -43,27 +43,27 @@ function validateByKind(object: ApiObject): readonly FieldError[] {
       return validateIngress(object, undefined, stored)
     }
     case 'NetworkPolicy':
-      return validatePolicyPorts(object)
+      return validateNetworkPolicyPorts(object)
     case 'Service':
-      return serviceErrors(object)
+      return validateServiceManifest(object)
     default:
       return []
   }
 }
 
 /** Validates a copy of the Service, after applying the API server's defaults to it. */
-function serviceErrors(given: ApiObject): readonly FieldError[] {
+function validateServiceManifest(manifest: ApiObject): readonly FieldError[] {
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread.
-  const spec = Object.assign({}, objectAt(given, 'spec'))
+  const spec = Object.assign({}, objectAt(manifest, 'spec'))
   spec['ports'] = objectsAt(spec, 'ports').map((port) => Object.assign({}, port))
-  const service = { ...given, spec }
+  const service = { ...manifest, spec }
   setServiceDefaults(service)
   // A manifest may give only one of `clusterIP` and `clusterIPs`, so derive the other.
   const clusterIp = textAt(spec, 'clusterIP')
   const clusterIps = textsAt(spec, 'clusterIPs')
   if (spec['clusterIPs'] === undefined && clusterIp !== '') spec['clusterIPs'] = [clusterIp]
   else if (clusterIp === '' && clusterIps.length > 0) spec['clusterIP'] = clusterIps[0]
-  return [...validateService(service, undefined), ...nodePortErrors(service)]
+  return [...validateService(service, undefined), ...validateNodePorts(service)]
 }
 
 /**
@@ -76,21 +76,23 @@ export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObje
   // The API server would generate a name, so use a valid placeholder.
   const withName = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
   // The Gateway API kinds are custom resources, whose finalizer names need no domain prefix.
-  const errors = validateMeta(withName, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
+  const errors = validateMeta(withName, { strategy: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)
   if (problem !== undefined) errors.push(invalidValue('metadata.namespace', namespace, problem))
   return errors.map(({ field, message }) => ({ field, message }))
 }
 
 /** Checks that only a NodePort or LoadBalancer Service sets `nodePort`, and to a valid port. 0 means unset. */
-function nodePortErrors(service: ApiObject): FieldError[] {
+function validateNodePorts(service: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
-  const isExposed = ['LoadBalancer', 'NodePort'].includes(textAt(spec, 'type'))
+  const allowsNodePorts = ['LoadBalancer', 'NodePort'].includes(textAt(spec, 'type'))
   return objectsAt(spec, 'ports').flatMap((port, i) => {
-    const number = numberAt(port, 'nodePort') ?? 0
+    const nodePort = numberAt(port, 'nodePort') ?? 0
     const field = `spec.ports[${i}].nodePort`
-    if (number === 0) return []
-    if (!isExposed) return [forbiddenField(field, "may not be used when `type` is 'ClusterIP'")]
-    return number < 1 || number > 65_535 ? [invalidValue(field, number, 'must be between 1 and 65535, inclusive')] : []
+    if (nodePort === 0) return []
+    if (!allowsNodePorts) return [forbiddenField(field, "may not be used when `type` is 'ClusterIP'")]
+    return nodePort < 1 || nodePort > 65_535
+      ? [invalidValue(field, nodePort, 'must be between 1 and 65535, inclusive')]
+      : []
   })
 }

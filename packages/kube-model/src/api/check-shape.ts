@@ -1,12 +1,12 @@
 // Checks an object from a manifest against the schema of its Kubernetes API type, and reports every value of the wrong
-// JSON type and every unknown field, with its path. The schemas are in tables/, and `messageOf` looks one up by name.
+// JSON type and every unknown field, with its path. The schemas are in tables/, and `schemaOf` looks one up by name.
 // An invalid field never makes it throw.
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
 import { type DecodedFields, decodeFields, decodeNetworkObject } from './decode-fields.ts'
 import type { Json, JsonObject } from './json.ts'
-import { messageOf } from './message.ts'
+import { schemaOf } from './message.ts'
 import type { FieldType } from './parse-table.ts'
 
 /** A value of the wrong JSON type. */
@@ -43,7 +43,7 @@ export interface CheckedShape {
  * @param typeName - the API group and type, such as `core.Service`
  */
 export function checkShape(value: JsonObject, typeName: string): CheckedShape {
-  return toCheckedShape(decodeFields(value, typeName, { messageOf, toStoredForm: false }))
+  return toCheckedShape(decodeFields(value, typeName, { schemaOf, toStoredForm: false }))
 }
 
 /**
@@ -56,21 +56,21 @@ export function checkStoredShape(value: JsonObject, typeName: string): CheckedSh
   return decoded === undefined ? checkShape(value, typeName) : toCheckedShape(decoded)
 }
 
-function toCheckedShape({ object, misfits, unknown }: DecodedFields): CheckedShape {
+function toCheckedShape({ object, typeErrors, unknownFields }: DecodedFields): CheckedShape {
   return {
     object,
-    misfits: misfits.map(({ steps, key, type, value }) => ({
-      // `key` is set if the value is an entry of a map, as in `metadata.labels["app"]`.
-      path: printFieldPath(steps) + (key === undefined ? '' : `[${JSON.stringify(key)}]`),
-      expected: describeType(type),
+    misfits: typeErrors.map(({ path, mapKey, expectedType, value }) => ({
+      // `mapKey` is set if the value is an entry of a map, as in `metadata.labels["app"]`.
+      path: printFieldPath(path) + (mapKey === undefined ? '' : `[${JSON.stringify(mapKey)}]`),
+      expected: describeType(expectedType),
       found: value,
     })),
-    unknown: unknown
+    unknown: unknownFields
       // A null field counts as absent, so it is not reported.
       .filter(({ value }) => value !== null)
-      .map(({ steps, name, known }) => {
-        const meant = nearestWord(name, [...known.keys()])
-        return { path: printFieldPath([...steps, name]), ...(meant === undefined ? {} : { meant }) }
+      .map(({ parentPath, name, declaredFields }) => {
+        const meant = nearestWord(name, [...declaredFields.keys()])
+        return { path: printFieldPath([...parentPath, name]), ...(meant === undefined ? {} : { meant }) }
       }),
   }
 }

@@ -7,5 +7,5 @@ test.each([
   [[1.5], 1],
   [[{ toString: 1 }], 1],
 ])('a Secret whose bytes are the list %j has %i type errors', (bytes, count) => {
-  expect(decodeNetworkObject({ kind: 'Secret', data: { key: bytes } })?.misfits).toHaveLength(count)
+  expect(decodeNetworkObject({ kind: 'Secret', data: { key: bytes } })?.typeErrors).toHaveLength(count)
 })

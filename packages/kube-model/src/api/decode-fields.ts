@@ -6,7 +6,7 @@
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
-import { type FieldSchema, type FieldType, type MessageOf, messagesIn } from './parse-table.ts'
+import { createSchemaLookup, type FieldSchema, type FieldType, type SchemaLookup } from './parse-table.ts'
 import { coreNetworkTypes } from './tables/core-network.ts'
 import { discoveryTypes } from './tables/discovery.ts'
 import { metaTypes } from './tables/meta.ts'
@@ -16,19 +16,19 @@ import { networkingTypes } from './tables/networking.ts'
  * A value of the wrong type, at the path `steps`. For a map entry, `steps` is the path of the map and `key` is the
  * entry's key.
  */
-export interface WrongValue {
-  readonly steps: FieldPath
-  readonly key: string | undefined
-  readonly type: FieldType
+export interface FieldTypeMismatch {
+  readonly path: FieldPath
+  readonly mapKey: string | undefined
+  readonly expectedType: FieldType
   readonly value: Json
 }
 
-/** An unknown field. `steps` is the path of its parent, and `known` lists the fields that the parent's type has. */
+/** An unknown field. `steps` is the path of its parent, and `declaredFields` lists the fields that the parent's type has. */
 export interface UndeclaredField {
-  readonly steps: FieldPath
+  readonly parentPath: FieldPath
   readonly name: string
   readonly value: Json
-  readonly known: ReadonlyMap<string, FieldSchema>
+  readonly declaredFields: ReadonlyMap<string, FieldSchema>
 }
 
 /** The result of decoding. */
@@ -36,13 +36,13 @@ export interface DecodedFields {
   /** A copy of the object without null fields. Unknown fields are kept. */
   readonly object: JsonObject
   /** The values of the wrong type. */
-  readonly misfits: WrongValue[]
-  readonly unknown: UndeclaredField[]
+  readonly typeErrors: FieldTypeMismatch[]
+  readonly unknownFields: UndeclaredField[]
 }
 
 interface DecodeOptions {
   /** Looks up the schema of an API type by its name, such as `core.Service`. */
-  readonly messageOf: MessageOf
+  readonly schemaOf: SchemaLookup
   /**
    * Normalizes the copy to the form that an API server would store: an empty optional field is dropped, and a null list
    * item becomes an empty item. A value of the wrong type is replaced (see `replaceWrongValue`).
@@ -54,12 +54,12 @@ interface DecodeOptions {
 interface DecodeState extends DecodeOptions {
   /** The path to the current value, which is pushed and popped during the descent. */
   readonly path: (string | number)[]
-  readonly typeErrors: WrongValue[]
+  readonly typeErrors: FieldTypeMismatch[]
   readonly unknownFields: UndeclaredField[]
 }
 
 /** The API type name of each kind that the DNS, proxy and ingress controllers decode. */
-export const networkTypes: ReadonlyMap<string, string> = new Map([
+export const networkTypeNameByKind: ReadonlyMap<string, string> = new Map([
   ['ConfigMap', 'core.ConfigMap'],
   ['Secret', 'core.Secret'],
   ['Service', 'core.Service'],
@@ -68,8 +68,8 @@ export const networkTypes: ReadonlyMap<string, string> = new Map([
   ['IngressClass', 'networking.IngressClass'],
 ])
 
-const networkOptions: DecodeOptions = {
-  messageOf: messagesIn({
+const networkDecodeOptions: DecodeOptions = {
+  schemaOf: createSchemaLookup({
     core: coreNetworkTypes,
     discovery: discoveryTypes,
     meta: metaTypes,
@@ -79,13 +79,13 @@ const networkOptions: DecodeOptions = {
 }
 
 /**
- * Decodes an object with `toStoredForm`. Returns `undefined` for a kind that is not in `networkTypes`.
+ * Decodes an object with `toStoredForm`. Returns `undefined` for a kind that is not in `networkTypeNameByKind`.
  *
  * @param kind - the kind to decode it as, for a caller that has corrected a missing or misspelt `kind`
  */
 export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): DecodedFields | undefined {
-  const typeName = networkTypes.get(String(kind))
-  return typeName === undefined ? undefined : decodeFields(value, typeName, networkOptions)
+  const typeName = networkTypeNameByKind.get(String(kind))
+  return typeName === undefined ? undefined : decodeFields(value, typeName, networkDecodeOptions)
 }
 
 /**
@@ -96,31 +96,35 @@ export function decodeNetworkObject(value: JsonObject, kind: unknown = value['ki
 export function decodeFields(
   value: JsonObject,
   typeName: string,
-  { messageOf, toStoredForm }: DecodeOptions,
+  { schemaOf, toStoredForm }: DecodeOptions,
 ): DecodedFields {
-  const state: DecodeState = { messageOf, toStoredForm, path: [], typeErrors: [], unknownFields: [] }
-  return { object: decodeMessage(value, typeName, state), misfits: state.typeErrors, unknown: state.unknownFields }
+  const state: DecodeState = { schemaOf, toStoredForm, path: [], typeErrors: [], unknownFields: [] }
+  return {
+    object: decodeMessage(value, typeName, state),
+    typeErrors: state.typeErrors,
+    unknownFields: state.unknownFields,
+  }
 }
 
-function decodeMessage(given: JsonObject, typeName: string, state: DecodeState): JsonObject {
+function decodeMessage(object: JsonObject, typeName: string, state: DecodeState): JsonObject {
   const { path } = state
-  const known = state.messageOf(typeName).byName
+  const declaredFields = state.schemaOf(typeName).fieldsByName
   // `apiVersion` and `kind` are allowed at the top level, and in the PersistentVolumeClaim templates of a StatefulSet.
   const allowsTypeMeta = path.length === 0 || typeName === 'core.PersistentVolumeClaim'
   const result: JsonObject = {}
-  for (const name of Object.keys(given)) {
-    const value = given[name]
-    const field = known.get(name)
+  for (const name of Object.keys(object)) {
+    const value = object[name]
+    const field = declaredFields.get(name)
     if (value === undefined) continue
     if (field === undefined) {
       if (value !== null) setKey(result, name, value)
       const isTypeMeta = allowsTypeMeta && (name === 'apiVersion' || name === 'kind')
-      if (!isTypeMeta) state.unknownFields.push({ steps: [...path], name, value, known })
+      if (!isTypeMeta) state.unknownFields.push({ parentPath: [...path], name, value, declaredFields })
     } else if (value !== null) {
       path.push(name)
       const decoded = decodeValue(value, field.type, state)
       path.pop()
-      if (state.toStoredForm && isOmitted(decoded, field)) continue
+      if (state.toStoredForm && isDroppedByOmitEmpty(decoded, field)) continue
       result[name] = decoded
     }
   }
@@ -128,17 +132,17 @@ function decodeMessage(given: JsonObject, typeName: string, state: DecodeState):
 }
 
 /** Returns the decoded value, and records its errors in `state`. `key` is set if the value is an entry of a map. */
-function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: string): Json {
+function decodeValue(value: Json, expectedType: FieldType, state: DecodeState, mapKey?: string): Json {
   // Bytes are normally a base64 string, but Go also accepts a list of numbers.
-  if (type.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
+  if (expectedType.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
     return btoa(value.map((byte) => String.fromCharCode(Number(byte))).join(''))
-  if (!matchesType(value, type)) {
-    state.typeErrors.push({ steps: [...state.path], key, type, value })
-    return state.toStoredForm ? replaceWrongValue(value, type) : value
+  if (!matchesType(value, expectedType)) {
+    state.typeErrors.push({ path: [...state.path], mapKey, expectedType, value })
+    return state.toStoredForm ? replaceWrongValue(value, expectedType) : value
   }
-  if (type.kind === 'message') return decodeMessage(value as JsonObject, type.name, state)
-  if (type.kind === 'list') return decodeList(value as Json[], type.of, state)
-  if (type.kind === 'map') return decodeMap(value as JsonObject, type.of, state)
+  if (expectedType.kind === 'message') return decodeMessage(value as JsonObject, expectedType.name, state)
+  if (expectedType.kind === 'list') return decodeList(value as Json[], expectedType.elementType, state)
+  if (expectedType.kind === 'map') return decodeMap(value as JsonObject, expectedType.elementType, state)
   return value
 }
 
@@ -153,8 +157,8 @@ function isByte(value: Json): boolean {
  * in place of another scalar, such as a number for a string, is kept.
  */
 function replaceWrongValue(value: Json, type: FieldType): Json {
-  // `zeroOf` has no value for types such as `int`, `bool` and `Time`, so 0 serves as the placeholder for all of them.
-  const empty = zeroOf(type) ?? 0
+  // `zeroValueOf` has no value for types such as `int`, `bool` and `Time`, so 0 serves as the placeholder for all of them.
+  const empty = zeroValueOf(type) ?? 0
   const areBothScalars = typeof value !== 'object' && typeof empty !== 'object'
   return areBothScalars ? value : empty
 }
@@ -178,11 +182,11 @@ function decodeMap(map: JsonObject, valueType: FieldType, state: DecodeState): J
 
 // COMPAT: Go decodes null as the type's empty value, such as `''` in a map of strings.
 function nullToZero(value: Json, type: FieldType): Json {
-  return value ?? zeroOf(type) ?? null
+  return value ?? zeroValueOf(type) ?? null
 }
 
 /** Returns the empty value of a string, list or object type, and `undefined` for the other types. */
-function zeroOf({ kind }: FieldType): Json | undefined {
+function zeroValueOf({ kind }: FieldType): Json | undefined {
   if (kind === 'string' || kind === 'bytes') return ''
   if (kind === 'list') return []
   return kind === 'message' || kind === 'map' ? {} : undefined
@@ -192,7 +196,7 @@ function zeroOf({ kind }: FieldType): Json | undefined {
  * Reports whether Go's `omitempty` would drop the value. It keeps a pointer even to an empty value, and
  * `isAlwaysWritten` marks a field without that tag.
  */
-function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: FieldSchema): boolean {
+function isDroppedByOmitEmpty(value: Json, { type, isPointer, isAlwaysWritten }: FieldSchema): boolean {
   if (isPointer || isAlwaysWritten) return false
   return type.kind === 'list' || type.kind === 'map' ? Object.keys(value ?? {}).length === 0 : !value
 }

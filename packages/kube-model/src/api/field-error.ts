@@ -11,7 +11,7 @@ export interface FieldError {
 }
 
 /** Builds the error for a missing value. */
-export function required(field: string, detail: string = ''): FieldError {
+export function requiredField(field: string, detail: string = ''): FieldError {
   return { reason: 'FieldValueRequired', message: `Required value${detail === '' ? '' : `: ${detail}`}`, field }
 }
 
@@ -24,7 +24,7 @@ export function invalidValue(field: string, value: Json | undefined, detail: str
  * Builds the error for a value outside an enumeration. The allowed values are listed in sorted order, as by the API
  * server.
  */
-export function notSupported(field: string, value: Json | undefined, allowed: readonly string[]): FieldError {
+export function unsupportedValue(field: string, value: Json | undefined, allowed: readonly string[]): FieldError {
   const quoted = [...allowed].sort().map((name) => JSON.stringify(name))
   const list = quoted.length === 0 ? '' : `: supported values: ${quoted.join(', ')}`
   return { reason: 'FieldValueNotSupported', message: `Unsupported value: ${quoteValue(value)}${list}`, field }
@@ -36,12 +36,12 @@ export function forbiddenField(field: string, detail: string): FieldError {
 }
 
 /** Builds the error for a repeated value that must be unique. */
-export function duplicate(field: string, value: Json | undefined): FieldError {
+export function duplicateValue(field: string, value: Json | undefined): FieldError {
   return { reason: 'FieldValueDuplicate', message: `Duplicate value: ${quoteValue(value)}`, field }
 }
 
 /** Builds the error for a value that exceeds a size in bytes. */
-export function tooLong(field: string, maxBytes: number): FieldError {
+export function valueTooLong(field: string, maxBytes: number): FieldError {
   return { reason: 'FieldValueTooLong', message: `Too long: may not be more than ${maxBytes} bytes`, field }
 }
 
@@ -53,6 +53,6 @@ function quoteValue(value: Json | undefined): string {
  * Shortens a long validation message for display. The middle is cut, because the message quotes the whole invalid
  * value, which may be an entire spec, and only then gives the reason.
  */
-export function shortened(message: string): string {
+export function shortenMessage(message: string): string {
   return message.length > 240 ? `${message.slice(0, 80)}…${message.slice(-120)}` : message
 }

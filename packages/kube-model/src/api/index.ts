@@ -2,17 +2,17 @@
 // validation. They are used by mini-apiserver, this project's API server, and by tools that check manifests without a
 // server. These exports are internal and may change in any release.
 
-export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } from './api-object.ts'
+export { type ApiObject, deleteUndefinedKeys, printApiTimestamp, storageKey, storageKeyOf } from './api-object.ts'
 export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'
 export { type CheckedShape, checkShape, checkStoredShape, type Misfit, type UnknownField } from './check-shape.ts'
 export {
-  duplicate,
+  duplicateValue,
   type FieldError,
   forbiddenField,
   invalidValue,
-  notSupported,
-  required,
-  shortened,
+  requiredField,
+  shortenMessage,
+  unsupportedValue,
 } from './field-error.ts'
 export {
   copyJson,
@@ -27,10 +27,10 @@ export {
   textAt,
   textsAt,
 } from './json.ts'
-export { messageOf } from './message.ts'
+export { schemaOf } from './message.ts'
 export type { FieldSchema, FieldType, MessageSchema } from './parse-table.ts'
 export { validateConfigMap, validateSecret } from './validate-data.ts'
-export { classAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
+export { ingressClassAnnotation, validateIngress, validateIngressClass } from './validate-ingress.ts'
 export {
   dnsLabelProblem,
   pathSegmentProblem,
@@ -39,6 +39,6 @@ export {
   validateMeta,
   validateMetaUpdate,
 } from './validate-meta.ts'
-export { validatePolicyPorts } from './validate-policy.ts'
+export { validateNetworkPolicyPorts } from './validate-policy.ts'
 export { serviceWarnings, setServiceDefaults, validateService, validateServiceStatus } from './validate-service.ts'
-export { setSliceDefaults, specialAddressProblem, validateSlice } from './validate-slice.ts'
+export { setEndpointSliceDefaults, specialAddressProblem, validateEndpointSlice } from './validate-slice.ts'

@@ -2,7 +2,7 @@
 // mini-apiserver, this project's API server. Each imported table maps the type names of one API group to strings that
 // list their fields. A type's string is parsed on first use.
 
-import { type MessageOf, messagesIn } from './parse-table.ts'
+import { createSchemaLookup, type SchemaLookup } from './parse-table.ts'
 import { admissionregistrationTypes } from './tables/admissionregistration.ts'
 import { apiextensionsTypes } from './tables/apiextensions.ts'
 import { appsTypes } from './tables/apps.ts'
@@ -16,7 +16,7 @@ import { coreTypes } from './tables/core.ts'
 import { coreNetworkTypes } from './tables/core-network.ts'
 import { discoveryTypes } from './tables/discovery.ts'
 import { eventsTypes } from './tables/events.ts'
-import { metaTypes, requestTypes } from './tables/meta.ts'
+import { metaRequestTypes, metaTypes } from './tables/meta.ts'
 import { networkingTypes, networkPolicyTypes } from './tables/networking.ts'
 import { policyTypes } from './tables/policy.ts'
 import { rbacTypes } from './tables/rbac.ts'
@@ -24,7 +24,7 @@ import { schedulingTypes } from './tables/scheduling.ts'
 import { storageTypes } from './tables/storage.ts'
 
 /** The tables by a short name for their API group, which is the prefix in a type name such as `core.Service`. */
-const tables: { readonly [group: string]: { readonly [type: string]: string } } = {
+const fieldTablesByGroup: { readonly [group: string]: { readonly [type: string]: string } } = {
   admission: admissionregistrationTypes,
   apiext: apiextensionsTypes,
   apps: appsTypes,
@@ -37,7 +37,7 @@ const tables: { readonly [group: string]: { readonly [type: string]: string } } 
   core: { ...coreTypes, ...coreNetworkTypes },
   discovery: discoveryTypes,
   events: eventsTypes,
-  meta: { ...metaTypes, ...requestTypes },
+  meta: { ...metaTypes, ...metaRequestTypes },
   networking: { ...networkingTypes, ...networkPolicyTypes },
   policy: policyTypes,
   rbac: rbacTypes,
@@ -46,9 +46,11 @@ const tables: { readonly [group: string]: { readonly [type: string]: string } } 
 }
 
 /** Returns the schema of a type such as `core.Service`. Throws if no table has it. */
-export const messageOf: MessageOf = messagesIn(tables)
+export const schemaOf: SchemaLookup = createSchemaLookup(fieldTablesByGroup)
 
 /** Returns the names of all types in the tables, for tests and the OpenAPI document. */
-export function allMessageNames(): string[] {
-  return Object.entries(tables).flatMap(([group, types]) => Object.keys(types).map((type) => `${group}.${type}`))
+export function allSchemaNames(): string[] {
+  return Object.entries(fieldTablesByGroup).flatMap(([group, types]) =>
+    Object.keys(types).map((type) => `${group}.${type}`),
+  )
 }

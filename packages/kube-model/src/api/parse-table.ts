@@ -15,7 +15,7 @@
 /** The type of a field's value. */
 export type FieldType =
   | { readonly kind: ScalarKind }
-  | { readonly kind: 'list' | 'map'; readonly of: FieldType }
+  | { readonly kind: 'list' | 'map'; readonly elementType: FieldType }
   | { readonly kind: 'message'; readonly name: string }
 
 /**
@@ -28,7 +28,7 @@ export type ScalarKind = (typeof scalarKinds)[number]
 export interface FieldSchema {
   readonly name: string
   /** The protobuf field number, or 0 if the table gives none. */
-  readonly number: number
+  readonly protobufNumber: number
   readonly type: FieldType
   readonly isPointer: boolean
   readonly isAlwaysWritten: boolean
@@ -41,10 +41,10 @@ export interface FieldSchema {
   /**
    * For server-side apply: the keys that identify a list element, empty for a set, or `undefined` for an atomic list.
    */
-  readonly listKeys: readonly string[] | undefined
+  readonly listMapKeys: readonly string[] | undefined
   readonly isAtomic: boolean
   /** For an inlined field, the number of the nested protobuf message that contains it. JSON has no such nesting. */
-  readonly inlineNumber?: number
+  readonly inlineProtobufNumber?: number
 }
 
 const scalarKinds = [
@@ -68,34 +68,39 @@ export interface MessageSchema {
   /** The table's group and the type's name, such as `core.Service`. */
   readonly name: string
   readonly fields: readonly FieldSchema[]
-  readonly byName: ReadonlyMap<string, FieldSchema>
+  readonly fieldsByName: ReadonlyMap<string, FieldSchema>
 }
 
 /** Finds a type by its name, such as `core.Service`. */
-export type MessageOf = (name: string) => MessageSchema
+export type SchemaLookup = (name: string) => MessageSchema
 
 /** Returns a lookup function for the types of the given tables. Each type is parsed on first use. */
-export function messagesIn(tables: { readonly [group: string]: { readonly [type: string]: string } }): MessageOf {
-  const parsed = new Map<string, MessageSchema>()
-  return function messageOf(name: string): MessageSchema {
-    const cached = parsed.get(name)
+export function createSchemaLookup(tables: {
+  readonly [group: string]: { readonly [type: string]: string }
+}): SchemaLookup {
+  const schemaCache = new Map<string, MessageSchema>()
+  return function schemaOf(name: string): MessageSchema {
+    const cached = schemaCache.get(name)
     if (cached) return cached
     const dot = name.indexOf('.')
     const row = tables[name.slice(0, dot)]?.[name.slice(dot + 1)]
     if (row === undefined) throw new Error(`no field table for type ${name}`)
     const fields = parseRow(row, name.slice(0, dot)).flatMap((entry) =>
-      'inlined' in entry
-        ? messageOf(entry.inlined).fields.map((field) => ({ ...field, inlineNumber: entry.number }))
+      'inlinedTypeName' in entry
+        ? schemaOf(entry.inlinedTypeName).fields.map((field) => ({
+            ...field,
+            inlineProtobufNumber: entry.protobufNumber,
+          }))
         : [entry],
     )
-    const message: MessageSchema = { name, fields, byName: new Map(fields.map((field) => [field.name, field])) }
-    parsed.set(name, message)
+    const message: MessageSchema = { name, fields, fieldsByName: new Map(fields.map((field) => [field.name, field])) }
+    schemaCache.set(name, message)
     return message
   }
 }
 
 /** A field, or the name of a type whose fields are inlined at this position. */
-export type TableEntry = FieldSchema | { readonly inlined: string; readonly number: number }
+export type FieldRowEntry = FieldSchema | { readonly inlinedTypeName: string; readonly protobufNumber: number }
 
 /**
  * Parses the fields of one type.
@@ -103,11 +108,12 @@ export type TableEntry = FieldSchema | { readonly inlined: string; readonly numb
  * @param row - the type's string in its table
  * @param group - the table's group, such as `core`, which is assumed for type names without a `group.` prefix
  */
-export function parseRow(row: string, group: string): TableEntry[] {
+export function parseRow(row: string, group: string): FieldRowEntry[] {
   if (row === '') return []
   return row.split('; ').map((text) => {
     const inlined = /^<([\w.]+)(?::(\d+))?$/.exec(text)
-    if (inlined) return { inlined: qualify(inlined[1] ?? '', group), number: Number(inlined[2] ?? 0) }
+    if (inlined)
+      return { inlinedTypeName: qualifyTypeName(inlined[1] ?? '', group), protobufNumber: Number(inlined[2] ?? 0) }
     return parseField(text, group)
   })
 }
@@ -141,26 +147,26 @@ function parseField(text: string, group: string): FieldSchema {
   let type = baseType(base, group)
   // Each `[]` or `{}` prefix has two characters. Apply them from the innermost, which is the last.
   for (let i = prefixes.length - 2; i >= 0; i -= 2) {
-    type = { kind: prefixes.slice(i, i + 2) === '[]' ? 'list' : 'map', of: type }
+    type = { kind: prefixes.slice(i, i + 2) === '[]' ? 'list' : 'map', elementType: type }
   }
   return {
     name,
-    number: Number(number),
+    protobufNumber: Number(number),
     type,
     isPointer: pointer === '*',
     isAlwaysWritten: always === '!',
     mergeKey,
     retainsKeys: retain === '#',
-    listKeys: listKeys === undefined ? undefined : listKeys.split('|').filter((key) => key !== ''),
+    listMapKeys: listKeys === undefined ? undefined : listKeys.split('|').filter((key) => key !== ''),
     isAtomic: atomic === '%',
   }
 }
 
 function baseType(base: string, group: string): FieldType {
   const scalar = scalarKinds.find((kind) => kind === base)
-  return scalar ? { kind: scalar } : { kind: 'message', name: qualify(base, group) }
+  return scalar ? { kind: scalar } : { kind: 'message', name: qualifyTypeName(base, group) }
 }
 
-function qualify(name: string, group: string): string {
+function qualifyTypeName(name: string, group: string): string {
   return name.includes('.') ? name : `${group}.${name}`
 }

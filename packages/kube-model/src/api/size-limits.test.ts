@@ -15,5 +15,5 @@ test.each([
   [128 * 1024, ['metadata.annotations']],
 ])('an annotation of %i two-byte characters has errors in %j', (count, fields) => {
   const object = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'a', annotations: { ab: 'é'.repeat(count) } } }
-  expect(validateMeta(object, { rules: {}, isCustom: false }).map(({ field }) => field)).toEqual(fields)
+  expect(validateMeta(object, { strategy: {}, isCustom: false }).map(({ field }) => field)).toEqual(fields)
 })

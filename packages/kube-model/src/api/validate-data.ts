@@ -4,19 +4,19 @@
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ApiObject } from './api-object.ts'
-import { type FieldError, forbiddenField, invalidValue, required, tooLong } from './field-error.ts'
+import { type FieldError, forbiddenField, invalidValue, requiredField, valueTooLong } from './field-error.ts'
 import { type JsonObject, objectAt, textAt } from './json.ts'
 
 /** The size limit for the data of a ConfigMap or Secret. */
 const maxDataBytes: number = 1024 * 1024
 
-const dataKeyRule =
+const invalidDataKeyMessage =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
 
 function dataKeyErrors(data: object, field: string): FieldError[] {
   return Object.keys(data)
     .filter((key) => !isValidDataKey(key))
-    .map((key) => invalidValue(`${field}[${key}]`, key, dataKeyRule))
+    .map((key) => invalidValue(`${field}[${key}]`, key, invalidDataKeyMessage))
 }
 
 // A key becomes a file name when the object is mounted as a volume.
@@ -56,7 +56,7 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
     0,
   )
   // The limit is on both maps together, so the error has an empty field path.
-  if (textBytes + decodedSize(binary) > maxDataBytes) errors.push(tooLong('', maxDataBytes))
+  if (textBytes + decodedSize(binary) > maxDataBytes) errors.push(valueTooLong('', maxDataBytes))
   return old ? [...errors, ...immutableErrors(object, old, ['data', 'binaryData'])] : errors
 }
 
@@ -73,16 +73,17 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   const data = objectAt(secret, 'data')
   const type = textAt(secret, 'type')
   const errors = dataKeyErrors(data, 'data')
-  if (decodedSize(data) > maxDataBytes) errors.push(tooLong('data', maxDataBytes))
-  for (const key of requiredKeys.get(type) ?? []) if (data[key] === undefined) errors.push(required(`data[${key}]`))
+  if (decodedSize(data) > maxDataBytes) errors.push(valueTooLong('data', maxDataBytes))
+  for (const key of requiredKeys.get(type) ?? [])
+    if (data[key] === undefined) errors.push(requiredField(`data[${key}]`))
   if (type === 'kubernetes.io/basic-auth' && data['username'] === undefined && data['password'] === undefined) {
-    errors.push(required('data[username]'), required('data[password]'))
+    errors.push(requiredField('data[username]'), requiredField('data[password]'))
   }
   if (type === 'kubernetes.io/dockerconfigjson') errors.push(...jsonErrors(data, '.dockerconfigjson'))
   if (type === 'kubernetes.io/dockercfg') errors.push(...jsonErrors(data, '.dockercfg'))
   if (type === 'kubernetes.io/service-account-token') {
     const account = objectAt(secret.metadata, 'annotations')['kubernetes.io/service-account.name']
-    if (account === undefined) errors.push(required('metadata.annotations[kubernetes.io/service-account.name]'))
+    if (account === undefined) errors.push(requiredField('metadata.annotations[kubernetes.io/service-account.name]'))
   }
   if (!old) return errors
   if (type !== textAt(old, 'type')) errors.push(invalidValue('type', type, 'field is immutable'))

@@ -4,13 +4,13 @@
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
-import { type FieldError, invalidValue, notSupported, required } from './field-error.ts'
+import { type FieldError, invalidValue, requiredField, unsupportedValue } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, subdomainProblem } from './validate-meta.ts'
 import { portNameProblems } from './validate-service.ts'
 
 /** The deprecated annotation that `spec.ingressClassName` replaces. */
-export const classAnnotation = 'kubernetes.io/ingress.class'
+export const ingressClassAnnotation = 'kubernetes.io/ingress.class'
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix']
 
 /**
@@ -21,13 +21,13 @@ export function validateIngress(ingress: ApiObject, _context: unknown, old?: Api
   const spec = objectAt(ingress, 'spec')
   const errors: FieldError[] = []
   const className = spec['ingressClassName']
-  const annotation = ingress.metadata.annotations?.[classAnnotation]
+  const annotation = ingress.metadata.annotations?.[ingressClassAnnotation]
   const hasBothClasses = annotation !== undefined && className !== undefined
   // The API server checks this only on creation.
   if (!old && hasBothClasses && annotation !== className) {
     errors.push(
       invalidValue(
-        `annotations.${classAnnotation}`,
+        `annotations.${ingressClassAnnotation}`,
         annotation,
         'must match `ingressClassName` when both are specified',
       ),
@@ -82,7 +82,7 @@ function ruleErrors(rule: JsonObject, field: string): FieldError[] {
   }
   if (rule['http'] === undefined) return errors
   const paths = objectsAt(objectAt(rule, 'http'), 'paths')
-  if (paths.length === 0) errors.push(required(`${field}.http.paths`))
+  if (paths.length === 0) errors.push(requiredField(`${field}.http.paths`))
   paths.forEach((httpPath, i) => {
     errors.push(...pathErrors(httpPath, `${field}.http.paths[${i}]`))
   })
@@ -100,14 +100,14 @@ function pathErrors(entry: JsonObject, field: string): FieldError[] {
   const rejectPath = (detail: string): void => {
     errors.push(invalidValue(`${field}.path`, urlPath, detail))
   }
-  if (type === undefined || type === null) errors.push(required(`${field}.pathType`, 'pathType must be specified'))
+  if (type === undefined || type === null) errors.push(requiredField(`${field}.pathType`, 'pathType must be specified'))
   else if (type === 'Exact' || type === 'Prefix') {
     if (!urlPath.startsWith('/')) rejectPath('must be an absolute path')
     for (const sequence of badSequences) if (urlPath.includes(sequence)) rejectPath(`must not contain '${sequence}'`)
     for (const suffix of badSuffixes) if (urlPath.endsWith(suffix)) rejectPath(`cannot end with '${suffix}'`)
   } else if (type === 'ImplementationSpecific') {
     if (urlPath !== '' && !urlPath.startsWith('/')) rejectPath('must be an absolute path')
-  } else errors.push(notSupported(`${field}.pathType`, type, pathTypes))
+  } else errors.push(unsupportedValue(`${field}.pathType`, type, pathTypes))
   return [...errors, ...backendErrors(objectAt(entry, 'backend'), `${field}.backend`)]
 }
 
@@ -121,7 +121,7 @@ function backendErrors(backend: JsonObject, field: string): FieldError[] {
     const resource = objectAt(backend, 'resource')
     return ['kind', 'name']
       .filter((key) => textAt(resource, key) === '')
-      .map((key) => required(`${field}.resource.${key}`))
+      .map((key) => requiredField(`${field}.resource.${key}`))
   }
   if (!hasService) return [invalidValue(field, '', 'resource or service backend is required')]
   const service = objectAt(backend, 'service')
@@ -130,7 +130,7 @@ function backendErrors(backend: JsonObject, field: string): FieldError[] {
 
 function serviceNameErrors(name: string, backendField: string): FieldError[] {
   const field = `${backendField}.service.name`
-  if (name === '') return [required(field)]
+  if (name === '') return [requiredField(field)]
   const problem = dnsLabelProblem(name)
   return problem === undefined ? [] : [invalidValue(field, name, problem)]
 }
@@ -141,7 +141,7 @@ function servicePortErrors(port: JsonObject, backendField: string): FieldError[]
   // As in the API server, the port number 0 counts as absent.
   const number = numberAt(port, 'number') || undefined
   if (number === undefined) {
-    if (name === '') return [required(backendField, 'port name or number is required')]
+    if (name === '') return [requiredField(backendField, 'port name or number is required')]
     return portNameProblems(name).map((problem) => invalidValue(`${field}.name`, name, problem))
   }
   if (name !== '') return [invalidValue(backendField, '', 'cannot set both port name & port number')]
@@ -158,13 +158,13 @@ export function validateIngressClass(object: ApiObject, _context: unknown, old?:
     return isUnchanged ? [] : [invalidValue('spec.controller', controller, 'field is immutable')]
   }
   const errors: FieldError[] = []
-  if (controller === '') errors.push(required('spec.controller'))
+  if (controller === '') errors.push(requiredField('spec.controller'))
   else if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[^\s]+$/.test(controller)) {
     errors.push(invalidValue('spec.controller', controller, 'must be a domain-prefixed path (such as "acme.io/foo")'))
   }
   const parameters = objectAt(spec, 'parameters')
   if (parameters['scope'] === 'Namespace' && textAt(parameters, 'namespace') === '') {
-    errors.push(required('spec.parameters.namespace', "`parameters.scope` is set to 'Namespace'"))
+    errors.push(requiredField('spec.parameters.namespace', "`parameters.scope` is set to 'Namespace'"))
   }
   return errors
 }

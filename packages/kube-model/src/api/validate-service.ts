@@ -5,7 +5,7 @@
 import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
 import type { FieldError } from './field-error.ts'
-import { duplicate, forbiddenField, invalidValue, notSupported, required } from './field-error.ts'
+import { duplicateValue, forbiddenField, invalidValue, requiredField, unsupportedValue } from './field-error.ts'
 import { type JsonObject, numberAt, objectAt, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, labelErrors, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
 import { specialAddressProblem } from './validate-slice.ts'
@@ -13,9 +13,9 @@ import { specialAddressProblem } from './validate-slice.ts'
 const protocols = ['SCTP', 'TCP', 'UDP']
 const serviceTypes = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
 const defaultAffinitySeconds = 3 * 60 * 60
-const ipRule = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
+const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
 /** The error message for an invalid port number. */
-export const portRule = 'must be between 1 and 65535, inclusive'
+export const invalidPortMessage = 'must be between 1 and 65535, inclusive'
 
 /** Applies the API server's defaults to a Service, in place. */
 export function setServiceDefaults(service: ApiObject): void {
@@ -51,7 +51,7 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   const isHeadless = spec['clusterIP'] === 'None'
   const ports = objectsAt(spec, 'ports')
   const errors: FieldError[] = []
-  if (ports.length === 0 && !isHeadless && type !== 'ExternalName') errors.push(required('spec.ports'))
+  if (ports.length === 0 && !isHeadless && type !== 'ExternalName') errors.push(requiredField('spec.ports'))
   if (isHeadless && (type === 'LoadBalancer' || type === 'NodePort')) {
     errors.push(invalidValue('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${type} services`))
   }
@@ -60,7 +60,7 @@ export function validateService(service: ApiObject, _context: unknown, old?: Api
   errors.push(...labelErrors(objectAt(spec, 'selector') as { [key: string]: string }, 'spec.selector'))
   errors.push(...affinityErrors(spec))
   errors.push(...externalIpErrors(spec))
-  if (!serviceTypes.includes(type)) errors.push(notSupported('spec.type', type, serviceTypes))
+  if (!serviceTypes.includes(type)) errors.push(unsupportedValue('spec.type', type, serviceTypes))
   if (type !== 'ExternalName') errors.push(...ipFamilyErrors(spec), ...clusterIpErrors(spec))
   errors.push(...loadBalancerErrors(spec, type), ...trafficPolicyErrors(spec, type))
   if (old) errors.push(...changedClusterIpErrors(spec, objectAt(old, 'spec')))
@@ -79,7 +79,7 @@ function externalNameErrors(spec: JsonObject): FieldError[] {
   if (spec['ipFamilyPolicy'] !== undefined) {
     errors.push(forbiddenField('spec.ipFamilyPolicy', 'may not be set for ExternalName services'))
   }
-  if (name === '') errors.push(required('spec.externalName'))
+  if (name === '') errors.push(requiredField('spec.externalName'))
   else {
     const problem = subdomainProblem(name)
     if (problem !== undefined) errors.push(invalidValue('spec.externalName', textAt(spec, 'externalName'), problem))
@@ -95,7 +95,7 @@ function portListErrors(ports: readonly JsonObject[]): FieldError[] {
     const portKey = `${port}/${protocol}`
     // COMPAT: the message shows the Go struct that the API server uses to compare ports.
     const goStruct = { Name: '', Protocol: protocol, AppProtocol: null, Port: port, TargetPort: 0, NodePort: 0 }
-    if (seenPortKeys.has(portKey)) errors.push(duplicate(`spec.ports[${i}]`, goStruct))
+    if (seenPortKeys.has(portKey)) errors.push(duplicateValue(`spec.ports[${i}]`, goStruct))
     seenPortKeys.add(portKey)
   }
   return errors
@@ -109,19 +109,20 @@ function portErrors(
 ): FieldError[] {
   const name = textAt(port, 'name')
   const errors: FieldError[] = []
-  if (needsName && name === '') errors.push(required(`${path}.name`))
+  if (needsName && name === '') errors.push(requiredField(`${path}.name`))
   if (name !== '') {
     const problem = name.includes('.') ? 'must not contain dots' : dnsLabelProblem(name)
     if (problem !== undefined) errors.push(invalidValue(`${path}.name`, name, problem))
-    else if (seenNames.has(name)) errors.push(duplicate(`${path}.name`, name))
+    else if (seenNames.has(name)) errors.push(duplicateValue(`${path}.name`, name))
     seenNames.add(name)
   }
   const number = numberAt(port, 'port') ?? 0
-  if (!isPort(number)) errors.push(invalidValue(`${path}.port`, number, portRule))
+  if (!isPort(number)) errors.push(invalidValue(`${path}.port`, number, invalidPortMessage))
   const protocol = textAt(port, 'protocol')
-  if (!protocols.includes(protocol)) errors.push(notSupported(`${path}.protocol`, protocol, protocols))
+  if (!protocols.includes(protocol)) errors.push(unsupportedValue(`${path}.protocol`, protocol, protocols))
   const target = port['targetPort']
-  if (typeof target === 'number' && !isPort(target)) errors.push(invalidValue(`${path}.targetPort`, target, portRule))
+  if (typeof target === 'number' && !isPort(target))
+    errors.push(invalidValue(`${path}.targetPort`, target, invalidPortMessage))
   if (typeof target === 'string') {
     for (const problem of portNameProblems(target)) errors.push(invalidValue(`${path}.targetPort`, target, problem))
   }
@@ -152,7 +153,7 @@ export function portNameProblems(name: string): string[] {
 function affinityErrors(spec: JsonObject): FieldError[] {
   const affinity = textAt(spec, 'sessionAffinity')
   if (affinity !== 'None' && affinity !== 'ClientIP') {
-    return [notSupported('spec.sessionAffinity', affinity, ['ClientIP', 'None'])]
+    return [unsupportedValue('spec.sessionAffinity', affinity, ['ClientIP', 'None'])]
   }
   if (affinity === 'None') return []
   const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds') ?? 0
@@ -165,7 +166,7 @@ function affinityErrors(spec: JsonObject): FieldError[] {
 function addressProblem(address: string): string | undefined {
   if (parseIp(address)) return undefined
   // An IPv4 address that only the lenient parser accepts has leading zeros, such as 010.0.0.1.
-  return parseIpSloppy(address) && !address.includes(':') ? 'must not have leading 0s' : ipRule
+  return parseIpSloppy(address) && !address.includes(':') ? 'must not have leading 0s' : invalidIpMessage
 }
 
 function externalIpErrors(spec: JsonObject): FieldError[] {
@@ -184,11 +185,11 @@ function ipFamilyErrors(spec: JsonObject): FieldError[] {
   const errors: FieldError[] = []
   families.forEach((family, i) => {
     if (family !== 'IPv4' && family !== 'IPv6') {
-      errors.push(notSupported(`spec.ipFamilies[${i}]`, family, ['IPv4', 'IPv6']))
-    } else if (families.indexOf(family) < i) errors.push(duplicate(`spec.ipFamilies[${i}]`, family))
+      errors.push(unsupportedValue(`spec.ipFamilies[${i}]`, family, ['IPv4', 'IPv6']))
+    } else if (families.indexOf(family) < i) errors.push(duplicateValue(`spec.ipFamilies[${i}]`, family))
   })
   if (policy !== undefined && !ipFamilyPolicies.includes(String(policy))) {
-    errors.push(notSupported('spec.ipFamilyPolicy', policy, ipFamilyPolicies))
+    errors.push(unsupportedValue('spec.ipFamilyPolicy', policy, ipFamilyPolicies))
   }
   return errors
 }
@@ -248,13 +249,13 @@ function loadBalancerErrors(spec: JsonObject, type: string): FieldError[] {
   return errors
 }
 
-const distributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
+const trafficDistributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode']
 
 function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
   const errors: FieldError[] = []
   const internal = spec['internalTrafficPolicy']
   if (internal !== undefined && internal !== 'Cluster' && internal !== 'Local') {
-    errors.push(notSupported('spec.internalTrafficPolicy', internal, ['Cluster', 'Local']))
+    errors.push(unsupportedValue('spec.internalTrafficPolicy', internal, ['Cluster', 'Local']))
   }
   const external = spec['externalTrafficPolicy']
   const isExternal = type === 'NodePort' || type === 'LoadBalancer' || textsAt(spec, 'externalIPs').length > 0
@@ -262,7 +263,7 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
     const detail = 'may only be set for externally-accessible services'
     errors.push(invalidValue('spec.externalTrafficPolicy', external, detail))
   } else if (external !== undefined && external !== 'Cluster' && external !== 'Local') {
-    errors.push(notSupported('spec.externalTrafficPolicy', external, ['Cluster', 'Local']))
+    errors.push(unsupportedValue('spec.externalTrafficPolicy', external, ['Cluster', 'Local']))
   }
   const healthPort = numberAt(spec, 'healthCheckNodePort') ?? 0
   if (healthPort !== 0 && !(type === 'LoadBalancer' && external === 'Local')) {
@@ -270,9 +271,9 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
     errors.push(invalidValue('spec.healthCheckNodePort', healthPort, detail))
   }
   const distribution = spec['trafficDistribution']
-  if (typeof distribution === 'string' && !distributions.includes(distribution)) {
-    // The error is built by hand because `notSupported` sorts the choices, and this message lists them unsorted.
-    const list = distributions.map((choice) => JSON.stringify(choice)).join(', ')
+  if (typeof distribution === 'string' && !trafficDistributions.includes(distribution)) {
+    // The error is built by hand because `unsupportedValue` sorts the choices, and this message lists them unsorted.
+    const list = trafficDistributions.map((choice) => JSON.stringify(choice)).join(', ')
     const message = `Unsupported value: ${JSON.stringify(distribution)}: supported values: ${list}`
     errors.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
   }
@@ -307,11 +308,12 @@ function loadBalancerIngressErrors(entry: JsonObject, path: string): FieldError[
   const errors: FieldError[] = []
   const problem = ip === '' ? undefined : addressProblem(ip)
   if (problem !== undefined) errors.push(invalidValue(`${path}.ip`, ip, problem))
-  if (ip !== '' && mode === undefined) errors.push(required(`${path}.ipMode`, 'must be specified when `ip` is set'))
+  if (ip !== '' && mode === undefined)
+    errors.push(requiredField(`${path}.ipMode`, 'must be specified when `ip` is set'))
   if (ip === '' && mode !== undefined)
     errors.push(forbiddenField(`${path}.ipMode`, 'may not be specified when `ip` is not set'))
   if (mode !== undefined && mode !== 'VIP' && mode !== 'Proxy') {
-    errors.push(notSupported(`${path}.ipMode`, mode, ['Proxy', 'VIP']))
+    errors.push(unsupportedValue(`${path}.ipMode`, mode, ['Proxy', 'VIP']))
   }
   if (hostname === '') return errors
   if (parseIp(hostname))

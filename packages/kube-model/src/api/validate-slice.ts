@@ -4,14 +4,14 @@
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
-import { duplicate, type FieldError, invalidValue, notSupported, required } from './field-error.ts'
+import { duplicateValue, type FieldError, invalidValue, requiredField, unsupportedValue } from './field-error.ts'
 import { type JsonObject, objectsAt, textAt, textsAt } from './json.ts'
 import { dnsLabelProblem, qualifiedNameProblem, subdomainProblem } from './validate-meta.ts'
 
 const addressTypes = ['FQDN', 'IPv4', 'IPv6']
 
 /** Applies the API server's defaults to an EndpointSlice, in place. */
-export function setSliceDefaults(slice: ApiObject): void {
+export function setEndpointSliceDefaults(slice: ApiObject): void {
   // The v1 API ignores writes to `deprecatedTopology`.
   for (const endpoint of objectsAt(slice, 'endpoints')) delete endpoint['deprecatedTopology']
   for (const port of objectsAt(slice, 'ports')) {
@@ -37,11 +37,11 @@ function reorderPortKeys(slice: ApiObject): void {
  * Validates an EndpointSlice after defaulting. `old` is the stored version, for an update. The unused second parameter
  * gives the function the signature of mini-apiserver's validators.
  */
-export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
+export function validateEndpointSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const addressType = textAt(slice, 'addressType')
   const errors: FieldError[] = []
-  if (addressType === '') errors.push(required('addressType'))
-  else if (!addressTypes.includes(addressType)) errors.push(notSupported('addressType', addressType, addressTypes))
+  if (addressType === '') errors.push(requiredField('addressType'))
+  else if (!addressTypes.includes(addressType)) errors.push(unsupportedValue('addressType', addressType, addressTypes))
   if (old && textAt(old, 'addressType') !== addressType) {
     errors.push(invalidValue('addressType', addressType, 'field is immutable'))
   }
@@ -70,11 +70,11 @@ function portErrors(ports: readonly JsonObject[]): FieldError[] {
       const problem = dnsLabelProblem(name)
       if (problem !== undefined) errors.push(invalidValue(`${path}.name`, name, problem))
     }
-    if (names.has(name)) errors.push(duplicate(`${path}.name`, name))
+    if (names.has(name)) errors.push(duplicateValue(`${path}.name`, name))
     names.add(name)
     const protocol = textAt(port, 'protocol')
     if (!['SCTP', 'TCP', 'UDP'].includes(protocol)) {
-      errors.push(notSupported(`${path}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
+      errors.push(unsupportedValue(`${path}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
     }
     // COMPAT: the API server does not validate the port number.
     const appProtocol = textAt(port, 'appProtocol')
@@ -87,7 +87,7 @@ function portErrors(ports: readonly JsonObject[]): FieldError[] {
 function endpointErrors(endpoint: JsonObject, path: string, addressType: string): FieldError[] {
   const addresses = textsAt(endpoint, 'addresses')
   const field = `${path}.addresses`
-  if (addresses.length === 0) return [required(field)]
+  if (addresses.length === 0) return [requiredField(field)]
   return [
     ...addresses.flatMap((address, i) => addressErrors(address, field, `${field}[${i}]`, addressType)),
     ...hostnameErrors(endpoint, path),
@@ -146,8 +146,8 @@ function hintErrors(endpoint: JsonObject, path: string): FieldError[] {
   for (const list of ['forZones', 'forNodes']) {
     const names = objectsAt(hints, list).map((entry) => textAt(entry, 'name'))
     names.forEach((name, i) => {
-      if (name === '') errors.push(required(`${path}.hints.${list}[${i}].name`))
-      else if (names.indexOf(name) < i) errors.push(duplicate(`${path}.hints.${list}[${i}].name`, name))
+      if (name === '') errors.push(requiredField(`${path}.hints.${list}[${i}].name`))
+      else if (names.indexOf(name) < i) errors.push(duplicateValue(`${path}.hints.${list}[${i}].name`, name))
     })
   }
   return errors

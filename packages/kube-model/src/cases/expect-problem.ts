@@ -3,13 +3,13 @@
 
 /**
  * Returns an error message if `expect` is not a mapping or has only unknown keys. An absent or empty `expect` is
- * allowed. `known` is an object whose keys are the allowed ones.
+ * allowed. `allowedKeys` is an object whose keys are the allowed ones.
  */
-export function expectProblem(expect: unknown, known: object): string | undefined {
+export function checkExpectBlock(expect: unknown, allowedKeys: object): string | undefined {
   if (expect === undefined) return undefined
   if (typeof expect === 'object' && expect !== null && !Array.isArray(expect)) {
     const keys = Object.keys(expect)
-    if (keys.length === 0 || keys.some((key) => Object.hasOwn(known, key))) return undefined
+    if (keys.length === 0 || keys.some((key) => Object.hasOwn(allowedKeys, key))) return undefined
   }
-  return `expect: expected a mapping with ${Object.keys(known).join(', ')}, found ${JSON.stringify(expect)}`
+  return `expect: expected a mapping with ${Object.keys(allowedKeys).join(', ')}, found ${JSON.stringify(expect)}`
 }

@@ -15,14 +15,14 @@ export function anyOf(names: string): { readonly [key: string]: CaseKeys } {
   return Object.fromEntries(names.split(' ').map((name) => [name, 'any' as const]))
 }
 
-/** Returns the paths of all keys that `known` does not allow. It does not look below such a key. */
-export function unknownKeys(value: unknown, known: CaseKeys): readonly CasePath[] {
-  if (known === 'any' || typeof value !== 'object' || value === null) return []
-  if (Array.isArray(value)) return value.flatMap((item, index) => prefixPaths(index, unknownKeys(item, known)))
+/** Returns the paths of all keys that `allowedKeys` does not allow. It does not look below such a key. */
+export function unknownKeys(value: unknown, allowedKeys: CaseKeys): readonly CasePath[] {
+  if (allowedKeys === 'any' || typeof value !== 'object' || value === null) return []
+  if (Array.isArray(value)) return value.flatMap((item, index) => prefixPaths(index, unknownKeys(item, allowedKeys)))
   return Object.entries(value).flatMap(([key, child]) => {
-    const knownBelow = Object.hasOwn(known, key) ? known[key] : undefined
-    if (knownBelow === undefined) return [[key]]
-    return prefixPaths(key, unknownKeys(child, knownBelow))
+    const allowedChildKeys = Object.hasOwn(allowedKeys, key) ? allowedKeys[key] : undefined
+    if (allowedChildKeys === undefined) return [[key]]
+    return prefixPaths(key, unknownKeys(child, allowedChildKeys))
   })
 }
 

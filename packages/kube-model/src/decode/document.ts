@@ -38,4 +38,4 @@ export const manifestLimits: { readonly maxBytes: number; readonly maxDepth: num
   }
 
 /** The message for input that is nested too deeply. */
-export const tooDeep: string = `nested more than ${manifestLimits.maxDepth} levels deep`
+export const tooDeepMessage: string = `nested more than ${manifestLimits.maxDepth} levels deep`

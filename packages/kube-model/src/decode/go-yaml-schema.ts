@@ -21,23 +21,25 @@ let mergeCount = 0
  */
 export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
   implicit: [
-    scalar('null', (text) => (/^(?:~|null|Null|NULL|)$/.test(text) ? null : undefined)),
-    scalar('bool', parseBoolean),
-    scalar('int', parseInteger),
-    scalar('float', parseFloating),
+    defineScalarType('null', (text) => (/^(?:~|null|Null|NULL|)$/.test(text) ? null : undefined)),
+    defineScalarType('bool', parseBoolean),
+    defineScalarType('int', parseInteger),
+    defineScalarType('float', parseFloating),
     // The tag is `!merge`, because js-yaml would apply the standard merge tag by its own rules.
-    scalar('merge', (text) => (text === '<<' ? `${mergeKeyPrefix}${mergeCount++}` : undefined), '!'),
+    defineScalarType('merge', (text) => (text === '<<' ? `${mergeKeyPrefix}${mergeCount++}` : undefined), '!'),
   ],
   explicit: [
     // A `!!binary` value is base64, and is decoded to UTF-8 text.
-    scalar('binary', (text) => new TextDecoder().decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)))),
+    defineScalarType('binary', (text) =>
+      new TextDecoder().decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0))),
+    ),
     // Unknown tags are ignored: with `multi`, a type handles every tag that starts with its name, which is empty here.
     ...(['scalar', 'sequence', 'mapping'] as const).map((kind) => new Type('', { kind, multi: true })),
   ],
 })
 
 /** Defines a scalar type for js-yaml. `parse` returns `undefined` for text that is not of this type. */
-function scalar(name: string, parse: (text: string) => unknown, tagPrefix = 'tag:yaml.org,2002:'): Type {
+function defineScalarType(name: string, parse: (text: string) => unknown, tagPrefix = 'tag:yaml.org,2002:'): Type {
   return new Type(tagPrefix + name, {
     kind: 'scalar',
     resolve: (text: string | null) => parse(text ?? '') !== undefined,
@@ -66,8 +68,8 @@ function parseFloating(text: string): number | undefined {
   if (!/^[-+.\d]/.test(text)) return undefined
   // JSON has neither infinity nor NaN. Both become NaN here, which yaml-stream.ts reports as an error.
   if (/^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/.test(text)) return Number.NaN
-  const plain = text.replaceAll('_', '')
-  if (!/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(plain)) return undefined
+  const withoutUnderscores = text.replaceAll('_', '')
+  if (!/^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?$/i.test(withoutUnderscores)) return undefined
   // A number that overflows stays a string, which keeps commit hashes such as 1234e567 intact.
-  return Number.isFinite(Number(plain)) ? Number(plain) : undefined
+  return Number.isFinite(Number(withoutUnderscores)) ? Number(withoutUnderscores) : undefined
 }

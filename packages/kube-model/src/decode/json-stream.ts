@@ -1,8 +1,8 @@
 // Decodes one JSON object or several concatenated ones, as jq prints them, for `decodeDocuments`. `JSON.parse` builds
 // the values. This file only finds their boundaries and field offsets, so that a large dump needs no syntax tree.
 
-import { type DecodedDocument, type FieldPath, manifestLimits, type RepeatedKey, tooDeep } from './document.ts'
-import { repeatedYamlKeys } from './yaml-stream.ts'
+import { type DecodedDocument, type FieldPath, manifestLimits, type RepeatedKey, tooDeepMessage } from './document.ts'
+import { findRepeatedYamlKeys } from './yaml-stream.ts'
 
 /** Returns the documents of a JSON stream, stopping at the first error. */
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
@@ -16,7 +16,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
       documents.push({
         value,
         offset,
-        offsetOf: (path) => offsetOf(text, offset, path, membersCache),
+        offsetOf: (path) => findFieldOffset(text, offset, path, membersCache),
         repeatedKeys: () => repeatedKeys(text.slice(offset, end), offset, value),
       })
       at = skipWhitespace(text, end)
@@ -40,20 +40,20 @@ type Members = ReadonlyMap<string | number, Member>
  * Returns the offset of a field, or of its nearest existing ancestor. `cache` holds the members of each object or
  * array by the offset of its opening bracket.
  */
-function offsetOf(text: string, root: number, path: FieldPath, cache: Map<number, Members>): number {
-  let found: Member = { start: root, valueStart: root }
+function findFieldOffset(text: string, documentOffset: number, path: FieldPath, cache: Map<number, Members>): number {
+  let deepestMember: Member = { start: documentOffset, valueStart: documentOffset }
   for (const step of path) {
-    const members = cache.get(found.valueStart) ?? membersAt(text, found.valueStart)
-    cache.set(found.valueStart, members)
+    const members = cache.get(deepestMember.valueStart) ?? scanMembers(text, deepestMember.valueStart)
+    cache.set(deepestMember.valueStart, members)
     const member = members.get(step)
     if (member === undefined) break
-    found = member
+    deepestMember = member
   }
-  return found.start
+  return deepestMember.start
 }
 
 /** Lists the members of the object or array at `openOffset`, which must be valid JSON. Other values have none. */
-function membersAt(text: string, openOffset: number): Members {
+function scanMembers(text: string, openOffset: number): Members {
   const members = new Map<string | number, Member>()
   const isObject = text[openOffset] === '{'
   if (!isObject && text[openOffset] !== '[') return members
@@ -85,7 +85,7 @@ function endOfValue(text: string, start: number): number {
         break
       case '{':
       case '[':
-        if (++depth > manifestLimits.maxDepth) throw new RangeError(tooDeep)
+        if (++depth > manifestLimits.maxDepth) throw new RangeError(tooDeepMessage)
         break
       case '}':
       case ']':
@@ -123,7 +123,7 @@ function skipWhitespace(text: string, start: number): number {
  * colon, so duplicates exist only if the text has more colons outside strings than the parsed value has keys. Only then
  * is the text parsed again, with the YAML parser, which can locate them.
  */
-function repeatedKeys(text: string, start: number, value: unknown): readonly RepeatedKey[] {
+function repeatedKeys(text: string, documentOffset: number, value: unknown): readonly RepeatedKey[] {
   let colons = 0
   for (let at = 0; at < text.length; at++) {
     if (text[at] === '"') at = endOfString(text, at) - 1
@@ -131,7 +131,7 @@ function repeatedKeys(text: string, start: number, value: unknown): readonly Rep
   }
   if (colons === countKeys(value)) return []
   try {
-    return repeatedYamlKeys(text, start)
+    return findRepeatedYamlKeys(text, documentOffset)
   } catch {
     // The YAML parser rejects some valid JSON. Such a document is still used, without this check.
     return []

@@ -2,8 +2,8 @@
 // instead, which follows Kubernetes' own dialect of YAML.
 
 import { type Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, stringify } from 'yaml'
-import { type FieldPath, tooDeep } from './document.ts'
-import { pasteHint } from './paste-hint.ts'
+import { type FieldPath, tooDeepMessage } from './document.ts'
+import { pasteArtifactHint } from './paste-hint.ts'
 
 /** One YAML or JSON document, with the positions of its values. */
 export interface YamlDocument {
@@ -26,17 +26,18 @@ export function parseYaml(text: string): YamlDocument | { readonly error: string
       lineCounter: lines,
     })
     const error = document.errors[0]
-    // `pasteHint` extends the message if the text has a Markdown fence or a no-break space, as pasted text often does.
+    // `pasteArtifactHint` extends the message if the text has a Markdown fence or a no-break space, as pasted text often does.
     if (error)
       return {
-        error: error.code === 'RESOURCE_EXHAUSTION' ? tooDeep : firstLine(error.message) + pasteHint(text),
+        error:
+          error.code === 'RESOURCE_EXHAUSTION' ? tooDeepMessage : firstLine(error.message) + pasteArtifactHint(text),
         line: lines.linePos(error.pos[0]).line,
       }
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
     return { value, lineOf: (path) => lines.linePos(offsetOf(document, path)).line }
   } catch (cause) {
     // A stack overflow, which deep nesting causes, is a RangeError.
-    return { error: cause instanceof RangeError ? tooDeep : firstLine(String(cause)), line: 1 }
+    return { error: cause instanceof RangeError ? tooDeepMessage : firstLine(String(cause)), line: 1 }
   }
 }
 
@@ -48,9 +49,9 @@ function offsetOf(document: Document.Parsed, path: FieldPath): number {
     // `true` returns a scalar as a node, which has a position, instead of as a plain value.
     node = isCollection(node) ? node.get(step, true) : undefined
     // A mapping entry is located at its key, and a list element at its value.
-    const found = isScalar(key) ? key : node
-    if (!isNode(found)) return offset
-    offset = found.range?.[0] ?? offset
+    const positionNode = isScalar(key) ? key : node
+    if (!isNode(positionNode)) return offset
+    offset = positionNode.range?.[0] ?? offset
   }
   return offset
 }

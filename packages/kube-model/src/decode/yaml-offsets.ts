@@ -16,19 +16,19 @@ export interface YamlNode {
  * Returns a function that gives the offset of a field, or of its nearest existing ancestor. The text must be valid
  * YAML.
  */
-export function yamlOffsets(text: string, options: LoadOptions): (path: FieldPath) => number {
+export function createYamlOffsetFinder(text: string, options: LoadOptions): (path: FieldPath) => number {
   let root: YamlNode | undefined
   return (path) => {
-    root ??= parseTree(text, options)
+    root ??= parseYamlNodeTree(text, options)
     let node = root
     let start = 0
     for (const step of path) {
-      const entry = entryAt(unwrap(node), step)
+      const entry = entryAt(skipWrapperNodes(node), step)
       if (entry === undefined) break
       start = entry.start
       node = entry.valueNode
     }
-    return skipComments(text, start)
+    return skipSpaceAndComments(text, start)
   }
 }
 
@@ -55,7 +55,7 @@ function entryAt(
 const spaceCode = 0x20
 
 /** Returns the first offset at or after `start` that is not whitespace or part of a comment. */
-export function skipComments(text: string, start: number): number {
+export function skipSpaceAndComments(text: string, start: number): number {
   let at = start
   // Tabs and line breaks have lower character codes than the space. Past the end, the code is NaN and the loop stops.
   while (text.charCodeAt(at) <= spaceCode || text[at] === '#')
@@ -72,7 +72,7 @@ function startOfNextLine(text: string, offset: number): number {
  * Parses a document into a tree of nodes with offsets, from the `open` and `close` events that js-yaml sends around
  * each node. A node's `start` may precede whitespace and comments. The text must be valid YAML.
  */
-export function parseTree(text: string, options: LoadOptions): YamlNode {
+export function parseYamlNodeTree(text: string, options: LoadOptions): YamlNode {
   const root: YamlNode = { start: 0, end: text.length, children: [] }
   const openNodes = [root]
   root.value = load(text, {
@@ -94,7 +94,7 @@ export function parseTree(text: string, options: LoadOptions): YamlNode {
  * Skips nodes that only wrap a child with the same value. They arise because js-yaml first tries to read a node as the
  * key of a mapping, and so reports it twice, one inside the other.
  */
-export function unwrap(node: YamlNode): YamlNode {
+export function skipWrapperNodes(node: YamlNode): YamlNode {
   const [first] = node.children
-  return first !== undefined && first.value === node.value ? unwrap(first) : node
+  return first !== undefined && first.value === node.value ? skipWrapperNodes(first) : node
 }

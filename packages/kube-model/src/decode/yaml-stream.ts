@@ -3,20 +3,20 @@
 
 import { type LoadOptions, load, YAMLException } from 'js-yaml'
 import { deepEqual } from '../deep-equal.ts'
-import { type DecodedDocument, manifestLimits, type RepeatedKey, tooDeep } from './document.ts'
+import { type DecodedDocument, manifestLimits, type RepeatedKey, tooDeepMessage } from './document.ts'
 import { goYamlSchema, mergeKeyPrefix } from './go-yaml-schema.ts'
 import { findRepeatedKeys } from './repeated-keys.ts'
-import { parseTree, skipComments, yamlOffsets } from './yaml-offsets.ts'
+import { createYamlOffsetFinder, parseYamlNodeTree, skipSpaceAndComments } from './yaml-offsets.ts'
 
 // `goYamlSchema` reads scalars as kubectl's Go YAML library does. With `json: true`, the last of duplicate keys wins.
-const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
+const loadOptions = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
 
 /** Returns the documents of a text. Decoding continues after a document that has an error. */
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
   // Limit the number of decoded values, because nested aliases (`*name`) can expand exponentially. Without aliases, a
   // text has at most `text.length` values. Aliases may add `maxAliasNodes` more.
-  const budget = { nodes: text.length + manifestLimits.maxAliasNodes }
+  const budget = { remainingValues: text.length + manifestLimits.maxAliasNodes }
   let start = 0
   for (const separator of text.matchAll(/^---.*/gm)) {
     const [line] = separator
@@ -35,30 +35,33 @@ export function decodeYamlStream(text: string): readonly DecodedDocument[] {
 }
 
 /** The number of values that `toJson` may still create, shared by all documents of a text. */
-interface Budget {
-  nodes: number
+interface ValueBudget {
+  remainingValues: number
 }
 
 /** Decodes one document. `start` is its offset in the whole stream, to which all returned offsets refer. */
-function decodeDocument(text: string, start: number, budget: Budget): DecodedDocument {
-  const offset = start + skipComments(text, 0)
+function decodeDocument(text: string, documentOffset: number, budget: ValueBudget): DecodedDocument {
+  const offset = documentOffset + skipSpaceAndComments(text, 0)
   try {
     const { loaded, hasRepeatedKey } = loadDocument(text)
     const value = toJson(loaded, 0, budget)
-    const offsetOf = yamlOffsets(text, options)
+    const offsetOf = createYamlOffsetFinder(text, loadOptions)
     return {
       value,
       offset,
-      offsetOf: (path) => (path.length === 0 ? offset : start + offsetOf(path)),
-      ...(hasRepeatedKey && { repeatedKeys: () => repeatedYamlKeys(text, start, budget) }),
+      offsetOf: (path) => (path.length === 0 ? offset : documentOffset + offsetOf(path)),
+      ...(hasRepeatedKey && { repeatedKeys: () => findRepeatedYamlKeys(text, documentOffset, budget) }),
     }
   } catch (error) {
     // This document's aliases may have used up the shared budget. Leave enough for small documents that follow.
-    budget.nodes = Math.max(budget.nodes, 10_000)
+    budget.remainingValues = Math.max(budget.remainingValues, 10_000)
     if (!(error instanceof YAMLException)) return { error: (error as Error).message, offset }
     // Keep the position within this document's content, instead of on the blank lines or separator after it.
     const position = Math.min(error.mark?.position ?? 0, text.trimEnd().length)
-    return { error: error.reason.includes('maxDepth') ? tooDeep : error.reason, offset: start + position }
+    return {
+      error: error.reason.includes('maxDepth') ? tooDeepMessage : error.reason,
+      offset: documentOffset + position,
+    }
   }
 }
 
@@ -68,9 +71,9 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
  */
 function loadDocument(text: string): { readonly loaded: unknown; readonly hasRepeatedKey: boolean } {
   try {
-    return { loaded: load(text, { ...options, json: false }), hasRepeatedKey: false }
+    return { loaded: load(text, { ...loadOptions, json: false }), hasRepeatedKey: false }
   } catch {
-    return { loaded: load(text, options), hasRepeatedKey: true }
+    return { loaded: load(text, loadOptions), hasRepeatedKey: true }
   }
 }
 
@@ -80,9 +83,13 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
  * @param start - the offset of the document in its stream
  * @param budget - limits alias expansion while the values of a repeated key are compared
  */
-export function repeatedYamlKeys(text: string, start: number, budget: Budget = { nodes: 0 }): readonly RepeatedKey[] {
+export function findRepeatedYamlKeys(
+  text: string,
+  documentOffset: number,
+  budget: ValueBudget = { remainingValues: 0 },
+): readonly RepeatedKey[] {
   // Each comparison converts two values with `toJson`, so raise the budget by twice the size of the document.
-  budget.nodes = Math.max(budget.nodes, 0) + 2 * text.length
+  budget.remainingValues = Math.max(budget.remainingValues, 0) + 2 * text.length
   const isEqual = (a: unknown, b: unknown): boolean => {
     try {
       return deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
@@ -91,13 +98,14 @@ export function repeatedYamlKeys(text: string, start: number, budget: Budget = {
       return false
     }
   }
-  return findRepeatedKeys(parseTree(text, options), text, start, isEqual)
+  return findRepeatedKeys(parseYamlNodeTree(text, loadOptions), text, documentOffset, isEqual)
 }
 
 /** Converts a parsed value to JSON, expanding aliases and merge keys. Each value takes one from `budget`. */
-function toJson(value: unknown, depth: number, budget: Budget): unknown {
-  if (--budget.nodes < 0) throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
-  if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeep}, or an anchor contains itself`)
+function toJson(value: unknown, depth: number, budget: ValueBudget): unknown {
+  if (--budget.remainingValues < 0)
+    throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
+  if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeepMessage}, or an anchor contains itself`)
   // `goYamlSchema` replaces every unquoted `<<` with a unique string that starts with `mergeKeyPrefix`, so that a
   // mapping can have several merge keys. Where `<<` was a value and not a key, restore it.
   if (typeof value === 'string') return value.startsWith(mergeKeyPrefix) ? '<<' : value

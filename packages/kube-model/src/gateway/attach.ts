@@ -5,8 +5,8 @@ import type { GatewayReference } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Fault } from './conditions.ts'
 import { hostnamesIntersect } from './hostnames.ts'
-import type { ParentListener } from './parent-listeners.ts'
-import { allowsNamespace, parentKey, type ReferenceContext } from './references.ts'
+import type { AttachableListener } from './parent-listeners.ts'
+import { allowsNamespace, type GatewayResolverContext, parentKey } from './references.ts'
 
 /**
  * Returns the listeners that accept the route. If none does, returns a `Fault`: the reason and message with which the
@@ -16,8 +16,8 @@ import { allowsNamespace, parentKey, type ReferenceContext } from './references.
  * @param listeners - the listeners of the Gateway or ListenerSet that `parentRef` names. In each, `ref` identifies that
  * parent, and `object` is the entry in its `spec.listeners`.
  */
-export function attachRoute<L extends ParentListener>(
-  scope: ReferenceContext,
+export function findAcceptingListeners<L extends AttachableListener>(
+  context: GatewayResolverContext,
   route: ObjectRef,
   hostnames: readonly string[],
   parentRef: GatewayReference,
@@ -33,25 +33,27 @@ export function attachRoute<L extends ParentListener>(
     const portText = port === undefined ? '' : ` on port ${port}`
     return error('NoMatchingParent', `has no listener${nameText}${portText}`)
   }
-  const ofKind = referenced.filter(({ supportedKinds }) => supportedKinds.includes(route.kind))
-  if (ofKind.length === 0)
+  const admittingKind = referenced.filter(({ supportedKinds }) => supportedKinds.includes(route.kind))
+  if (admittingKind.length === 0)
     return error('NotAllowedByListeners', `has no matching listener that admits the kind ${route.kind}`)
-  const allowed = ofKind.filter(({ ref, object }) =>
+  const admittingNamespace = admittingKind.filter(({ ref, object }) =>
     // By default, a listener admits only routes from its own namespace.
-    allowsNamespace(scope, { from: 'Same', ...object.allowedRoutes?.namespaces }, ref, route.namespace),
+    allowsNamespace(context, { from: 'Same', ...object.allowedRoutes?.namespaces }, ref, route.namespace),
   )
-  if (allowed.length === 0)
+  if (admittingNamespace.length === 0)
     return {
       ...error(
         'NotAllowedByListeners',
         `does not admit routes of namespace ${route.namespace} (see allowedRoutes.namespaces of its listeners)`,
       ),
       // With a selector, the result could change if the Namespace had other labels.
-      dependsOnLabels: ofKind.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector'),
+      dependsOnLabels: admittingKind.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector'),
     }
-  const matching = allowed.filter(({ hostname }) => hostnames.some((name) => hostnamesIntersect(hostname, name)))
+  const matching = admittingNamespace.filter(({ hostname }) =>
+    hostnames.some((name) => hostnamesIntersect(hostname, name)),
+  )
   if (matching.length > 0) return matching
-  const listenerHostnames = [...new Set(allowed.map(({ hostname }) => hostname))]
+  const listenerHostnames = [...new Set(admittingNamespace.map(({ hostname }) => hostname))]
   return error(
     'NoMatchingListenerHostname',
     `admits the route for ${listenerHostnames.join(', ')}, not for ${hostnames.join(', ')}`,

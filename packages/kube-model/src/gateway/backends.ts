@@ -4,71 +4,73 @@
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import type { Service, ServicePort } from '../objects/service.ts'
-import { condition, type Fault, ignoredOptions, isFault } from './conditions.ts'
+import { buildCondition, type Fault, ignoredTlsOptionsConditions, isFault } from './conditions.ts'
 import {
   checkReferenceGrant,
+  type GatewayResolverContext,
   isCoreKind,
-  missing,
-  noValidCa,
-  type ReferenceContext,
-  referent,
+  missingObjectError,
+  noValidCaError,
+  referencedObjectRef,
   resolveCaBundles,
 } from './references.ts'
 import type { BackendTls, Resolved, ServiceBackend } from './resolution.ts'
-import { isStreamKind } from './route-kinds.ts'
+import { isStreamRouteKind } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 
 /** A BackendTLSPolicy with its conditions and target Services. */
-export interface TlsPolicy extends Resolved<BackendTlsPolicy> {
+export interface TlsPolicyWithTargets extends Resolved<BackendTlsPolicy> {
   /** The `namespace/name` of each target Service. */
-  readonly services: readonly string[]
+  readonly targetServiceKeys: readonly string[]
 }
 
 /** The resolved BackendTLSPolicies. */
-export interface TlsPolicies {
-  readonly all: readonly TlsPolicy[]
+export interface BackendTlsPolicyIndex {
+  readonly resolvedPolicies: readonly TlsPolicyWithTargets[]
   /**
    * Maps each target to the TLS settings or the error of its oldest policy. The key is `namespace/service/portName`, or
    * `namespace/service/` for a policy on the whole Service.
    */
-  readonly byTarget: ReadonlyMap<string, BackendTls | Fault>
+  readonly tlsByTarget: ReadonlyMap<string, BackendTls | Fault>
 }
 
 /**
  * Resolves all BackendTLSPolicies that match their CRD's schema. If a policy's `spec.validation` is unusable, its
  * targets get an error, so that HTTP and gRPC requests to them fail instead of being sent in plain text.
  */
-export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
-  const byTarget = new Map<string, BackendTls | Fault>()
+export function resolveTlsPolicies(context: GatewayResolverContext): BackendTlsPolicyIndex {
+  const tlsByTarget = new Map<string, BackendTls | Fault>()
   // `wellFormed` returns the objects that match their CRD's schema, oldest first.
-  const all = wellFormed('BackendTLSPolicy', context.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
-    const ref = refOf(object, 'BackendTLSPolicy')
-    const { targetRefs = [], validation } = object.spec ?? {}
-    const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
-    const { tlsOrError, acceptedError, caError } = resolveValidation(context, ref, validation)
-    const keys = targets.map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
-    // A target that is already in the map belongs to an older policy.
-    const freeKeys = keys.filter((key) => !byTarget.has(key))
-    for (const key of freeKeys) byTarget.set(key, tlsOrError)
-    let conflict: Fault | undefined
-    if (freeKeys.length < keys.length)
-      conflict = { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
-    return {
-      ref,
-      object,
-      services: targets.map(({ name }) => `${ref.namespace}/${name}`),
-      conditions: [
-        condition(
-          'Accepted',
-          conflict ?? acceptedError ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
-        ),
-        condition('ResolvedRefs', caError),
-        // TLS options are not supported. If the policy sets any, an extra condition says that they are ignored.
-        ...ignoredOptions('spec.options', object.spec?.options),
-      ],
-    }
-  })
-  return { all, byTarget }
+  const resolvedPolicies = wellFormed('BackendTLSPolicy', context.snapshot.backendTlsPolicies).map(
+    (object): TlsPolicyWithTargets => {
+      const ref = refOf(object, 'BackendTLSPolicy')
+      const { targetRefs = [], validation } = object.spec ?? {}
+      const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
+      const { tlsOrError, acceptedError, caError } = resolveValidation(context, ref, validation)
+      const keys = targets.map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
+      // A target that is already in the map belongs to an older policy.
+      const freeKeys = keys.filter((key) => !tlsByTarget.has(key))
+      for (const key of freeKeys) tlsByTarget.set(key, tlsOrError)
+      let conflict: Fault | undefined
+      if (freeKeys.length < keys.length)
+        conflict = { reason: 'Conflicted', message: 'an older BackendTLSPolicy has the same target' }
+      return {
+        ref,
+        object,
+        targetServiceKeys: targets.map(({ name }) => `${ref.namespace}/${name}`),
+        conditions: [
+          buildCondition(
+            'Accepted',
+            conflict ?? acceptedError ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
+          ),
+          buildCondition('ResolvedRefs', caError),
+          // TLS options are not supported. If the policy sets any, an extra condition says that they are ignored.
+          ...ignoredTlsOptionsConditions('spec.options', object.spec?.options),
+        ],
+      }
+    },
+  )
+  return { resolvedPolicies, tlsByTarget }
 }
 
 /** The outcome of a policy's `spec.validation`. */
@@ -82,7 +84,7 @@ interface ResolvedValidation {
 }
 
 function resolveValidation(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   policy: ObjectRef,
   validation: NonNullable<BackendTlsPolicy['spec']>['validation'] | undefined,
 ): ResolvedValidation {
@@ -93,7 +95,7 @@ function resolveValidation(
   let acceptedError: Fault | undefined
   if (validation?.subjectAltNames?.length)
     acceptedError = { reason: 'Invalid', message: 'subjectAltNames is not supported' }
-  else if (!hasCa) acceptedError = noValidCa(caError)
+  else if (!hasCa) acceptedError = noValidCaError(caError)
   const cause = acceptedError ?? caError
   const tlsOrError =
     cause === undefined
@@ -103,15 +105,19 @@ function resolveValidation(
 }
 
 /** Returns an error if the Service or port that a policy targets does not exist. */
-function checkTarget({ snapshot }: ReferenceContext, policy: ObjectRef, target: GatewayReference): Fault | undefined {
+function checkTarget(
+  { snapshot }: GatewayResolverContext,
+  policy: ObjectRef,
+  target: GatewayReference,
+): Fault | undefined {
   const service = snapshot.services.get(target.name, policy.namespace)
-  if (service === undefined) return missing('TargetNotFound', referent(policy, target, 'Service'))
+  if (service === undefined) return missingObjectError('TargetNotFound', referencedObjectRef(policy, target, 'Service'))
   if (target.sectionName === undefined || service.spec?.ports?.some(({ name }) => name === target.sectionName))
     return undefined
   return { reason: 'TargetNotFound', message: `Service ${keyOf(service)} has no port named ${target.sectionName}` }
 }
 
-const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
+const unverifiedTls: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
 
 /**
  * Resolves a backendRef to a Service port and its TLS settings.
@@ -120,19 +126,19 @@ const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true
  * ignored if a BackendTLSPolicy applies.
  */
 export function resolveBackend(
-  context: ReferenceContext,
-  { byTarget }: TlsPolicies,
+  context: GatewayResolverContext,
+  { tlsByTarget }: BackendTlsPolicyIndex,
   route: ObjectRef,
   reference: GatewayReference,
   skipsVerification = false,
 ): ServiceBackend | Fault {
-  const serviceRef = referent(route, reference, 'Service')
+  const serviceRef = referencedObjectRef(route, reference, 'Service')
   if (!isCoreKind(reference, 'Service'))
     return { reason: 'InvalidKind', message: `${printRef(serviceRef)} is not a core Service` }
   const grantError = checkReferenceGrant(context, route, serviceRef)
   if (grantError !== undefined) return grantError
   const service = context.snapshot.services.get(serviceRef.name, serviceRef.namespace)
-  if (service === undefined) return missing('BackendNotFound', serviceRef)
+  if (service === undefined) return missingObjectError('BackendNotFound', serviceRef)
 
   if (reference.port === undefined)
     return { reason: 'BackendNotFound', message: `the reference to ${printRef(serviceRef)} needs a port` }
@@ -142,9 +148,9 @@ export function resolveBackend(
     return { reason: 'BackendNotFound', message: `${printRef(serviceRef)} has no ${transport} port ${reference.port}` }
   // A policy for this port takes precedence over one for the whole Service.
   const tls =
-    byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
-    byTarget.get(`${keyOf(service)}/`) ??
-    (skipsVerification ? unverified : undefined)
+    tlsByTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
+    tlsByTarget.get(`${keyOf(service)}/`) ??
+    (skipsVerification ? unverifiedTls : undefined)
   // A TCPRoute would forward the client's bytes unencrypted, although TLS is required.
   if (tls !== undefined && route.kind === 'TCPRoute')
     return {
@@ -152,7 +158,7 @@ export function resolveBackend(
       message: `a TCPRoute cannot apply the BackendTLSPolicy of ${printRef(serviceRef)}`,
     }
   // Routes that forward raw connections (TCP, UDP and TLS) do not originate TLS to the backend.
-  if (isStreamKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
+  if (isStreamRouteKind(route.kind)) return { service, port, tls: undefined, isHttp2: false }
   if (isFault(tls)) return tls
   const appProtocol = port.appProtocol?.toLowerCase() ?? ''
   if (tls === undefined && ['https', 'kubernetes.io/wss'].includes(appProtocol))

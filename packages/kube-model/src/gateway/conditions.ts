@@ -29,12 +29,12 @@ export interface Condition extends Fault {
 }
 
 /** Builds a condition such as `Accepted`, which is true unless an error is given. */
-export function condition(type: string, fault?: Fault): Condition {
+export function buildCondition(type: string, fault?: Fault): Condition {
   return fault === undefined ? { type, status: 'True', reason: type, message: '' } : { ...fault, type, status: 'False' }
 }
 
 /** Builds a condition such as `Conflicted`, which is true if an error is given and is otherwise omitted. */
-export function conditionIfPresent(type: string, fault: Fault | undefined): readonly Condition[] {
+export function conditionIfError(type: string, fault: Fault | undefined): readonly Condition[] {
   return fault === undefined ? [] : [{ ...fault, type, status: 'True' }]
 }
 
@@ -49,7 +49,7 @@ export function isFault(value: unknown): value is Fault {
 }
 
 /** Builds an `UnsupportedValue` error for a field. */
-export function unsupported(path: string, message: string): Fault {
+export function unsupportedValueError(path: string, message: string): Fault {
   return { reason: 'UnsupportedValue', path, message }
 }
 
@@ -60,13 +60,13 @@ export function unsupported(path: string, message: string): Fault {
 export const ignoredOptionsCondition = 'kubewire/IgnoredOptions'
 
 /** Returns the `kubewire/IgnoredOptions` condition if `options` is not empty. */
-export function ignoredOptions(path: string, options: object | undefined): readonly Condition[] {
+export function ignoredTlsOptionsConditions(path: string, options: object | undefined): readonly Condition[] {
   const keys = Object.keys(options ?? {})
   return keys.length === 0
     ? []
-    : conditionIfPresent(
+    : conditionIfError(
         ignoredOptionsCondition,
-        unsupported(path, `TLS options are not supported: ${keys.join(', ')}`),
+        unsupportedValueError(path, `TLS options are not supported: ${keys.join(', ')}`),
       )
 }
 
@@ -74,10 +74,10 @@ export function ignoredOptions(path: string, options: object | undefined): reado
  * A Kubewire-specific route condition type: a Gateway in another namespace receives the requests for one of the route's
  * hosts.
  */
-export const lostHostCondition = 'kubewire/ShadowedByGateway'
+export const shadowedByGatewayType = 'kubewire/ShadowedByGateway'
 
 /**
  * A Kubewire-specific route condition type: an HTTPRoute with a match of equal precedence receives this GRPCRoute's
  * calls.
  */
-export const lostTieCondition = 'kubewire/ShadowedByHTTPRoute'
+export const shadowedByHttpRouteType = 'kubewire/ShadowedByHTTPRoute'

@@ -4,12 +4,12 @@
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { HeaderModifier, RouteFilter, UrlRewrite } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
-import { type Fault, unsupported } from './conditions.ts'
-import { whyInvalidAuth } from './external-auth.ts'
-import { httpToken } from './matches.ts'
+import { type Fault, unsupportedValueError } from './conditions.ts'
+import { whyInvalidExternalAuth } from './external-auth.ts'
+import { httpTokenPattern } from './matches.ts'
 import type { HeaderChange, ResolvedFilters, ResolvedMatch, ResolveOptions, ServiceBackend } from './resolution.ts'
 
-const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
+const fieldByFilterType: ReadonlyMap<string, keyof RouteFilter> = new Map([
   ['RequestHeaderModifier', 'requestHeaderModifier'],
   ['ResponseHeaderModifier', 'responseHeaderModifier'],
   ['RequestRedirect', 'requestRedirect'],
@@ -24,8 +24,8 @@ const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
  * Reports whether a filter might restrict access: ExtensionRef, ExternalAuth, or any unknown type. An invalid rule with
  * such a filter must deny its requests. If it were dropped, another rule could serve them without the restriction.
  */
-export function mayProtect({ type }: RouteFilter): boolean {
-  return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldOfType.has(type)
+export function filterMayRestrictAccess({ type }: RouteFilter): boolean {
+  return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldByFilterType.has(type)
 }
 
 /**
@@ -39,8 +39,8 @@ export function validateFilters(
   options: ResolveOptions,
 ): Fault | undefined {
   for (const [at, filter] of filters.entries()) {
-    const why = whyInvalid(filter, matches, options)
-    if (why !== undefined) return unsupported(`${field}[${at}]`, why)
+    const why = whyInvalidFilter(filter, matches, options)
+    if (why !== undefined) return unsupportedValueError(`${field}[${at}]`, why)
   }
   // The loop above has checked that each filter sets only the field for its type, so the field identifies the type.
   const redirectsAndRewrites = filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite)
@@ -52,19 +52,19 @@ export function validateFilters(
   }
 }
 
-function whyInvalid(
+function whyInvalidFilter(
   filter: RouteFilter,
   matches: readonly ResolvedMatch[],
   options: ResolveOptions,
 ): string | undefined {
-  const expectedField = fieldOfType.get(filter.type)
+  const expectedField = fieldByFilterType.get(filter.type)
   // `asksExternalAuth` says whether the data plane supports the ExternalAuth filter.
   const isUnsupportedAuth = expectedField === 'externalAuth' && !options.asksExternalAuth
   if (expectedField === undefined || isUnsupportedAuth) return `filter type ${quoteFound(filter.type)} is not supported`
-  const presentFields = [...fieldOfType.values()].filter((field) => filter[field] !== undefined)
+  const presentFields = [...fieldByFilterType.values()].filter((field) => filter[field] !== undefined)
   if (presentFields.length !== 1 || presentFields[0] !== expectedField)
     return `a filter of type ${filter.type} needs the field ${expectedField} and no other`
-  if (filter.externalAuth !== undefined) return whyInvalidAuth(filter.externalAuth)
+  if (filter.externalAuth !== undefined) return whyInvalidExternalAuth(filter.externalAuth)
   const headerError = whyInvalidHeaders(filter.requestHeaderModifier ?? filter.responseHeaderModifier)
   if (headerError !== undefined) return headerError
   // `join` turns all CORS values, including lists, into one string to search.
@@ -73,8 +73,8 @@ function whyInvalid(
 }
 
 function whyInvalidHeaders(modifier: HeaderModifier | undefined): string | undefined {
-  for (const { name, value = '' } of changesOf(modifier)) {
-    if (!httpToken.test(name)) return `${quoteFound(name)} is not a valid header name`
+  for (const { name, value = '' } of headerChangesOf(modifier)) {
+    if (!httpTokenPattern.test(name)) return `${quoteFound(name)} is not a valid header name`
     if (/^(content-length|transfer-encoding)$/i.test(name)) return `${name} frames the message and cannot be changed`
     if (hasControlCharacter(value))
       return `the value of header ${name} contains a line break or another control character`
@@ -122,29 +122,29 @@ function hasControlCharacter(text: string): boolean {
  */
 export function combineFilters(
   filters: readonly RouteFilter[],
-  mirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,
+  resolveMirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,
 ): ResolvedFilters {
   const rewrites = filters.flatMap(({ urlRewrite }) => urlRewrite ?? [])
   return {
-    requestHeaders: filters.flatMap(({ requestHeaderModifier }) => changesOf(requestHeaderModifier)),
-    responseHeaders: filters.flatMap(({ responseHeaderModifier }) => changesOf(responseHeaderModifier)),
+    requestHeaders: filters.flatMap(({ requestHeaderModifier }) => headerChangesOf(requestHeaderModifier)),
+    responseHeaders: filters.flatMap(({ responseHeaderModifier }) => headerChangesOf(responseHeaderModifier)),
     redirect: filters.find(({ requestRedirect }) => requestRedirect)?.requestRedirect,
     rewrite: rewrites.length === 0 ? undefined : Object.assign({}, ...rewrites),
     cors: filters.findLast(({ cors }) => cors)?.cors,
     extensions: filters.flatMap(({ extensionRef }) => extensionRef ?? []),
-    mirrors: mirrorsOf(filters, mirrorBackend),
+    mirrors: resolveMirrors(filters, resolveMirrorBackend),
   }
 }
 
-function mirrorsOf(
+function resolveMirrors(
   filters: readonly RouteFilter[],
-  mirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,
+  resolveMirrorBackend: (reference: GatewayReference) => ServiceBackend | undefined,
 ): ResolvedFilters['mirrors'] {
   const mirrors: ResolvedFilters['mirrors'][number][] = []
   for (const { requestMirror } of filters) {
     if (!requestMirror) continue
     const { backendRef, percent = 100, fraction } = requestMirror
-    const backend = mirrorBackend(backendRef)
+    const backend = resolveMirrorBackend(backendRef)
     if (backend === undefined) continue
     // Without `fraction`, the share of mirrored requests is `percent` out of 100.
     mirrors.push({ backend, fraction: (fraction?.numerator ?? percent) / (fraction?.denominator || 100) })
@@ -152,7 +152,7 @@ function mirrorsOf(
   return mirrors
 }
 
-function changesOf({ set = [], add = [], remove = [] }: HeaderModifier = {}): readonly HeaderChange[] {
+function headerChangesOf({ set = [], add = [], remove = [] }: HeaderModifier = {}): readonly HeaderChange[] {
   return [
     ...remove.map((name): HeaderChange => ({ action: 'remove', name })),
     ...set.map(({ name, value }): HeaderChange => ({ action: 'set', name, value })),

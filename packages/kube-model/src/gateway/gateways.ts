@@ -11,44 +11,46 @@ import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
 import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { quoteFound } from '../problem.ts'
-import { type Condition, condition, conditionIfPresent, type Fault, isFault, isTrue } from './conditions.ts'
+import { buildCondition, type Condition, conditionIfError, type Fault, isFault, isTrue } from './conditions.ts'
 import { resolveListeners, type SocketReservations } from './listeners.ts'
 import {
   allowsNamespace,
-  checkLatestVersion,
+  checkCertificateRenewal,
+  type GatewayResolverContext,
   parentKey,
-  type ReferenceContext,
   resolveCertificate,
 } from './references.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 import { wellFormed } from './schema.ts'
 
 /** Returns the controller's GatewayClasses and their Gateways. The listeners have no routes yet. */
-export function resolveParents(context: ReferenceContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
-  const classes = resolveClasses(context)
+export function resolveClassesAndGateways(
+  context: GatewayResolverContext,
+): Pick<GatewayResolution, 'classes' | 'gateways'> {
+  const classes = resolveGatewayClasses(context)
   return { classes, gateways: resolveGatewayObjects(context, classes) }
 }
 
-function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resolved<GatewayClass>[] {
+function resolveGatewayClasses({ snapshot, options }: GatewayResolverContext): readonly Resolved<GatewayClass>[] {
   return wellFormed('GatewayClass', snapshot.gatewayClasses)
     .filter(({ spec }) => spec?.controllerName === options.controllerName)
     .map((object) => ({
       ref: refOf(object, 'GatewayClass'),
       object,
-      conditions: [condition('Accepted', (options.checkParameters ?? rejectParameters)(object))],
+      conditions: [buildCondition('Accepted', (options.checkParameters ?? rejectParameters)(object))],
     }))
 }
 
 /** Resolves the Gateways of these classes, oldest first. */
 function resolveGatewayObjects(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   classes: readonly Resolved<GatewayClass>[],
 ): readonly ResolvedGateway[] {
   const { snapshot, options } = context
   // For offline analysis, `assumedClasses` names further classes to handle, or is `*` for all.
   const classNames = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
-  const hasOwnClass = ({ spec }: Gateway): boolean =>
+  const hasHandledClass = ({ spec }: Gateway): boolean =>
     classNames.has('*') || classNames.has(spec?.gatewayClassName ?? '')
   // The key is `Gateway namespace/name`.
   const setsByParent = groupBy(
@@ -57,7 +59,7 @@ function resolveGatewayObjects(
   )
   const reservations: SocketReservations = { acceptedBySocket: new Map(), hostnameOwners: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
-    .filter((gateway) => isWatched(gateway) && hasOwnClass(gateway))
+    .filter((gateway) => isWatched(gateway) && hasHandledClass(gateway))
     .map((gateway) => {
       const sets = setsByParent.get(printRef(refOf(gateway, 'Gateway'))) ?? []
       return resolveGateway(context, gateway, sets, reservations, validateGateway(context, gateway, classes))
@@ -70,7 +72,7 @@ function resolveGatewayObjects(
  * Gateway whose own combination of parameters passes the option `checkParameters`.
  */
 function validateGateway(
-  { options }: ReferenceContext,
+  { options }: GatewayResolverContext,
   gateway: Gateway,
   classes: readonly Resolved<GatewayClass>[],
 ): Fault | undefined {
@@ -88,7 +90,7 @@ function validateGateway(
  * `acceptedBySocket` is a throwaway map. They still reserve their hostnames, so that a Gateway's mistake does not let
  * another namespace take over its hosts.
  */
-function hostnamesOnly({ hostnameOwners }: SocketReservations): SocketReservations {
+function hostnameOnlyReservations({ hostnameOwners }: SocketReservations): SocketReservations {
   return { acceptedBySocket: new Map(), hostnameOwners }
 }
 
@@ -98,7 +100,7 @@ function hostnamesOnly({ hostnameOwners }: SocketReservations): SocketReservatio
  * @param rejection - the error in the Gateway's parameters or addresses, if any
  */
 function resolveGateway(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   object: Gateway,
   sets: readonly ListenerSet[],
   reservations: SocketReservations,
@@ -110,12 +112,12 @@ function resolveGateway(
     object,
     ref,
     object.spec?.listeners ?? [],
-    rejection === undefined ? reservations : hostnamesOnly(reservations),
+    rejection === undefined ? reservations : hostnameOnlyReservations(reservations),
   )
   const accepted =
     rejection === undefined
       ? acceptedCondition(gatewayListeners, ({ conditions }) => isTrue(conditions, 'Accepted'))
-      : condition('Accepted', rejection)
+      : buildCondition('Accepted', rejection)
   const { listenerSets, setListeners, waitingListeners } = resolveListenerSets(
     context,
     { ref, object, conditions: [accepted] },
@@ -140,11 +142,11 @@ function resolveGateway(
     clientCertificate,
     conditions: [
       accepted,
-      condition(
+      buildCondition(
         'ResolvedRefs',
         certificateError ? { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' } : listenerRefsError,
       ),
-      ...conditionIfPresent(
+      ...conditionIfError(
         'InsecureFrontendValidationMode',
         insecureListener && {
           reason: 'ConfigurationChanged',
@@ -164,7 +166,7 @@ interface ResolvedListenerSets {
 }
 
 function resolveListenerSets(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   gateway: Resolved<Gateway>,
   sets: readonly ListenerSet[],
   reservations: SocketReservations,
@@ -178,16 +180,22 @@ function resolveListenerSets(
     let accepted: Condition
     if (!allowsNamespace(context, allowedNamespaces, gateway.ref, ref.namespace)) {
       const message = `spec.allowedListeners of ${printRef(gateway.ref)} does not admit namespace ${ref.namespace}`
-      accepted = condition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
+      accepted = buildCondition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
     } else if (isTrue(gateway.conditions, 'Accepted')) {
       const listeners = resolveListeners(context, gateway.object, ref, specListeners, reservations)
       result.setListeners.push(...listeners)
       accepted = acceptedCondition(listeners, ({ fault }) => fault === undefined)
     } else {
       const fault = { reason: 'ParentNotAccepted', message: `${printRef(gateway.ref)} is not accepted` }
-      const listeners = resolveListeners(context, gateway.object, ref, specListeners, hostnamesOnly(reservations))
+      const listeners = resolveListeners(
+        context,
+        gateway.object,
+        ref,
+        specListeners,
+        hostnameOnlyReservations(reservations),
+      )
       result.waitingListeners.push(...listeners.map((listener) => ({ ...listener, fault })))
-      accepted = condition('Accepted', { ...fault, path: 'spec.parentRef' })
+      accepted = buildCondition('Accepted', { ...fault, path: 'spec.parentRef' })
     }
     result.listenerSets.push({ ref, object: set, conditions: [accepted] })
   }
@@ -199,7 +207,7 @@ function resolveListenerSets(
  * is invalid and an earlier one is still in use.
  */
 function resolveClientCertificate(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   gateway: Gateway,
 ): { readonly clientCertificate?: Secret; readonly certificateError?: Fault | undefined } {
   const reference = gateway.spec?.tls?.backend?.clientCertificateRef
@@ -207,7 +215,7 @@ function resolveClientCertificate(
   const reason = 'InvalidClientCertificateRef'
   const secret = resolveCertificate(context, refOf(gateway, 'Gateway'), reference, reason)
   if (isFault(secret)) return { certificateError: secret }
-  return { clientCertificate: secret, certificateError: checkLatestVersion(context, secret, reason) }
+  return { clientCertificate: secret, certificateError: checkCertificateRenewal(context, secret, reason) }
 }
 
 /**
@@ -220,7 +228,7 @@ function acceptedCondition(
   isUsable: (listener: ResolvedListener) => boolean,
 ): Condition {
   const invalid = listeners.filter(({ fault }) => fault !== undefined).map(({ object }) => object.name)
-  if (invalid.length === 0 && listeners.length > 0) return condition('Accepted')
+  if (invalid.length === 0 && listeners.length > 0) return buildCondition('Accepted')
   return {
     type: 'Accepted',
     status: listeners.some(isUsable) ? 'True' : 'False',

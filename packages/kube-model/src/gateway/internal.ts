@@ -1,19 +1,19 @@
 // The individual steps of `resolveGateways`, for a controller that reruns only those that a change affects. These
 // exports are internal and may change in any release.
 
-export { lostTieCondition } from './conditions.ts'
-export { mayProtect } from './filters.ts'
-export { resolveParents } from './gateways.ts'
-export { ownSocket } from './listeners.ts'
+export { shadowedByHttpRouteType } from './conditions.ts'
+export { filterMayRestrictAccess } from './filters.ts'
+export { resolveClassesAndGateways } from './gateways.ts'
+export { perGatewaySocket } from './listeners.ts'
 export {
+  type AttachableListener,
+  indexListenersByParent,
   listenerId,
-  listenersByParent,
-  type ParentListener,
-  withRoutes,
-  withWaitingListeners,
+  listenersIncludingWaiting,
+  withAttachedRoutes,
 } from './parent-listeners.ts'
-export { checkReferenceGrant, type TakenListener } from './references.ts'
-export { createResolverWithout, routeScope, withAncestors } from './resolve.ts'
-export { type AttachedRoute, type RouteScope, resolveRoute } from './route.ts'
-export { isStreamKind, isStreamListener, routeKinds } from './route-kinds.ts'
-export { takenListeners, withLostHosts } from './shared-hosts.ts'
+export { checkReferenceGrant, type ListenerRejection } from './references.ts'
+export { buildRouteResolverContext, createResolverRejecting, policiesWithAncestors } from './resolve.ts'
+export { type AttachedRoute, type RouteResolverContext, resolveRoute } from './route.ts'
+export { isStreamListener, isStreamRouteKind, routeKinds } from './route-kinds.ts'
+export { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'

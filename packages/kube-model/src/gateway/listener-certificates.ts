@@ -6,51 +6,52 @@ import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
 import type { Secret } from '../objects/secret.ts'
 import { type Fault, isFault } from './conditions.ts'
-import { checkLatestVersion, type ReferenceContext, resolveCertificate } from './references.ts'
+import { checkCertificateRenewal, type GatewayResolverContext, resolveCertificate } from './references.ts'
 
 /** The result of resolving a listener's `tls.certificateRefs`. */
 export interface ListenerCertificates {
-  readonly usable: readonly Secret[]
+  readonly usableSecrets: readonly Secret[]
   readonly canServe: boolean
   /**
    * The first error among the references, except for missing Secrets that are assumed to exist (see below). If a Secret
    * was updated with an invalid certificate while its previous one is still served, it is both usable and an error.
    */
-  readonly fault: Fault | undefined
+  readonly referenceError: Fault | undefined
   /**
    * The error of the first missing Secret that is assumed to exist, so that the listener can serve without it. Secrets
    * are assumed only with the option `assumesCertificates`, which is for manifests, as they rarely include keys.
    */
-  readonly missingSecretError: Fault | undefined
+  readonly assumedSecretError: Fault | undefined
 }
 
 const reason = 'InvalidCertificateRef'
 
 /** Resolves a listener's certificates. `owner` is its Gateway or ListenerSet. Only HTTPS listeners need any. */
 export function resolveListenerCertificates(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   owner: ObjectRef,
   { protocol, tls }: Listener,
 ): ListenerCertificates {
   const references = tls?.certificateRefs ?? []
-  if (protocol !== 'HTTPS') return { usable: [], canServe: true, fault: undefined, missingSecretError: undefined }
+  if (protocol !== 'HTTPS')
+    return { usableSecrets: [], canServe: true, referenceError: undefined, assumedSecretError: undefined }
   if (references.length === 0) {
-    const fault = { reason, message: 'an HTTPS listener needs tls.certificateRefs' }
-    return { usable: [], canServe: false, fault, missingSecretError: undefined }
+    const referenceError = { reason, message: 'an HTTPS listener needs tls.certificateRefs' }
+    return { usableSecrets: [], canServe: false, referenceError, assumedSecretError: undefined }
   }
   const results = references.map((reference) => resolveCertificate(context, owner, reference, reason))
-  const usable = results.filter((result): result is Secret => !isFault(result))
+  const usableSecrets = results.filter((result): result is Secret => !isFault(result))
   const errors = results
-    .map((result) => (isFault(result) ? result : checkLatestVersion(context, result, reason)))
+    .map((result) => (isFault(result) ? result : checkCertificateRenewal(context, result, reason)))
     .filter(isFault)
   const isAssumedToExist = ({ isMissing }: Fault): boolean =>
     isMissing === true && context.options.assumesCertificates === true
-  const missingSecretError = errors.find(isAssumedToExist)
+  const assumedSecretError = errors.find(isAssumedToExist)
   return {
-    usable,
-    canServe: usable.length > 0 || missingSecretError !== undefined,
-    fault: errors.find((error) => !isAssumedToExist(error)),
-    missingSecretError,
+    usableSecrets,
+    canServe: usableSecrets.length > 0 || assumedSecretError !== undefined,
+    referenceError: errors.find((error) => !isAssumedToExist(error)),
+    assumedSecretError,
   }
 }
 

@@ -9,11 +9,18 @@
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
 import { quoteFound } from '../problem.ts'
-import { condition, conditionIfPresent, type Fault, ignoredOptions, isFault, isTrue } from './conditions.ts'
+import {
+  buildCondition,
+  conditionIfError,
+  type Fault,
+  ignoredTlsOptionsConditions,
+  isFault,
+  isTrue,
+} from './conditions.ts'
 import { anyHostname, hostnamesIntersect } from './hostnames.ts'
 import { frontendValidation, resolveListenerCertificates } from './listener-certificates.ts'
 import { listenerId } from './parent-listeners.ts'
-import { noValidCa, type ReferenceContext, resolveCaBundles } from './references.ts'
+import { type GatewayResolverContext, noValidCaError, resolveCaBundles } from './references.ts'
 import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
@@ -43,7 +50,7 @@ const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || proto
  * @param owner - the Gateway or ListenerSet that defines `listeners`
  */
 export function resolveListeners(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   gateway: Gateway,
   owner: ObjectRef,
   listeners: readonly Listener[],
@@ -53,46 +60,47 @@ export function resolveListeners(
     const withListenerPath = (fault: Fault | undefined): Fault | undefined =>
       fault && { ...fault, path: `spec.listeners[${index}]` }
     const hostname = listener.hostname ?? anyHostname
-    const { socket, arrivalSocket, socketError } = socketsOf(context, gateway, listener)
+    const { socket, reachedSocket, socketError } = resolveSockets(context, gateway, listener)
     const reservation = reservations.acceptedBySocket.get(socket)
     const ownershipConflict =
-      routeHostConflict(context, owner, listener) ?? namespaceHostConflict(reservations, arrivalSocket, owner, listener)
-    const conflict = withListenerPath(portConflict(context, listener, listeners, reservation) ?? ownershipConflict)
+      findRouteHostConflict(context, owner, listener) ??
+      findNamespaceHostConflict(reservations, reachedSocket, owner, listener)
+    const conflict = withListenerPath(findPortConflict(context, listener, listeners, reservation) ?? ownershipConflict)
     const isHostTaken = ownershipConflict !== undefined || reservation?.hostnames.has(hostname) === true
 
-    const kinds = kindsOf(context, listener)
+    const kinds = resolveRouteKinds(context, listener)
     const certificates = resolveListenerCertificates(context, owner, listener)
-    const clients = resolveClientValidation(context, gateway, listener)
+    const clientValidation = resolveClientValidation(context, gateway, listener)
     const rejection = withListenerPath(
-      conflict ?? validateProtocol(context, listener) ?? socketError ?? clients?.rejection,
+      conflict ?? validateProtocol(context, listener) ?? socketError ?? clientValidation?.rejection,
     )
     const referenceError =
-      certificates.fault ?? clients?.referenceError ?? kinds.fault ?? certificates.missingSecretError
+      certificates.referenceError ?? clientValidation?.referenceError ?? kinds.fault ?? certificates.assumedSecretError
     return {
       ref: owner,
       object: listener,
       hostname,
       socket,
       supportedKinds: kinds.supported,
-      certificates: certificates.usable,
-      clientValidation: clients?.validation,
+      certificates: certificates.usableSecrets,
+      clientValidation: clientValidation?.validation,
       // The error that keeps the listener from serving traffic. An accepted listener may still lack a certificate.
-      fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.fault)),
+      fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.referenceError)),
       // The socket on which this listener reserves its hostname, unless another object already has it.
-      heldSocket: isHostTaken ? undefined : arrivalSocket,
+      heldSocket: isHostTaken ? undefined : reachedSocket,
       conditions: [
-        condition('Accepted', rejection),
-        condition('ResolvedRefs', withListenerPath(referenceError)),
-        ...conditionIfPresent('Conflicted', conflict),
-        ...conditionIfPresent('OverlappingTLSConfig', withListenerPath(tlsOverlap(listener, listeners))),
-        ...ignoredOptions(`spec.listeners[${index}].tls.options`, listener.tls?.options),
+        buildCondition('Accepted', rejection),
+        buildCondition('ResolvedRefs', withListenerPath(referenceError)),
+        ...conditionIfError('Conflicted', conflict),
+        ...conditionIfError('OverlappingTLSConfig', withListenerPath(findTlsOverlap(listener, listeners))),
+        ...ignoredTlsOptionsConditions(`spec.listeners[${index}].tls.options`, listener.tls?.options),
       ],
       routes: [],
     }
   })
   // Reserve only after the loop, so that the reservations affect only later objects. Within one object, the order of
   // the listeners gives no precedence.
-  for (const listener of resolved) reserve(reservations, listener)
+  for (const listener of resolved) reserveSocketAndHostname(reservations, listener)
   return resolved
 }
 
@@ -106,7 +114,7 @@ interface ClientValidationResult {
 
 /** Resolves the Gateway's settings for validating client certificates on this listener, if it has any. */
 function resolveClientValidation(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   gateway: Gateway,
   listener: Listener,
 ): ClientValidationResult | undefined {
@@ -121,7 +129,7 @@ function resolveClientValidation(
   )
   return {
     validation: { caBundles, isOptional: settings.mode === 'AllowInsecureFallback' },
-    rejection: caBundles.length === 0 ? noValidCa(fault) : undefined,
+    rejection: caBundles.length === 0 ? noValidCaError(fault) : undefined,
     referenceError: fault,
   }
 }
@@ -130,19 +138,23 @@ interface ListenerSockets {
   /** The socket on which the listener is served, or the empty string if the data plane cannot serve it. */
   readonly socket: string
   /** The socket that its clients reach, whether or not it is served. The listener reserves its hostname there. */
-  readonly arrivalSocket: string | undefined
+  readonly reachedSocket: string | undefined
   /** Why the data plane cannot serve the listener. */
   readonly socketError?: Fault
 }
 
-function socketsOf({ options }: ReferenceContext, gateway: Gateway, listener: Listener): ListenerSockets {
-  const result = options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
-  if (!isFault(result)) return { socket: result, arrivalSocket: result }
-  return { socket: '', arrivalSocket: (options.reachedSocketOf ?? ownSocket)(gateway, listener), socketError: result }
+function resolveSockets({ options }: GatewayResolverContext, gateway: Gateway, listener: Listener): ListenerSockets {
+  const result = options.socketOf?.(gateway, listener) ?? perGatewaySocket(gateway, listener)
+  if (!isFault(result)) return { socket: result, reachedSocket: result }
+  return {
+    socket: '',
+    reachedSocket: (options.reachedSocketOf ?? perGatewaySocket)(gateway, listener),
+    socketError: result,
+  }
 }
 
 /** Records a listener's hostname and, if the listener is accepted, its use of the socket. */
-function reserve(
+function reserveSocketAndHostname(
   { acceptedBySocket, hostnameOwners }: SocketReservations,
   { ref: owner, socket, heldSocket, hostname, object, conditions }: ResolvedListener,
 ): void {
@@ -154,11 +166,11 @@ function reserve(
 }
 
 /** Returns the default socket of a listener, which assumes that each Gateway has its own address. */
-export function ownSocket(gateway: Gateway, { port, protocol }: Pick<Listener, 'port' | 'protocol'>): string {
+export function perGatewaySocket(gateway: Gateway, { port, protocol }: Pick<Listener, 'port' | 'protocol'>): string {
   return `${keyOf(gateway)}:${port}${protocol === 'UDP' ? '/UDP' : ''}`
 }
 
-function validateProtocol({ options }: ReferenceContext, listener: Listener): Fault | undefined {
+function validateProtocol({ options }: GatewayResolverContext, listener: Listener): Fault | undefined {
   const { protocol, port, tls, filters } = listener
   const isSupported = isHttp(listener) || (options.servesStreams && isStreamListener(listener))
   if (!isSupported)
@@ -184,8 +196,8 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
  * - Within one Gateway or ListenerSet, conflicting listeners are all rejected, except as `competesWith` says.
  * - Between objects, the earlier one wins. `reservation` is what earlier objects hold on the listener's socket.
  */
-function portConflict(
-  { options }: ReferenceContext,
+function findPortConflict(
+  { options }: GatewayResolverContext,
   listener: Listener,
   siblings: readonly Listener[],
   reservation: SocketReservation | undefined,
@@ -201,15 +213,15 @@ function portConflict(
   )
   if (conflicting !== undefined)
     return { reason: 'ProtocolConflict', message: `another listener uses port ${port} for ${conflicting.protocol}` }
-  const holder = reservation?.hostnames.get(hostname)
-  const isDuplicate = holder !== undefined || competitors.some((other) => other.hostname === listener.hostname)
+  const hostnameOwner = reservation?.hostnames.get(hostname)
+  const isDuplicate = hostnameOwner !== undefined || competitors.some((other) => other.hostname === listener.hostname)
   if (!isDuplicate) return undefined
   const overlap = ['TCP', 'UDP'].includes(protocol)
     ? `also uses ${protocol} port ${port}`
     : `has the same hostname (${hostname}) on port ${port}`
   return {
     reason: 'HostnameConflict',
-    message: `${holder === undefined ? 'another listener' : printRef(holder)} ${overlap}`,
+    message: `${hostnameOwner === undefined ? 'another listener' : printRef(hostnameOwner)} ${overlap}`,
   }
 }
 
@@ -226,11 +238,15 @@ function competesWith(listener: Listener, sibling: Listener): boolean {
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
  * These conflicts are known only once the routes are attached. resolve.ts then resolves the listeners a second time,
- * with a `taken` function that returns them. In the first pass, `taken` returns no route conflicts.
+ * with a `listenerRejectionsOf` function that returns them. In the first pass, `listenerRejectionsOf` returns no route conflicts.
  */
-function routeHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
+function findRouteHostConflict(
+  { listenerRejectionsOf }: GatewayResolverContext,
+  ref: ObjectRef,
+  object: Listener,
+): Fault | undefined {
   // Sort the messages, so that every replica of the controller writes the same status.
-  const [message] = taken(listenerId({ ref, object }))
+  const [message] = listenerRejectionsOf(listenerId({ ref, object }))
     .map((conflict) => conflict.message)
     .sort()
   return message === undefined ? undefined : { reason: 'HostnameConflict', message }
@@ -240,22 +256,22 @@ function routeHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: 
  * Returns a conflict if an earlier listener in another namespace has reserved the hostname. That applies even if the
  * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
  */
-function namespaceHostConflict(
+function findNamespaceHostConflict(
   { hostnameOwners }: SocketReservations,
   socket: string | undefined,
   { namespace }: ObjectRef,
   { hostname, port }: Listener,
 ): Fault | undefined {
-  const holder = hostnameOwners.get(`${socket} ${hostname}`)
-  if (holder === undefined || holder.namespace === namespace) return undefined
+  const hostnameOwner = hostnameOwners.get(`${socket} ${hostname}`)
+  if (hostnameOwner === undefined || hostnameOwner.namespace === namespace) return undefined
   return {
     reason: 'HostnameConflict',
-    message: `${printRef(holder)} has the same hostname (${hostname}) on port ${port}`,
+    message: `${printRef(hostnameOwner)} has the same hostname (${hostname}) on port ${port}`,
   }
 }
 
 /** Returns the cause for `OverlappingTLSConfig` if an HTTPS listener's hostname overlaps another on the same port. */
-function tlsOverlap(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
+function findTlsOverlap(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
   const conflicting = siblings.find(
     (other) =>
@@ -271,7 +287,7 @@ function tlsOverlap(listener: Listener, siblings: readonly Listener[]): Fault | 
   )
 }
 
-function servableKinds({ options }: ReferenceContext, listener: Listener): readonly string[] {
+function servableRouteKinds({ options }: GatewayResolverContext, listener: Listener): readonly string[] {
   if (isHttp(listener)) return ['HTTPRoute', 'GRPCRoute']
   if (!options.servesStreams || !isStreamListener(listener)) return []
   const terminatesTls = listener.protocol === 'TLS' && listener.tls?.mode !== 'Passthrough'
@@ -283,16 +299,16 @@ function servableKinds({ options }: ReferenceContext, listener: Listener): reado
  * Returns the route kinds that the listener admits, and an error if `allowedRoutes.kinds` names any that its protocol
  * cannot serve.
  */
-function kindsOf(
-  context: ReferenceContext,
+function resolveRouteKinds(
+  context: GatewayResolverContext,
   listener: Listener,
 ): { readonly supported: readonly string[]; readonly fault?: Fault } {
-  const possible = servableKinds(context, listener)
-  const wanted = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
+  const servableKinds = servableRouteKinds(context, listener)
+  const requestedKinds = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )
-  const supported = possible.filter((kind) => wanted.length === 0 || wanted.includes(kind))
-  const unsupportedKinds = wanted.filter((kind) => !possible.includes(kind))
+  const supported = servableKinds.filter((kind) => requestedKinds.length === 0 || requestedKinds.includes(kind))
+  const unsupportedKinds = requestedKinds.filter((kind) => !servableKinds.includes(kind))
   return unsupportedKinds.length === 0
     ? { supported }
     : {

@@ -3,11 +3,11 @@
 
 import type { RuleMatch, ValueMatch } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
-import { type Fault, isFault, unsupported } from './conditions.ts'
+import { type Fault, isFault, unsupportedValueError } from './conditions.ts'
 import type { ResolvedMatch, ResolveOptions } from './resolution.ts'
 
 /** An HTTP token, such as a header name (RFC 9110, section 5.6.2). */
-export const httpToken: RegExp = /^[\w!#$%&'*+.^`|~-]+$/
+export const httpTokenPattern: RegExp = /^[\w!#$%&'*+.^`|~-]+$/
 
 /**
  * Applies the defaults to a match and validates it. An error is returned as a `Fault`: the reason and message for a
@@ -22,54 +22,63 @@ export function resolveMatch(
   checkRegex: ResolveOptions['checkRegex'],
 ): ResolvedMatch | Fault {
   // `method` is an object in a GRPCRoute, and a string in an HTTPRoute.
-  const path = typeof match.method === 'object' ? grpcPath(field, match.method) : httpPath(field, match.path)
+  const path =
+    typeof match.method === 'object'
+      ? resolveGrpcMethodMatch(field, match.method)
+      : resolveHttpPathMatch(field, match.path)
   if (isFault(path)) return path
   const method = typeof match.method === 'string' ? match.method : undefined
   if (method !== undefined && !/^(GET|HEAD|POST|PUT|DELETE|CONNECT|OPTIONS|TRACE|PATCH)$/.test(method))
-    return unsupported(field, `unknown method ${quoteFound(method)}`)
+    return unsupportedValueError(field, `unknown method ${quoteFound(method)}`)
   const headers = firstOfEachName(
     (match.headers ?? []).map((header) => ({ ...header, name: header.name.toLowerCase() })),
   )
   const queryParams = firstOfEachName(match.queryParams ?? [])
   const patterns = path.pathType === 'RegularExpression' ? [path.path] : []
   for (const { type = 'Exact', name, value } of [...headers, ...queryParams]) {
-    if (!httpToken.test(name)) return unsupported(field, `${quoteFound(name)} is not a valid name`)
+    if (!httpTokenPattern.test(name)) return unsupportedValueError(field, `${quoteFound(name)} is not a valid name`)
     if (type === 'RegularExpression') patterns.push(value)
-    else if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
+    else if (type !== 'Exact') return unsupportedValueError(field, `unknown match type ${quoteFound(type)}`)
   }
   const regexError = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
-  if (regexError !== undefined) return unsupported(field, regexError)
+  if (regexError !== undefined) return unsupportedValueError(field, regexError)
   // `{ ...path }` would give each match its own hidden class (object layout) in V8, and make sorting thousands slow.
   return Object.assign(path, { method, headers, queryParams })
 }
 
 type PathMatch = Pick<ResolvedMatch, 'pathType' | 'path' | 'pathSuffix'>
 
-function httpPath(field: string, { type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}): PathMatch | Fault {
+function resolveHttpPathMatch(
+  field: string,
+  { type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {},
+): PathMatch | Fault {
   if (type === 'RegularExpression') return { pathType: type, path: value }
   if (type !== 'Exact' && type !== 'PathPrefix')
-    return unsupported(field, `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`)
+    return unsupportedValueError(
+      field,
+      `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`,
+    )
   const invalidMessage = `${quoteFound(value)} is not a normalized absolute path`
   // Reject characters that a path cannot contain, `//`, the segments `.` and `..`, and encoded slashes.
   if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value))
-    return unsupported(field, invalidMessage)
+    return unsupportedValueError(field, invalidMessage)
   try {
     // A prefix is stored without its trailing slash, so `/` becomes the empty string.
     return { pathType: type, path: decodeURIComponent(type === 'Exact' ? value : value.replace(/\/$/, '')) }
   } catch {
-    return unsupported(field, invalidMessage)
+    return unsupportedValueError(field, invalidMessage)
   }
 }
 
 /** Converts a gRPC service and method match to a match on the path `/service/method`. */
-function grpcPath(
+function resolveGrpcMethodMatch(
   field: string,
   { type = 'Exact', service, method }: Extract<RuleMatch['method'], object>,
 ): PathMatch | Fault {
   if (type === 'RegularExpression') {
     return { pathType: type, path: segmentPattern(service) + segmentPattern(method) }
   }
-  if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
+  if (type !== 'Exact') return unsupportedValueError(field, `unknown match type ${quoteFound(type)}`)
   // Without a service, any path that ends in the method matches. The empty prefix matches every path.
   if (!service) return { pathType: 'PathPrefix', path: '', pathSuffix: method ? `/${method}` : undefined }
   // The API allows a leading dot, as in a fully qualified protobuf name, but request paths have none.

@@ -1,6 +1,6 @@
-// Prepares Gateway API listeners for route attachment. `listenersByParent` reduces them to the fields that attachment
+// Prepares Gateway API listeners for route attachment. `indexListenersByParent` reduces them to the fields that attachment
 // depends on, so that a change such as a renewed certificate does not cause routes to be resolved again. It also
-// records which listeners take requests from others. Afterwards, `withRoutes` adds the routes to the full listeners.
+// records which listeners take requests from others. Afterwards, `withAttachedRoutes` adds the routes to the full listeners.
 //
 // A "parent" is what a route's `parentRefs` name: a Gateway or a ListenerSet. A listener's `ref` is the parent that
 // defines it, and its `object` is the entry in that parent's `spec.listeners`.
@@ -12,21 +12,21 @@ import { frontendValidation } from './listener-certificates.ts'
 import type { ResolvedGateway, ResolvedListener, ResolvedRoute } from './resolution.ts'
 
 /** A listener that routes may attach to. */
-export interface ParentListener extends Pick<ResolvedListener, 'ref' | 'object' | 'hostname' | 'supportedKinds'> {
+export interface AttachableListener extends Pick<ResolvedListener, 'ref' | 'object' | 'hostname' | 'supportedKinds'> {
   readonly id: string
   readonly gateway: ObjectRef
   /** Whether its Gateway requires client certificates on this listener, even if the CA does not resolve. */
-  readonly validatesClients: boolean
+  readonly validatesClientCertificates: boolean
   /** The listeners that take requests from this one on its address and port, from Gateways in other namespaces. */
   readonly shadowedBy: readonly ShadowingListener[]
 }
 
 /** A listener that receives some requests for another listener's hosts, because its hostname is more specific. */
-export interface ShadowingListener extends Pick<ParentListener, 'id' | 'gateway' | 'hostname'> {
+export interface ShadowingListener extends Pick<AttachableListener, 'id' | 'gateway' | 'hostname'> {
   /** Whether its Gateway is newer than that of the other listener. */
-  readonly isNewer: boolean
+  readonly hasNewerGateway: boolean
   /** The creation time of its Gateway or ListenerSet. */
-  readonly createdMs: number
+  readonly parentCreatedMs: number
 }
 
 /** Returns a unique key for a listener of a Gateway or ListenerSet. */
@@ -39,7 +39,7 @@ export function listenerId({ ref, object }: Pick<ResolvedListener, 'ref' | 'obje
  * accepted. A waiting listener serves no traffic, but reserves its hostname, so that a less specific listener does not
  * receive the requests for it.
  */
-export function withWaitingListeners({
+export function listenersIncludingWaiting({
   listeners,
   waitingListeners = [],
 }: ResolvedGateway): readonly ResolvedListener[] {
@@ -50,13 +50,13 @@ export function withWaitingListeners({
  * Returns the listeners of each Gateway and ListenerSet, by its `Kind namespace/name`. Waiting listeners are omitted,
  * but may appear in `shadowedBy`. `gateways` must be sorted oldest first.
  */
-export function listenersByParent(
+export function indexListenersByParent(
   gateways: readonly ResolvedGateway[],
-): ReadonlyMap<string, readonly ParentListener[]> {
+): ReadonlyMap<string, readonly AttachableListener[]> {
   const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
   recordShadowing(entries)
   const byParent = groupBy(
-    entries.filter(({ isWaiting }) => !isWaiting).map(({ parentListener }) => parentListener),
+    entries.filter(({ isWaiting }) => !isWaiting).map(({ attachableListener }) => attachableListener),
     ({ ref }) => ref,
   )
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
@@ -67,33 +67,33 @@ interface ListenerEntry {
   /** The Gateways are sorted oldest first, so a higher index means a newer one. */
   readonly gatewayIndex: number
   readonly listener: ResolvedListener
-  readonly parentListener: ParentListener & { readonly shadowedBy: ShadowingListener[] }
-  readonly createdMs: number
+  readonly attachableListener: AttachableListener & { readonly shadowedBy: ShadowingListener[] }
+  readonly parentCreatedMs: number
   /** True if the listener belongs to a ListenerSet whose Gateway is not accepted. */
   readonly isWaiting: boolean
 }
 
 function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readonly ListenerEntry[] {
   const parents = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
-  return withWaitingListeners(gateway).map((listener) => {
+  return listenersIncludingWaiting(gateway).map((listener) => {
     const { ref, object, hostname, supportedKinds } = listener
-    const parentListener = {
+    const attachableListener = {
       id: listenerId(listener),
       gateway: gateway.ref,
       ref,
       object,
       hostname,
       supportedKinds,
-      validatesClients: frontendValidation(gateway.object, object) !== undefined,
+      validatesClientCertificates: frontendValidation(gateway.object, object) !== undefined,
       shadowedBy: [] as ShadowingListener[],
     }
     // An object without a creation time, as in a manifest, counts as the newest.
-    const createdMs = creationTimeMs(parents.get(ref) ?? {}) ?? Number.MAX_VALUE
+    const parentCreatedMs = creationTimeMs(parents.get(ref) ?? {}) ?? Number.MAX_VALUE
     return {
       gatewayIndex,
       listener,
-      parentListener,
-      createdMs,
+      attachableListener,
+      parentCreatedMs,
       isWaiting: gateway.waitingListeners?.includes(listener) === true,
     }
   })
@@ -113,19 +113,19 @@ function recordShadowing(entries: readonly ListenerEntry[]): void {
   for (const entry of [...invalid, ...valid])
     bySocketAndHostname.set(`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry)
   // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
-  for (const { gatewayIndex, listener, parentListener, createdMs } of reserving) {
-    const { id, gateway, hostname } = parentListener
+  for (const { gatewayIndex, listener, attachableListener, parentCreatedMs } of reserving) {
+    const { id, gateway, hostname } = attachableListener
     for (const coveringHostname of new Set(coveringHostnames(hostname))) {
       const shadowed = bySocketAndHostname.get(`${listener.heldSocket} ${coveringHostname}`)
-      if (shadowed === undefined || shadowed.parentListener.gateway.namespace === gateway.namespace) continue
-      const isNewer = gatewayIndex > shadowed.gatewayIndex
-      shadowed.parentListener.shadowedBy.push({ id, gateway, hostname, createdMs, isNewer })
+      if (shadowed === undefined || shadowed.attachableListener.gateway.namespace === gateway.namespace) continue
+      const hasNewerGateway = gatewayIndex > shadowed.gatewayIndex
+      shadowed.attachableListener.shadowedBy.push({ id, gateway, hostname, parentCreatedMs, hasNewerGateway })
     }
   }
 }
 
 /** Returns copies of the Gateways in which each listener has its attached routes. */
-export function withRoutes(
+export function withAttachedRoutes(
   gateways: readonly ResolvedGateway[],
   routesOf: (listenerId: string) => readonly ResolvedRoute[],
 ): readonly ResolvedGateway[] {

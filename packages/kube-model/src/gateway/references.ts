@@ -14,23 +14,23 @@ import type { ResolveOptions } from './resolution.ts'
  * A listener that is rejected because its hostname is already taken, for example by a route of an older Gateway. `id`
  * identifies the listener by its parent, name, port and hostname.
  */
-export interface TakenListener {
-  readonly id: string
+export interface ListenerRejection {
+  readonly listenerId: string
   readonly message: string
 }
 
 /** The input that all steps of the Gateway API resolver share. */
-export interface ReferenceContext {
+export interface GatewayResolverContext {
   /** Returns the hostname conflicts for which a listener is rejected, given its `listenerId`. */
-  readonly taken: (id: string) => readonly TakenListener[]
+  readonly listenerRejectionsOf: (id: string) => readonly ListenerRejection[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
   /** The ReferenceGrants, by namespace. */
-  readonly grants: ReadonlyMap<string | undefined, readonly ReferenceGrant[]>
+  readonly grantsByNamespace: ReadonlyMap<string | undefined, readonly ReferenceGrant[]>
 }
 
 /** Returns the object that a reference points to. The namespace defaults to that of `from`. */
-export function referent(from: ObjectRef, reference: GatewayReference, defaultKind: string): ObjectRef {
+export function referencedObjectRef(from: ObjectRef, reference: GatewayReference, defaultKind: string): ObjectRef {
   return {
     kind: reference.kind ?? defaultKind,
     namespace: reference.namespace ?? from.namespace ?? '',
@@ -47,9 +47,13 @@ export function isCoreKind(reference: GatewayReference, kind: string): boolean {
  * Returns an error if `from` refers to a core object in another namespace without a ReferenceGrant. Check this before
  * looking the object up, so that status does not reveal what another namespace contains.
  */
-export function checkReferenceGrant({ grants }: ReferenceContext, from: ObjectRef, to: ObjectRef): Fault | undefined {
+export function checkReferenceGrant(
+  { grantsByNamespace }: GatewayResolverContext,
+  from: ObjectRef,
+  to: ObjectRef,
+): Fault | undefined {
   if (from.namespace === to.namespace) return undefined
-  if (grants.get(to.namespace)?.some((grant) => permits(grant, from, to))) return undefined
+  if (grantsByNamespace.get(to.namespace)?.some((grant) => permits(grant, from, to))) return undefined
   return {
     reason: 'RefNotPermitted',
     message: `no ReferenceGrant in namespace ${to.namespace} lets ${printRef(from)} refer to ${printRef(to)}`,
@@ -74,7 +78,7 @@ function permits({ spec }: ReferenceGrant, from: ObjectRef, to: ObjectRef): bool
  * listener's `allowedRoutes.namespaces`.
  */
 export function allowsNamespace(
-  { snapshot }: ReferenceContext,
+  { snapshot }: GatewayResolverContext,
   { from, selector }: AllowedNamespaces,
   owner: ObjectRef,
   namespace = '',
@@ -83,14 +87,17 @@ export function allowsNamespace(
   if (from === 'Same') return owner.namespace === namespace
   if (from !== 'Selector') return false
   const requirements = selector && selectorOf(selector)
-  const found = snapshot.namespaces.get(namespace)
-  if (requirements === undefined || found === undefined) return false
+  const namespaceObject = snapshot.namespaces.get(namespace)
+  if (requirements === undefined || namespaceObject === undefined) return false
   // The API server adds this label to every Namespace. Add it here too, because those from manifests may lack it.
-  return matchesSelector(requirements, { ...found.metadata?.labels, 'kubernetes.io/metadata.name': namespace })
+  return matchesSelector(requirements, {
+    ...namespaceObject.metadata?.labels,
+    'kubernetes.io/metadata.name': namespace,
+  })
 }
 
 /** Builds the error for a reference to an object that does not exist. */
-export function missing(reason: string, object: ObjectRef): Fault {
+export function missingObjectError(reason: string, object: ObjectRef): Fault {
   return { reason, message: `${printRef(object)} does not exist`, isMissing: true }
 }
 
@@ -99,17 +106,17 @@ export function missing(reason: string, object: ObjectRef): Fault {
  * a missing ReferenceGrant is always `RefNotPermitted`.
  */
 export function resolveCertificate(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   from: ObjectRef,
   reference: GatewayReference,
   reason: string,
 ): Secret | Fault {
-  const to = referent(from, reference, 'Secret')
+  const to = referencedObjectRef(from, reference, 'Secret')
   if (!isCoreKind(reference, 'Secret')) return { reason, message: `${printRef(to)} is not a core Secret` }
   const grantError = checkReferenceGrant(context, from, to)
   if (grantError !== undefined) return grantError
   const secret = context.snapshot.secrets.get(to.name, to.namespace)
-  if (secret === undefined) return missing(reason, to)
+  if (secret === undefined) return missingObjectError(reason, to)
   const errorDetail = context.options.checkCertificate?.(secret)
   return errorDetail === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
 }
@@ -118,7 +125,11 @@ export function resolveCertificate(
  * Returns an error if a Secret was updated with an invalid certificate. The controller keeps serving the last good
  * version of such a Secret, so `resolveCertificate` succeeds, and this check lets the status report the bad update.
  */
-export function checkLatestVersion({ options }: ReferenceContext, secret: Secret, reason: string): Fault | undefined {
+export function checkCertificateRenewal(
+  { options }: GatewayResolverContext,
+  secret: Secret,
+  reason: string,
+): Fault | undefined {
   const errorDetail = options.checkRenewal?.(secret)
   if (errorDetail === undefined) return undefined
   const name = printRef(refOf(secret, 'Secret'))
@@ -133,28 +144,28 @@ export function checkLatestVersion({ options }: ReferenceContext, secret: Secret
  * reason to report for a reference to another kind.
  */
 export function resolveCaBundles(
-  context: ReferenceContext,
+  context: GatewayResolverContext,
   from: ObjectRef,
   references: readonly GatewayReference[],
   wrongKindReason: string,
 ): { readonly caBundles: readonly ConfigMap[]; readonly fault: Fault | undefined } {
   const reason = 'InvalidCACertificateRef'
   const results = references.map((reference): ConfigMap | Fault => {
-    const to = referent(from, reference, 'ConfigMap')
+    const to = referencedObjectRef(from, reference, 'ConfigMap')
     if (!isCoreKind(reference, 'ConfigMap'))
       return { reason: wrongKindReason, message: `${printRef(to)} is not a core ConfigMap` }
     const grantError = checkReferenceGrant(context, from, to)
     if (grantError !== undefined) return grantError
-    const found = context.snapshot.configMaps.get(to.name, to.namespace) ?? missing(reason, to)
-    if (isFault(found)) return found
-    const errorDetail = found.data?.['ca.crt'] ? context.options.checkCaBundle?.(found) : 'it has no ca.crt'
-    return errorDetail === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
+    const configMap = context.snapshot.configMaps.get(to.name, to.namespace) ?? missingObjectError(reason, to)
+    if (isFault(configMap)) return configMap
+    const errorDetail = configMap.data?.['ca.crt'] ? context.options.checkCaBundle?.(configMap) : 'it has no ca.crt'
+    return errorDetail === undefined ? configMap : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
   })
   return { caBundles: results.filter((result): result is ConfigMap => !isFault(result)), fault: results.find(isFault) }
 }
 
 /** Builds the error for a list of CA references of which none is usable. It keeps the message of `cause`, if any. */
-export function noValidCa(cause: Fault | undefined): Fault {
+export function noValidCaError(cause: Fault | undefined): Fault {
   return { message: 'no CA certificate is given', ...cause, reason: 'NoValidCACertificate' }
 }
 
@@ -163,5 +174,7 @@ export function noValidCa(cause: Fault | undefined): Fault {
  * group.
  */
 export function parentKey(from: ObjectRef, reference: GatewayReference): string {
-  return (reference.group ?? gatewayGroup) === gatewayGroup ? printRef(referent(from, reference, 'Gateway')) : ''
+  return (reference.group ?? gatewayGroup) === gatewayGroup
+    ? printRef(referencedObjectRef(from, reference, 'Gateway'))
+    : ''
 }

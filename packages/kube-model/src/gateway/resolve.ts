@@ -4,7 +4,7 @@
 // 1. Resolve the "parents", the objects that routes attach to: Gateways and their ListenerSets.
 // 2. Resolve each route, and attach it to the listeners of its parents.
 // 3. Protect hosts across namespaces. Where Gateways share an address and port, a newer listener with a more specific
-//    hostname could take requests from an older route. Reject each such listener (a `TakenListener`), by resolving the
+//    hostname could take requests from an older route. Reject each such listener (a `ListenerRejection`), by resolving the
 //    parents again with these conflicts known.
 // 4. Compute what depends on the final listeners: route conditions, and the ancestors of each BackendTLSPolicy.
 
@@ -12,15 +12,15 @@ import { deepEqual } from '../deep-equal.ts'
 import { groupBy } from '../group-by.ts'
 import { type ObjectRef, printRef } from '../objects/meta.ts'
 import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
-import { resolveTlsPolicies, type TlsPolicies } from './backends.ts'
-import { resolveParents } from './gateways.ts'
-import { listenersByParent, type ParentListener, withRoutes } from './parent-listeners.ts'
-import type { TakenListener } from './references.ts'
+import { type BackendTlsPolicyIndex, resolveTlsPolicies } from './backends.ts'
+import { resolveClassesAndGateways } from './gateways.ts'
+import { type AttachableListener, indexListenersByParent, withAttachedRoutes } from './parent-listeners.ts'
+import type { ListenerRejection } from './references.ts'
 import type { GatewayResolution, ResolvedPolicy, ResolvedRoute, ResolveOptions } from './resolution.ts'
-import { type AttachedRoute, type RouteScope, resolveRoute, routeServices } from './route.ts'
+import { type AttachedRoute, type RouteResolverContext, resolveRoute, routeServices } from './route.ts'
 import { routeKinds } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
-import { takenListeners, withLostHosts } from './shared-hosts.ts'
+import { findListenerRejections, withShadowedByGateway } from './shared-hosts.ts'
 
 /** A function like `resolveGateways` that reuses unchanged results between calls. */
 export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOptions) => GatewayResolution
@@ -42,14 +42,14 @@ export function resolveGateways(snapshot: GatewaySnapshot, options: ResolveOptio
  * so that callers can cache by identity. For a single snapshot, use `resolveGateways`.
  */
 export function createGatewayResolver(): GatewayResolver {
-  return createResolverWithout([])
+  return createResolverRejecting([])
 }
 
 /**
- * Like `createGatewayResolver`, for a caller that has found hostname conflicts of its own. The listeners in `rejected`
+ * Like `createGatewayResolver`, for a caller that has found hostname conflicts of its own. The listeners in `extraRejections`
  * are rejected in step 3 as well, and so remain in the result with an error condition.
  */
-export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
+export function createResolverRejecting(extraRejections: readonly ListenerRejection[]): GatewayResolver {
   let previousRules = new Map<string, ResolvedRoute['rules']>()
   // Reuses the previous call's `rules` array if the route's rules are unchanged.
   const withPreviousRules = ({ route, listeners }: AttachedRoute): AttachedRoute => {
@@ -57,70 +57,73 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
     return { listeners, route: rules !== undefined && deepEqual(rules, route.rules) ? { ...route, rules } : route }
   }
   return (snapshot, options) => {
-    const scope = routeScope(snapshot, options)
+    const context = buildRouteResolverContext(snapshot, options)
     // Steps 1 and 2.
-    const firstPass = resolveParents(scope)
-    const byParent = listenersByParent(firstPass.gateways)
-    const attached = resolveRoutes(scope, (parent) => byParent.get(parent)).map(withPreviousRules)
+    const firstPass = resolveClassesAndGateways(context)
+    const byParent = indexListenersByParent(firstPass.gateways)
+    const attached = resolveRoutes(context, (parent) => byParent.get(parent)).map(withPreviousRules)
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
 
     // Step 3: the conflicts depend on the attached routes, so the first pass could not know them.
-    const conflictsByListener = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
+    const rejectionsByListener = groupBy(
+      [...attached.flatMap(findListenerRejections), ...extraRejections],
+      ({ listenerId }) => listenerId,
+    )
     const { classes, gateways } =
-      conflictsByListener.size === 0
+      rejectionsByListener.size === 0
         ? firstPass
-        : resolveParents({ ...scope, taken: (id) => conflictsByListener.get(id) ?? [] })
+        : resolveClassesAndGateways({ ...context, listenerRejectionsOf: (id) => rejectionsByListener.get(id) ?? [] })
     // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
     const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
     const byListener = groupBy(attachments, ({ listener }) => listener.id)
     return {
       classes,
-      gateways: withRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
-      routes: routesWithLostHosts(attached, gateways),
-      policies: resolvePolicies(scope.policies, gateways, attachments),
+      gateways: withAttachedRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
+      routes: markShadowedRoutes(attached, gateways),
+      policies: resolvePolicies(context.tlsPolicies, gateways, attachments),
     }
   }
 }
 
 /** Resolves the well-formed routes of every kind in the watched namespaces. */
 function resolveRoutes(
-  scope: RouteScope,
-  listenersOf: (parent: string) => readonly ParentListener[] | undefined,
+  context: RouteResolverContext,
+  listenersOf: (parent: string) => readonly AttachableListener[] | undefined,
 ): readonly AttachedRoute[] {
-  const { snapshot, options } = scope
+  const { snapshot, options } = context
   return routeKinds.flatMap((kind) =>
     wellFormed(kind, snapshot[gatewayKinds[kind]])
       .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
-      .map((object) => resolveRoute(scope, kind, object, listenersOf)),
+      .map((object) => resolveRoute(context, kind, object, listenersOf)),
   )
 }
 
 /** Adds a condition to each route for whose hosts a Gateway in another namespace receives the requests. */
-function routesWithLostHosts(
+function markShadowedRoutes(
   attached: readonly AttachedRoute[],
   finalGateways: GatewayResolution['gateways'],
 ): readonly ResolvedRoute[] {
-  const allListeners = [...listenersByParent(finalGateways).values()].flat()
+  const allListeners = [...indexListenersByParent(finalGateways).values()].flat()
   const listenersById = new Map(allListeners.map((listener) => [listener.id, listener]))
   return attached.map(({ route, listeners }) => {
     const finalListeners = listeners.flatMap(({ id }) => listenersById.get(id) ?? [])
-    return withLostHosts(route, finalListeners)
+    return withShadowedByGateway(route, finalListeners)
   })
 }
 
 /** Finds the ancestors of each BackendTLSPolicy: the Gateways with a route to one of its target Services. */
 function resolvePolicies(
-  policies: TlsPolicies,
+  policies: BackendTlsPolicyIndex,
   gateways: GatewayResolution['gateways'],
-  attachments: readonly { readonly route: ResolvedRoute; readonly listener: ParentListener }[],
+  attachments: readonly { readonly route: ResolvedRoute; readonly listener: AttachableListener }[],
 ): readonly ResolvedPolicy[] {
-  if (policies.all.length === 0) return []
+  if (policies.resolvedPolicies.length === 0) return []
   const uses = attachments.flatMap(({ route, listener }) =>
     routeServices(route.object).map((service) => ({ service, gateway: listener.gateway })),
   )
   const usesByService = groupBy(uses, ({ service }) => `${service.namespace}/${service.name}`)
   const gatewayRefs = gateways.map(({ ref }) => ref)
-  return withAncestors(
+  return policiesWithAncestors(
     policies,
     gatewayRefs,
     (service) => usesByService.get(service)?.map(({ gateway }) => gateway) ?? [],
@@ -128,24 +131,27 @@ function resolvePolicies(
 }
 
 /** Returns the context for resolving routes: the objects, the options, and indexes of the grants and policies. */
-export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): RouteScope {
-  const grants = groupBy(wellFormed('ReferenceGrant', snapshot.referenceGrants), ({ metadata }) => metadata?.namespace)
-  // `taken` returns a listener's hostname conflicts, of which none are known before the routes are attached.
-  const scope = { snapshot, options, grants, taken: () => [] }
-  return { ...scope, policies: resolveTlsPolicies(scope) }
+export function buildRouteResolverContext(snapshot: GatewaySnapshot, options: ResolveOptions): RouteResolverContext {
+  const grantsByNamespace = groupBy(
+    wellFormed('ReferenceGrant', snapshot.referenceGrants),
+    ({ metadata }) => metadata?.namespace,
+  )
+  // `listenerRejectionsOf` returns a listener's hostname conflicts, of which none are known before the routes are attached.
+  const context = { snapshot, options, grantsByNamespace, listenerRejectionsOf: () => [] }
+  return { ...context, tlsPolicies: resolveTlsPolicies(context) }
 }
 
 /**
  * Returns each BackendTLSPolicy with its ancestors, in the order of `gateways`. `gatewaysOf` returns the Gateways that
  * have a route to a Service, given as `namespace/name`.
  */
-export function withAncestors(
-  { all }: TlsPolicies,
+export function policiesWithAncestors(
+  { resolvedPolicies }: BackendTlsPolicyIndex,
   gateways: readonly ObjectRef[],
   gatewaysOf: (service: string) => readonly ObjectRef[],
 ): readonly ResolvedPolicy[] {
-  return all.map(({ services, ...policy }) => {
-    const ancestorKeys = new Set(services.flatMap((service) => gatewaysOf(service).map(printRef)))
+  return resolvedPolicies.map(({ targetServiceKeys, ...policy }) => {
+    const ancestorKeys = new Set(targetServiceKeys.flatMap((service) => gatewaysOf(service).map(printRef)))
     return { ...policy, ancestors: gateways.filter((ref) => ancestorKeys.has(printRef(ref))) }
   })
 }

@@ -5,11 +5,11 @@
 export const routeKinds = ['HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute'] as const
 
 /** Reports whether a route kind forwards connections or datagrams instead of HTTP requests. */
-export function isStreamKind(kind: string): boolean {
+export function isStreamRouteKind(kind: string): boolean {
   return kind === 'TLSRoute' || kind === 'TCPRoute' || kind === 'UDPRoute'
 }
 
 /** Reports whether a listener's protocol is TLS, TCP or UDP. */
 export function isStreamListener({ protocol }: { readonly protocol: string }): boolean {
-  return isStreamKind(`${protocol}Route`)
+  return isStreamRouteKind(`${protocol}Route`)
 }

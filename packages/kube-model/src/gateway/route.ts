@@ -4,25 +4,25 @@
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { GatewayRoute, RouteRule } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
-import { attachRoute } from './attach.ts'
-import { resolveBackend, type TlsPolicies } from './backends.ts'
-import { condition, conditionIfPresent, type Fault, isFault, unsupported } from './conditions.ts'
+import { findAcceptingListeners } from './attach.ts'
+import { type BackendTlsPolicyIndex, resolveBackend } from './backends.ts'
+import { buildCondition, conditionIfError, type Fault, isFault, unsupportedValueError } from './conditions.ts'
 import { anyHostname, servedHostnames } from './hostnames.ts'
-import type { ParentListener } from './parent-listeners.ts'
-import { parentKey, type ReferenceContext, referent } from './references.ts'
+import type { AttachableListener } from './parent-listeners.ts'
+import { type GatewayResolverContext, parentKey, referencedObjectRef } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
-import { isStreamKind } from './route-kinds.ts'
-import { type RouteRules, type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
+import { isStreamRouteKind } from './route-kinds.ts'
+import { type RouteRules, type RuleLookups, resolveHttpAndGrpcRules, resolveStreamRules } from './rules.ts'
 
 /** The objects and options with which a route is resolved, including the BackendTLSPolicies. */
-export interface RouteScope extends ReferenceContext {
-  readonly policies: TlsPolicies
+export interface RouteResolverContext extends GatewayResolverContext {
+  readonly tlsPolicies: BackendTlsPolicyIndex
 }
 
 /** A resolved route, and the listeners that serve it. */
 export interface AttachedRoute {
   readonly route: ResolvedRoute
-  readonly listeners: readonly ParentListener[]
+  readonly listeners: readonly AttachableListener[]
 }
 
 /** Returns a route's hostnames, or `*` if it has none. */
@@ -35,7 +35,7 @@ export function routeServices(route: GatewayRoute): readonly (ObjectRef & { read
   return (route.spec?.rules ?? [])
     .flatMap(backendRefsOf)
     .filter(({ name }) => name !== undefined)
-    .map((reference) => ({ ...referent(refOf(route), reference, 'Service'), port: reference.port }))
+    .map((reference) => ({ ...referencedObjectRef(refOf(route), reference, 'Service'), port: reference.port }))
 }
 
 /** Returns a rule's backendRefs, followed by those in its RequestMirror and ExternalAuth filters. */
@@ -48,30 +48,30 @@ function backendRefsOf({ filters = [], backendRefs = [] }: RouteRule): readonly 
 }
 
 /** For one parentRef: the listeners that accept the route, an error, or `undefined` for another controller's parent. */
-type Attachment = readonly ParentListener[] | Fault | undefined
+type Attachment = readonly AttachableListener[] | Fault | undefined
 
 /**
  * Resolves a route, which the caller must have checked against its schema. `listenersOf` returns the listeners of a
  * parent, given as `Kind namespace/name`, or `undefined` if the parent does not belong to this controller.
  */
 export function resolveRoute(
-  scope: RouteScope,
+  context: RouteResolverContext,
   kind: string,
   object: GatewayRoute,
-  listenersOf: (parent: string) => readonly ParentListener[] | undefined,
+  listenersOf: (parent: string) => readonly AttachableListener[] | undefined,
 ): AttachedRoute {
   const ref = refOf(object, kind)
   const hostnames = routeHostnames(object)
   const parentRefs = object.spec?.parentRefs ?? []
   const attachments = parentRefs.map((parentRef): Attachment => {
     const candidates = listenersOf(parentKey(ref, parentRef))
-    return candidates && attachRoute(scope, ref, hostnames, parentRef, candidates)
+    return candidates && findAcceptingListeners(context, ref, hostnames, parentRef, candidates)
   })
   if (attachments.every((attachment) => attachment === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
   const listeners = distinctListeners(attachments)
-  const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } = rulesOf(
-    scope,
+  const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } = resolveRulesWithinLimit(
+    context,
     kind,
     ref,
     object,
@@ -85,13 +85,13 @@ export function resolveRoute(
     return {
       parentRef,
       conditions: [
-        condition('Accepted', error),
-        condition('ResolvedRefs', resolvedRefsError),
-        ...conditionIfPresent('PartiallyInvalid', error ? undefined : partiallyInvalidError),
+        buildCondition('Accepted', error),
+        buildCondition('ResolvedRefs', resolvedRefsError),
+        ...conditionIfError('PartiallyInvalid', error ? undefined : partiallyInvalidError),
       ],
     }
   })
-  const hasClientValidation = listeners.some(({ validatesClients }) => validatesClients)
+  const hasClientValidation = listeners.some(({ validatesClientCertificates }) => validatesClientCertificates)
   return {
     route: { ref, object, hostnames, rules, parents, ...(hasClientValidation && { hasClientValidation }) },
     // A rejected route stays attached if it still has rules. Those only fail their requests. For example, an invalid
@@ -100,8 +100,8 @@ export function resolveRoute(
   }
 }
 
-function distinctListeners(attachments: readonly Attachment[]): readonly ParentListener[] {
-  const listeners = new Set<ParentListener>()
+function distinctListeners(attachments: readonly Attachment[]): readonly AttachableListener[] {
+  const listeners = new Set<AttachableListener>()
   for (const attachment of attachments) {
     if (attachment === undefined || isFault(attachment)) continue
     for (const listener of attachment) listeners.add(listener)
@@ -110,25 +110,25 @@ function distinctListeners(attachments: readonly Attachment[]): readonly ParentL
 }
 
 /** Resolves a route's rules. If the route exceeds the data plane's size limit, it is rejected and gets none. */
-function rulesOf(
-  scope: RouteScope,
+function resolveRulesWithinLimit(
+  context: RouteResolverContext,
   kind: string,
   ref: ObjectRef,
   route: GatewayRoute,
-  listeners: readonly ParentListener[],
+  listeners: readonly AttachableListener[],
 ): RouteRules {
   // An HTTPRoute without `rules` defaults to one rule that matches everything.
   const specRules = route.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
   // The stream kinds are TLSRoute, TCPRoute and UDPRoute.
-  const resolved = isStreamKind(kind)
-    ? resolveStreamRules(specRules, lookupsOf(scope, ref))
-    : resolveRules(specRules, lookupsOf(scope, ref), scope.options)
+  const resolved = isStreamRouteKind(kind)
+    ? resolveStreamRules(specRules, buildRuleLookups(context, ref))
+    : resolveHttpAndGrpcRules(specRules, buildRuleLookups(context, ref), context.options)
   // The size depends on `copies`, because the data plane stores the rules once for each pair of listener and hostname.
   const hostnames = routeHostnames(route)
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
-  const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
+  const sizeError = context.options.checkSize?.(ref, resolved.rules, copies)
   if (sizeError === undefined) return resolved
-  return { ...resolved, rules: [], acceptedError: { ...unsupported('spec', sizeError), isTooLarge: true } }
+  return { ...resolved, rules: [], acceptedError: { ...unsupportedValueError('spec', sizeError), isTooLarge: true } }
 }
 
 function rejectExtensions(): Fault {
@@ -136,14 +136,15 @@ function rejectExtensions(): Fault {
 }
 
 /** Returns the functions with which a route's rules resolve their backendRefs and ExtensionRef filters. */
-function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
-  const { checkExtensions = rejectExtensions } = scope.options
+function buildRuleLookups(context: RouteResolverContext, route: ObjectRef): RuleLookups {
+  const { checkExtensions = rejectExtensions } = context.options
   return {
-    backend: (reference, extensions = []) => {
+    resolveBackend: (reference, extensions = []) => {
       // `extensions` are ExtensionRef filters. One can request TLS to the backend without verifying its certificate.
-      const isUnverified = extensions.length > 0 && scope.options.skipsVerification?.(route.namespace ?? '', extensions)
-      return resolveBackend(scope, scope.policies, route, reference, isUnverified)
+      const isUnverified =
+        extensions.length > 0 && context.options.skipsVerification?.(route.namespace ?? '', extensions)
+      return resolveBackend(context, context.tlsPolicies, route, reference, isUnverified)
     },
-    extensions: (references) => checkExtensions(route.namespace ?? '', references),
+    checkExtensions: (references) => checkExtensions(route.namespace ?? '', references),
   }
 }

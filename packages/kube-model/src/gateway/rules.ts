@@ -8,9 +8,9 @@ import { parseGoDuration } from '../go-duration.ts'
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { RouteFilter, RouteRule } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
-import { type Fault, isFault, unsupported } from './conditions.ts'
-import { resolveAuth } from './external-auth.ts'
-import { combineFilters, mayProtect, validateFilters } from './filters.ts'
+import { type Fault, isFault, unsupportedValueError } from './conditions.ts'
+import { resolveExternalAuth } from './external-auth.ts'
+import { combineFilters, filterMayRestrictAccess, validateFilters } from './filters.ts'
 import { resolveMatch } from './matches.ts'
 import type {
   ResolvedFilters,
@@ -24,9 +24,9 @@ import type {
 /** Resolves the references from a rule to other objects. A `Fault` is an error for a status condition. */
 export interface RuleLookups {
   /** Resolves a backendRef. `extensions` are the ExtensionRef filters that apply to it. */
-  backend(reference: GatewayReference, extensions?: readonly GatewayReference[]): ServiceBackend | Fault
+  resolveBackend(reference: GatewayReference, checkExtensions?: readonly GatewayReference[]): ServiceBackend | Fault
   /** Checks a list of ExtensionRef filters, and returns the error if they cannot be used. */
-  extensions(references: readonly GatewayReference[]): Fault | undefined
+  checkExtensions(references: readonly GatewayReference[]): Fault | undefined
 }
 
 /** A route's resolved rules, and the errors for its status conditions. */
@@ -45,7 +45,7 @@ const dropMirrors = (): undefined => undefined
 const noFilters = combineFilters([], dropMirrors)
 
 /** Resolves the rules of an HTTPRoute or GRPCRoute. */
-export function resolveRules(
+export function resolveHttpAndGrpcRules(
   specRules: readonly RouteRule[],
   lookups: RuleLookups,
   options: ResolveOptions,
@@ -65,7 +65,7 @@ export function resolveRules(
       rules.push({
         index,
         matches,
-        targets: targetsOf(rule, field, lookups, referenceErrors),
+        targets: resolveTargets(rule, field, lookups, referenceErrors),
         ...timeoutsAndRetryOf(rule),
       })
       continue
@@ -73,7 +73,7 @@ export function resolveRules(
     ruleErrors.push(error)
     // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
     // that restriction.
-    if (mayRestrictAccess(rule)) {
+    if (ruleMayRestrictAccess(rule)) {
       const failingTarget = { weight: 1, filters: noFilters, failure: error.message, isUnsupported: true }
       rules.push({ index, matches, targets: [failingTarget] })
     }
@@ -105,8 +105,8 @@ function timeoutsAndRetryOf({ timeouts, retry }: RouteRule): Omit<ResolvedRule, 
   }
 }
 
-function mayRestrictAccess(rule: RouteRule): boolean {
-  return [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
+function ruleMayRestrictAccess(rule: RouteRule): boolean {
+  return [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(filterMayRestrictAccess))
 }
 
 function droppedRulesError(ruleErrors: readonly Fault[]): Fault | undefined {
@@ -125,7 +125,11 @@ export function resolveStreamRules(specRules: readonly RouteRule[], lookups: Rul
   const referenceErrors: Fault[] = []
   const rules = specRules.map(({ backendRefs = [] }, index) => {
     const withoutFilters = { backendRefs: backendRefs.map(({ filters: _, ...reference }) => reference) }
-    return { index, matches: [], targets: targetsOf(withoutFilters, `spec.rules[${index}]`, lookups, referenceErrors) }
+    return {
+      index,
+      matches: [],
+      targets: resolveTargets(withoutFilters, `spec.rules[${index}]`, lookups, referenceErrors),
+    }
   })
   return { rules, acceptedError: undefined, partiallyInvalidError: undefined, resolvedRefsError: referenceErrors[0] }
 }
@@ -143,12 +147,13 @@ function validateRule(
     (text) => text !== undefined && !/^(\d{1,5}(h|m|s|ms)){1,4}$/.test(text),
   )
   if (invalidDuration !== undefined)
-    return unsupported(`${field}.timeouts`, `${quoteFound(invalidDuration)} is not a valid duration`)
+    return unsupportedValueError(`${field}.timeouts`, `${quoteFound(invalidDuration)} is not a valid duration`)
   if (rule.sessionPersistence !== undefined)
-    return unsupported(`${field}.sessionPersistence`, 'sessionPersistence is not supported')
-  if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
+    return unsupportedValueError(`${field}.sessionPersistence`, 'sessionPersistence is not supported')
+  if (retry?.backoff !== undefined)
+    return unsupportedValueError(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
-    return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
+    return unsupportedValueError(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
   // A request passes through the rule's filters and those of one backendRef, so count the backendRef with the most.
   const maxBackendAuthFilters = Math.max(
     0,
@@ -178,7 +183,7 @@ function countAuthFilters(filters: readonly RouteFilter[]): number {
  * Resolves a rule's backendRefs and filters into weighted targets. Appends the errors of unresolved references to
  * `referenceErrors`.
  */
-function targetsOf(
+function resolveTargets(
   rule: RouteRule,
   field: string,
   lookups: RuleLookups,
@@ -213,7 +218,7 @@ function targetsOf(
   for (const [at, reference] of backendRefs.entries()) {
     const backendFilters = reference.filters ?? []
     const extensions = [...ruleFilters, ...backendFilters].flatMap(({ extensionRef }) => extensionRef ?? [])
-    const backend = lookups.backend(reference, extensions)
+    const backend = lookups.resolveBackend(reference, extensions)
     const backendOrFailure = isFault(backend) ? recordFailure(backend, `backendRefs[${at}]`) : { backend }
     // A backendRef with weight 0 gets no requests, but its errors are still recorded.
     const target = buildTarget(reference.weight ?? 1, filtersWith(backendFilters), backendOrFailure)
@@ -234,17 +239,17 @@ function resolveFilters(
   onMirrorError: (error: Fault) => void,
 ): ResolvedFilters | Fault {
   const filters = combineFilters(specFilters, (reference) => {
-    const backend = mirrorBackendOf(reference, lookups)
+    const backend = resolveMirrorBackend(reference, lookups)
     if (!isFault(backend)) return backend
     onMirrorError(backend)
     return undefined
   })
-  const extensionError = filters.extensions.length === 0 ? undefined : lookups.extensions(filters.extensions)
+  const extensionError = filters.extensions.length === 0 ? undefined : lookups.checkExtensions(filters.extensions)
   if (extensionError !== undefined) return extensionError
   const authIndex = specFilters.findIndex((filter) => filter.externalAuth)
   const authFilter = specFilters[authIndex]?.externalAuth
   if (authFilter === undefined) return filters
-  const externalAuth = resolveAuth(authFilter, lookups.backend)
+  const externalAuth = resolveExternalAuth(authFilter, lookups.resolveBackend)
   if (isFault(externalAuth)) return externalAuth
   if (authIndex === 0) return { ...filters, externalAuth }
   // Filters run in order, so record the effect of those that precede ExternalAuth.
@@ -252,8 +257,8 @@ function resolveFilters(
   return { ...filters, externalAuth: { ...externalAuth, before: { requestHeaders, redirect, rewrite } } }
 }
 
-function mirrorBackendOf(reference: GatewayReference, lookups: RuleLookups): ServiceBackend | Fault {
-  const backend = lookups.backend(reference)
+function resolveMirrorBackend(reference: GatewayReference, lookups: RuleLookups): ServiceBackend | Fault {
+  const backend = lookups.resolveBackend(reference)
   if (isFault(backend)) return backend
   if (backend.isHttp2 || backend.tls !== undefined)
     return { reason: 'UnsupportedProtocol', message: 'requests can be mirrored only to plain HTTP/1.1 backends' }

@@ -21,44 +21,44 @@ type Shape =
   | readonly [Shape, number]
   | { readonly [field: string]: Shape }
 
-const hostname = /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
-const exactHostname = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/
-const reference = { group: 'string', kind: 'string', namespace: 'string', 'name!': 'string' } as const
-const typedReference = { 'group!': 'string', 'kind!': 'string', 'name!': 'string' } as const
-const namespaces: Shape = {
+const hostnamePattern = /^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
+const exactHostnamePattern = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/
+const referenceShape = { group: 'string', kind: 'string', namespace: 'string', 'name!': 'string' } as const
+const typedReferenceShape = { 'group!': 'string', 'kind!': 'string', 'name!': 'string' } as const
+const allowedNamespacesShape: Shape = {
   from: /^(All|Selector|Same|None)$/,
   selector: {
     matchLabels: { '*': 'string' },
     matchExpressions: [{ 'key!': 'string', 'operator!': 'string', values: ['string', Infinity] }, Infinity],
   },
 }
-const listener: Shape = {
+const listenerShape: Shape = {
   'name!': 'string',
   'port!': 'integer',
   'protocol!': 'string',
-  hostname,
-  tls: { mode: 'string', certificateRefs: [reference, 64], options: 'any' },
-  allowedRoutes: { namespaces, kinds: [{ group: 'string', 'kind!': 'string' }, 8] },
+  hostname: hostnamePattern,
+  tls: { mode: 'string', certificateRefs: [referenceShape, 64], options: 'any' },
+  allowedRoutes: { namespaces: allowedNamespacesShape, kinds: [{ group: 'string', 'kind!': 'string' }, 8] },
   filters: 'any',
 }
 const frontendTls: Shape = {
-  validation: { 'caCertificateRefs!': [{ ...typedReference, namespace: 'string' }, 16], mode: 'string' },
+  validation: { 'caCertificateRefs!': [{ ...typedReferenceShape, namespace: 'string' }, 16], mode: 'string' },
 }
-const header = { 'name!': 'string', 'value!': 'string' } as const
-const headerModifier: Shape = { set: [header, 16], add: [header, 16], remove: ['string', 16] }
-const valueMatches: Shape = [{ ...header, type: 'string' }, 16]
+const headerShape = { 'name!': 'string', 'value!': 'string' } as const
+const headerModifier: Shape = { set: [headerShape, 16], add: [headerShape, 16], remove: ['string', 16] }
+const valueMatches: Shape = [{ ...headerShape, type: 'string' }, 16]
 const urlRewrite = {
-  hostname: exactHostname,
+  hostname: exactHostnamePattern,
   path: { 'type!': 'string', replaceFullPath: 'string', replacePrefixMatch: 'string' },
 } as const
-const filter: Shape = {
+const filterShape: Shape = {
   'type!': 'string',
   requestHeaderModifier: headerModifier,
   responseHeaderModifier: headerModifier,
   requestRedirect: { ...urlRewrite, scheme: 'string', port: 'integer', statusCode: 'integer' },
   urlRewrite,
   requestMirror: {
-    'backendRef!': { ...reference, port: 'integer' },
+    'backendRef!': { ...referenceShape, port: 'integer' },
     percent: 'integer',
     fraction: { 'numerator!': 'integer', denominator: 'integer' },
   },
@@ -70,7 +70,7 @@ const filter: Shape = {
     allowCredentials: 'boolean',
     maxAge: 'integer',
   },
-  extensionRef: typedReference,
+  extensionRef: typedReferenceShape,
   // No field is required here, because a missing one would make the whole route `Malformed` and so ignored. A rule with
   // an incomplete auth filter must instead remain, and deny its requests.
   externalAuth: {
@@ -82,65 +82,68 @@ const filter: Shape = {
   },
 }
 
-function route(match: Shape): Shape {
+function buildRouteShape(match: Shape): Shape {
   const rule: Shape = {
     name: 'string',
     matches: [match, 64],
-    filters: [filter, 16],
-    backendRefs: [{ ...reference, port: 'integer', weight: 'integer', filters: [filter, 16] }, 16],
+    filters: [filterShape, 16],
+    backendRefs: [{ ...referenceShape, port: 'integer', weight: 'integer', filters: [filterShape, 16] }, 16],
     timeouts: { request: 'string', backendRequest: 'string' },
     retry: { codes: ['integer', Infinity], attempts: 'integer', backoff: 'string' },
     sessionPersistence: 'any',
   }
   return {
-    parentRefs: [{ ...reference, sectionName: 'string', port: 'integer' }, 32],
-    hostnames: [hostname, 16],
+    parentRefs: [{ ...referenceShape, sectionName: 'string', port: 'integer' }, 32],
+    hostnames: [hostnamePattern, 16],
     rules: [rule, 16],
     useDefaultGateways: 'any',
   }
 }
 
 // The spec fields that TLSRoute, TCPRoute and UDPRoute share.
-const streamRoute = {
-  parentRefs: [{ ...reference, sectionName: 'string', port: 'integer' }, 32],
-  'rules!': [{ name: 'string', backendRefs: [{ ...reference, port: 'integer', weight: 'integer' }, 16] }, 16],
+const streamRouteShape = {
+  parentRefs: [{ ...referenceShape, sectionName: 'string', port: 'integer' }, 32],
+  'rules!': [{ name: 'string', backendRefs: [{ ...referenceShape, port: 'integer', weight: 'integer' }, 16] }, 16],
   useDefaultGateways: 'any',
 } as const
 
-const specs: { readonly [K in GatewayKind]: Shape } = {
-  GatewayClass: { 'controllerName!': 'string', description: 'string', parametersRef: reference },
+const specShapeByKind: { readonly [K in GatewayKind]: Shape } = {
+  GatewayClass: { 'controllerName!': 'string', description: 'string', parametersRef: referenceShape },
   Gateway: {
     'gatewayClassName!': 'string',
-    'listeners!': [listener, 64],
+    'listeners!': [listenerShape, 64],
     addresses: [{ type: 'string', value: 'string', routability: 'any' }, 16],
-    allowedListeners: { namespaces },
-    infrastructure: { labels: { '*': 'string' }, annotations: { '*': 'string' }, parametersRef: typedReference },
+    allowedListeners: { namespaces: allowedNamespacesShape },
+    infrastructure: { labels: { '*': 'string' }, annotations: { '*': 'string' }, parametersRef: typedReferenceShape },
     tls: {
-      backend: { clientCertificateRef: reference },
+      backend: { clientCertificateRef: referenceShape },
       frontend: { 'default!': frontendTls, perPort: [{ 'port!': 'integer', 'tls!': frontendTls }, 64] },
     },
     defaultScope: 'any',
   },
-  ListenerSet: { 'parentRef!': reference, 'listeners!': [listener, 64] },
-  HTTPRoute: route({
+  ListenerSet: { 'parentRef!': referenceShape, 'listeners!': [listenerShape, 64] },
+  HTTPRoute: buildRouteShape({
     path: { type: 'string', value: 'string' },
     method: 'string',
     headers: valueMatches,
     queryParams: valueMatches,
   }),
-  GRPCRoute: route({ method: { type: 'string', service: 'string', method: 'string' }, headers: valueMatches }),
-  TLSRoute: { ...streamRoute, hostnames: [hostname, 1024] },
-  TCPRoute: streamRoute,
-  UDPRoute: streamRoute,
+  GRPCRoute: buildRouteShape({
+    method: { type: 'string', service: 'string', method: 'string' },
+    headers: valueMatches,
+  }),
+  TLSRoute: { ...streamRouteShape, hostnames: [hostnamePattern, 1024] },
+  TCPRoute: streamRouteShape,
+  UDPRoute: streamRouteShape,
   ReferenceGrant: {
     'from!': [{ 'group!': 'string', 'kind!': 'string', 'namespace!': 'string' }, 16],
     'to!': [{ 'group!': 'string', 'kind!': 'string', name: 'string' }, 16],
   },
   BackendTLSPolicy: {
-    'targetRefs!': [{ ...typedReference, sectionName: 'string' }, 16],
+    'targetRefs!': [{ ...typedReferenceShape, sectionName: 'string' }, 16],
     'validation!': {
-      'hostname!': exactHostname,
-      caCertificateRefs: [typedReference, 8],
+      'hostname!': exactHostnamePattern,
+      caCertificateRefs: [typedReferenceShape, 8],
       wellKnownCACertificates: 'string',
       subjectAltNames: ['any', 5],
     },
@@ -163,7 +166,10 @@ export function gatewaySchemaFaults(
   kind: GatewayKind,
   object: KubeObject & { readonly spec?: unknown },
 ): readonly SchemaFault[] {
-  const errors = errorCache.get(object) ?? [...checkNames(object), ...check(object.spec, specs[kind], 'spec')]
+  const errors = errorCache.get(object) ?? [
+    ...checkNames(object),
+    ...checkShape(object.spec, specShapeByKind[kind], 'spec'),
+  ]
   errorCache.set(object, errors)
   return errors
 }
@@ -183,7 +189,7 @@ export function wellFormed<T extends KubeObject>(kind: GatewayKind, objects: Ite
 function checkNames({ metadata }: KubeObject): readonly SchemaFault[] {
   return (['name', 'namespace'] as const).flatMap((field) => {
     const value = metadata?.[field]
-    if (!value || exactHostname.test(value)) return []
+    if (!value || exactHostnamePattern.test(value)) return []
     return {
       reason: 'InvalidName',
       path: `metadata.${field}`,
@@ -192,7 +198,7 @@ function checkNames({ metadata }: KubeObject): readonly SchemaFault[] {
   })
 }
 
-function check(value: unknown, shape: Shape, path: string): readonly SchemaFault[] {
+function checkShape(value: unknown, shape: Shape, path: string): readonly SchemaFault[] {
   const expect = (isValid: boolean, expected: string): readonly SchemaFault[] => {
     if (isValid) return []
     const found = value === undefined ? 'nothing' : quoteFound(value)
@@ -206,7 +212,7 @@ function check(value: unknown, shape: Shape, path: string): readonly SchemaFault
   if (Array.isArray(shape)) {
     if (!Array.isArray(value)) return expect(false, 'a list')
     const [itemShape, limit] = shape
-    const errors = value.flatMap((item, at) => check(item, itemShape, `${path}[${at}]`))
+    const errors = value.flatMap((item, at) => checkShape(item, itemShape, `${path}[${at}]`))
     if (value.length > limit)
       errors.push({ reason: 'TooMany', path, message: `expected at most ${limit} items, found ${value.length}` })
     return errors
@@ -228,6 +234,6 @@ function checkFields(
     const shape = Object.hasOwn(fields, name) ? fields[name] : (fields[`${name}!`] ?? fields['*'])
     return shape === undefined
       ? [{ reason: 'UnknownField', path: `${path}.${name}`, message: 'unknown field' }]
-      : check(object[name], shape, `${path}.${name}`)
+      : checkShape(object[name], shape, `${path}.${name}`)
   })
 }

@@ -8,13 +8,13 @@ import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
 import { type KubeObject, type ObjectRef, refOf } from '../objects/meta.ts'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import {
+  buildCondition,
   type Condition,
-  condition,
   type Fault,
   ignoredOptionsCondition,
   isTrue,
-  lostHostCondition,
-  lostTieCondition,
+  shadowedByGatewayType,
+  shadowedByHttpRouteType,
 } from './conditions.ts'
 import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } from './resolution.ts'
 
@@ -81,7 +81,7 @@ type MergeConditions = (
 export const shadowedCondition = 'kubewire/ShadowedByIngress'
 
 /** The condition types that this controller writes, and so removes when they no longer apply. */
-const ownTypes: ReadonlySet<string> = new Set([
+const managedConditionTypes: ReadonlySet<string> = new Set([
   'Accepted',
   'Programmed',
   'ResolvedRefs',
@@ -93,48 +93,48 @@ const ownTypes: ReadonlySet<string> = new Set([
   'kubewire/LastGoodParameters',
   'kubewire/HostnameOwned',
   shadowedCondition,
-  lostHostCondition,
-  lostTieCondition,
+  shadowedByGatewayType,
+  shadowedByHttpRouteType,
   ignoredOptionsCondition,
 ])
 
 /**
- * Lazily yields each object whose status in `current` needs an update. An object whose UID or generation has changed
+ * Lazily yields each object whose status in `currentSnapshot` needs an update. An object whose UID or generation has changed
  * since the resolution is skipped.
  */
 export function* gatewayStatusUpdates(
   resolution: GatewayResolution,
-  current: GatewaySnapshot,
+  currentSnapshot: GatewaySnapshot,
   options: StatusOptions,
 ): Generator<StatusUpdate> {
   const supportedFeatures = [...options.supportedFeatures].sort().map((name) => ({ name }))
-  const context: UpdateContext = { current, options }
+  const context: UpdateContext = { currentSnapshot, options }
   for (const gatewayClass of resolution.classes)
-    yield* updateIfChanged(context, gatewayClass, (stored, merge) => ({
-      conditions: merge(stored, gatewayClass.conditions),
+    yield* updateIfChanged(context, gatewayClass, (stored, mergeConditions) => ({
+      conditions: mergeConditions(stored, gatewayClass.conditions),
       supportedFeatures,
     }))
-  yield* orphanUpdates(context)
+  yield* orphanedGatewayUpdates(context)
   for (const gateway of resolution.gateways) yield* gatewayUpdates(context, gateway)
   for (const policy of resolution.policies) {
     const wanted = policy.ancestors.map((ref) => ({
       ancestorRef: { group: gatewayGroup, ...ref },
       conditions: policy.conditions,
     }))
-    yield* updateIfChanged(context, policy, (stored, merge) => ({
+    yield* updateIfChanged(context, policy, (stored, mergeConditions) => ({
       // The CRD allows at most 16 ancestors.
-      ancestors: mergeEntries(stored.ancestors, wanted, options, merge)?.slice(0, 16),
+      ancestors: mergeEntries(stored.ancestors, wanted, options, mergeConditions)?.slice(0, 16),
     }))
   }
   // The routes are sorted oldest first. Update the newest first, because a user is most likely waiting for those.
   for (const route of resolution.routes.toReversed())
-    yield* updateIfChanged(context, route, (stored, merge) => ({
-      parents: mergeEntries(stored.parents, route.parents, options, merge),
+    yield* updateIfChanged(context, route, (stored, mergeConditions) => ({
+      parents: mergeEntries(stored.parents, route.parents, options, mergeConditions),
     }))
 }
 
 interface UpdateContext {
-  readonly current: GatewaySnapshot
+  readonly currentSnapshot: GatewaySnapshot
   readonly options: StatusOptions
 }
 
@@ -146,30 +146,30 @@ interface UpdateContext {
  * generation
  */
 function updateIfChanged(
-  { current, options }: UpdateContext,
+  { currentSnapshot, options }: UpdateContext,
   { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
-  build: (stored: StoredStatus, merge: MergeConditions) => object,
+  build: (stored: StoredStatus, mergeConditions: MergeConditions) => object,
 ): readonly StatusUpdate[] {
   const kind = ref.kind as GatewayKind
-  const collection = current[gatewayKinds[kind]]
+  const collection = currentSnapshot[gatewayKinds[kind]]
   const latest: (KubeObject & { readonly status?: StoredStatus }) | undefined = collection?.get(ref.name, ref.namespace)
   if (latest === undefined) return []
   const { uid, generation } = object.metadata ?? {}
   if (latest.metadata?.uid !== uid || latest.metadata?.generation !== generation) return []
   const stored = latest.status ?? {}
-  const status = { ...stored, ...build(stored, conditionMerger(generation, options.now)) }
+  const status = { ...stored, ...build(stored, createConditionMerger(generation, options.now)) }
   return deepEqual(stored, status) ? [] : [{ kind, object: { ...latest, status } }]
 }
 
-// Gateway conditions have no `controllerName` field, so the name goes into the message. `orphanUpdates` uses the
+// Gateway conditions have no `controllerName` field, so the name goes into the message. `orphanedGatewayUpdates` uses the
 // message to recognize this controller's Gateways after their GatewayClass has been deleted.
 function programmedCondition({ controllerName }: StatusOptions): Condition {
-  return { ...condition('Programmed'), message: `programmed by ${controllerName}` }
+  return { ...buildCondition('Programmed'), message: `programmed by ${controllerName}` }
 }
 
 /** Marks as pending the Gateways that this controller programmed and whose class no longer exists. */
-function* orphanUpdates(context: UpdateContext): Generator<StatusUpdate> {
-  const { gateways = [], gatewayClasses } = context.current
+function* orphanedGatewayUpdates(context: UpdateContext): Generator<StatusUpdate> {
+  const { gateways = [], gatewayClasses } = context.currentSnapshot
   const programmed = programmedCondition(context.options)
   for (const object of gateways) {
     const className = object.spec?.gatewayClassName ?? ''
@@ -178,11 +178,11 @@ function* orphanUpdates(context: UpdateContext): Generator<StatusUpdate> {
     const isOrphan = gatewayClasses !== undefined && gatewayClasses.get(className) === undefined
     if (!isOrphan || !conditions.some(({ message }) => message === programmed.message)) continue
     const pending = { reason: 'Pending', message: `GatewayClass ${className} does not exist` }
-    yield* updateIfChanged(context, { ref: refOf(object, 'Gateway'), object }, (stored, merge) => ({
-      conditions: merge(stored, [condition('Accepted', pending), condition('Programmed', pending)]),
+    yield* updateIfChanged(context, { ref: refOf(object, 'Gateway'), object }, (stored, mergeConditions) => ({
+      conditions: mergeConditions(stored, [buildCondition('Accepted', pending), buildCondition('Programmed', pending)]),
       listeners: listeners?.map((listener) => ({
         ...listener,
-        conditions: merge(listener, [condition('Programmed', pending)]),
+        conditions: mergeConditions(listener, [buildCondition('Programmed', pending)]),
       })),
     }))
   }
@@ -195,27 +195,31 @@ function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Gene
   const { addresses, fault: dataPlaneError, notices = [] } = progress
   const programmed = (specError: Fault | undefined): Condition => {
     const error = specError ?? dataPlaneError
-    return error ? condition('Programmed', error) : programmedCondition(context.options)
+    return error ? buildCondition('Programmed', error) : programmedCondition(context.options)
   }
   // `gateway.listeners` includes those of its ListenerSets, but each object's status lists only its own.
-  const listenerStatuses = (owner: ObjectRef, stored: StoredStatus, merge: MergeConditions): readonly object[] =>
+  const listenerStatuses = (
+    owner: ObjectRef,
+    stored: StoredStatus,
+    mergeConditions: MergeConditions,
+  ): readonly object[] =>
     gateway.listeners
       .filter((listener) => listener.ref === owner)
-      .map((listener) => listenerStatus(listener, dataPlaneError, stored, merge))
+      .map((listener) => listenerStatus(listener, dataPlaneError, stored, mergeConditions))
   const acceptedSets = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted'))
-  yield* updateIfChanged(context, gateway, (stored, merge) => ({
-    conditions: merge(stored, [...gateway.conditions, programmed(invalidGatewayError(gateway)), ...notices]),
-    listeners: listenerStatuses(gateway.ref, stored, merge),
+  yield* updateIfChanged(context, gateway, (stored, mergeConditions) => ({
+    conditions: mergeConditions(stored, [...gateway.conditions, programmed(invalidGatewayError(gateway)), ...notices]),
+    listeners: listenerStatuses(gateway.ref, stored, mergeConditions),
     // The CRD allows at most 16 addresses.
     addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
     // The field is omitted if the snapshot has no ListenerSet collection.
-    attachedListenerSets: context.current.listenerSets && acceptedSets.length,
+    attachedListenerSets: context.currentSnapshot.listenerSets && acceptedSets.length,
   }))
   for (const set of gateway.listenerSets) {
     const setError = set.conditions.find(({ status }) => status === 'False')
-    yield* updateIfChanged(context, set, (stored, merge) => ({
-      conditions: merge(stored, [...set.conditions, programmed(setError)]),
-      listeners: listenerStatuses(set.ref, stored, merge),
+    yield* updateIfChanged(context, set, (stored, mergeConditions) => ({
+      conditions: mergeConditions(stored, [...set.conditions, programmed(setError)]),
+      listeners: listenerStatuses(set.ref, stored, mergeConditions),
     }))
   }
 }
@@ -238,7 +242,7 @@ function listenerStatus(
   { object: { name }, supportedKinds, routes, conditions, fault }: ResolvedListener,
   dataPlaneError: Fault | undefined,
   stored: StoredStatus,
-  merge: MergeConditions,
+  mergeConditions: MergeConditions,
 ): object {
   let notProgrammed: Fault | undefined
   if (fault) notProgrammed = isTrue(conditions, 'Conflicted') ? fault : { ...fault, reason: 'Invalid' }
@@ -249,13 +253,13 @@ function listenerStatus(
     name,
     supportedKinds: supportedKinds.map((kind) => ({ group: gatewayGroup, kind })),
     attachedRoutes: acceptedRoutes.length,
-    conditions: merge(storedListener, [...conditions, condition('Programmed', notProgrammed)]),
+    conditions: mergeConditions(storedListener, [...conditions, buildCondition('Programmed', notProgrammed)]),
   }
 }
 
-function conditionMerger(observedGeneration: number | undefined, now: string): MergeConditions {
+function createConditionMerger(observedGeneration: number | undefined, now: string): MergeConditions {
   return ({ conditions: stored = [] } = {}, wanted) => {
-    const own = wanted.map(({ type, status, reason, message }) => ({
+    const ownConditions = wanted.map(({ type, status, reason, message }) => ({
       type,
       status,
       reason,
@@ -264,10 +268,10 @@ function conditionMerger(observedGeneration: number | undefined, now: string): M
       lastTransitionTime:
         stored.find((candidate) => candidate.type === type && candidate.status === status)?.lastTransitionTime ?? now,
     }))
-    return replaceOwn(
+    return replaceOwnItems(
       stored,
-      own,
-      ({ type }) => ownTypes.has(type),
+      ownConditions,
+      ({ type }) => managedConditionTypes.has(type),
       (a, b) => a.type === b.type,
     )
   }
@@ -278,34 +282,34 @@ function mergeEntries(
   stored: readonly StoredEntry[] | undefined,
   wanted: readonly (Omit<StoredEntry, 'conditions'> & { readonly conditions: readonly Condition[] })[],
   { controllerName }: StatusOptions,
-  merge: MergeConditions,
+  mergeConditions: MergeConditions,
 ): readonly StoredEntry[] | undefined {
   if (stored === undefined && wanted.length === 0) return undefined
   const isOwn = (entry: StoredEntry): boolean => entry.controllerName === controllerName
   const isSame = (a: StoredEntry, b: StoredEntry): boolean =>
     deepEqual(a.parentRef ?? a.ancestorRef, b.parentRef ?? b.ancestorRef)
-  const own = wanted.map((entry) => ({
+  const ownEntries = wanted.map((entry) => ({
     ...entry,
     controllerName,
-    conditions: merge(
+    conditions: mergeConditions(
       stored?.find((candidate) => isOwn(candidate) && isSame(candidate, entry)),
       entry.conditions,
     ),
   }))
-  return replaceOwn<StoredEntry>(stored ?? [], own, isOwn, isSame)
+  return replaceOwnItems<StoredEntry>(stored ?? [], ownEntries, isOwn, isSame)
 }
 
 /**
  * Replaces this controller's items in a list with `own`: it updates matching items in place, removes its other items,
  * and appends new ones. The stored order is kept, because two controllers would otherwise reorder the list forever.
  */
-function replaceOwn<T>(
+function replaceOwnItems<T>(
   stored: readonly T[],
-  own: readonly T[],
+  ownItems: readonly T[],
   isOwn: (item: T) => boolean,
   isSame: (a: T, b: T) => boolean,
 ): readonly T[] {
-  const unmatched = [...own]
+  const unmatched = [...ownItems]
   const kept: T[] = []
   for (const item of stored) {
     if (!isOwn(item)) {

@@ -14,13 +14,13 @@ import type { Service } from '../objects/service.ts'
 export function withApiDefaults(object: KubeObject): KubeObject {
   switch (object.kind) {
     case 'Service':
-      return serviceDefaults(object)
+      return withServiceDefaults(object)
     case 'EndpointSlice':
-      return sliceDefaults(object)
+      return withSliceDefaults(object)
     case 'Secret':
-      return secretDefaults(object)
+      return withSecretDefaults(object)
     case 'Namespace':
-      return namespaceDefaults(withoutNamespace(object))
+      return withNamespaceDefaults(withoutNamespace(object))
     default:
       return clusterScopedKinds.has(object.kind ?? '') ? withoutNamespace(object) : object
   }
@@ -32,19 +32,19 @@ function withoutNamespace(object: KubeObject): KubeObject {
   return namespace === undefined ? object : { ...object, metadata }
 }
 
-function namespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
+function withNamespaceDefaults({ metadata, ...rest }: KubeObject): KubeObject {
   const labels = { ...metadata?.labels, 'kubernetes.io/metadata.name': metadata?.name ?? '' }
   return { ...rest, metadata: { ...metadata, labels } }
 }
 
-function serviceDefaults(service: Service): Service {
-  const spec = withoutZeros(service.spec ?? {})
+function withServiceDefaults(service: Service): Service {
+  const spec = withoutEmptyFields(service.spec ?? {})
   const { type = 'ClusterIP', clusterIP } = spec
   const clusterIPs = spec.clusterIPs ?? (clusterIP === undefined ? undefined : [clusterIP])
   // `Object.assign` is used because Node 20 is slow to add fields to the result of a spread, and to read them
   // afterwards.
   const ports = spec.ports?.map((port) =>
-    Object.assign({}, withoutZeros(port), {
+    Object.assign({}, withoutEmptyFields(port), {
       port: port.port,
       protocol: port.protocol || 'TCP',
       targetPort: port.targetPort || port.port,
@@ -54,23 +54,23 @@ function serviceDefaults(service: Service): Service {
   // Unless `ipFamilies` is given, it follows from the cluster IPs. A headless Service has none to derive it from.
   const families = hasClusterIp ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
   const primaryIp = clusterIP ?? clusterIPs?.[0]
-  const filled: { -readonly [key in keyof typeof spec]: (typeof spec)[key] } = Object.assign({}, spec, { type })
-  if (ports !== undefined) filled.ports = ports
-  if (primaryIp !== undefined) filled.clusterIP = primaryIp
-  if (clusterIPs !== undefined) filled.clusterIPs = clusterIPs
-  if (families !== undefined) filled.ipFamilies ??= families
-  return { ...service, spec: filled }
+  const defaultedSpec: { -readonly [key in keyof typeof spec]: (typeof spec)[key] } = Object.assign({}, spec, { type })
+  if (ports !== undefined) defaultedSpec.ports = ports
+  if (primaryIp !== undefined) defaultedSpec.clusterIP = primaryIp
+  if (clusterIPs !== undefined) defaultedSpec.clusterIPs = clusterIPs
+  if (families !== undefined) defaultedSpec.ipFamilies ??= families
+  return { ...service, spec: defaultedSpec }
 }
 
 // Removes nulls, empty strings, zeros and empty lists, which the API server treats as absent fields.
-function withoutZeros<T extends object>(fields: T): T {
+function withoutEmptyFields<T extends object>(fields: T): T {
   const isZero = (value: unknown): boolean =>
     value == null || value === '' || value === 0 || (Array.isArray(value) && value.length === 0)
   if (!Object.values(fields).some(isZero)) return fields
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isZero(value))) as T
 }
 
-function sliceDefaults(slice: EndpointSlice): EndpointSlice {
+function withSliceDefaults(slice: EndpointSlice): EndpointSlice {
   if (slice.ports == null) return slice
   return {
     ...slice,
@@ -81,7 +81,7 @@ function sliceDefaults(slice: EndpointSlice): EndpointSlice {
 }
 
 // Moves `stringData` into `data` as base64. For a key in both, `stringData` wins.
-function secretDefaults(secret: Secret): Secret {
+function withSecretDefaults(secret: Secret): Secret {
   const { stringData, ...rest } = secret as Secret & { readonly stringData?: { readonly [key: string]: string } }
   if (stringData == null) return secret
   const encoded = Object.entries(stringData).map(([key, text]) => [

@@ -6,10 +6,10 @@ import { type KubeObject, keyOf, refOf } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
 import { compareObjects } from '../snapshot.ts'
-import { stableNumber } from './stable-number.ts'
+import { hashToFreeNumber } from './stable-number.ts'
 
 /** Returns the objects with addresses and NodePorts filled in, and a warning for each Service that got a cluster IP. */
-export function assumeAddresses(objects: readonly KubeObject[]): {
+export function assumeClusterIpsAndNodePorts(objects: readonly KubeObject[]): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
@@ -20,29 +20,29 @@ export function assumeAddresses(objects: readonly KubeObject[]): {
   const completed = new Map<KubeObject, Service>()
   // Sorted so that, if two hashes collide, the outcome does not depend on the order of the input.
   for (const service of [...services].sort(compareObjects)) {
-    const addressed = needsAddress(service) ? withAddresses(service, usedIps) : service
-    if (addressed !== service) problems.push(addressProblem(addressed))
+    const addressed = needsClusterIp(service) ? withClusterIps(service, usedIps) : service
+    if (addressed !== service) problems.push(assumedClusterIpWarning(addressed))
     completed.set(service, withNodePorts(addressed, usedPorts))
   }
   return { objects: objects.map((object) => completed.get(object) ?? object), problems }
 }
 
 /** Excludes a headless Service, whose `clusterIP` is `None`, and one without ports, which an API server rejects. */
-function needsAddress({ spec = {} }: Service): boolean {
+function needsClusterIp({ spec = {} }: Service): boolean {
   return spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === '' && (spec.ports ?? []).length > 0
 }
 
-function withAddresses(service: Service, used: Set<string>): Service {
+function withClusterIps(service: Service, usedIps: Set<string>): Service {
   const { spec = {} } = service
-  const families = familiesOf(spec)
+  const families = serviceIpFamilies(spec)
   const clusterIPs = families.map((family) =>
-    allocateAddress(keyOf(service), used, family === 'IPv6' ? ipv6Of : ipv4Of),
+    allocateAddress(keyOf(service), usedIps, family === 'IPv6' ? ipv6Of : ipv4Of),
   )
   return { ...service, spec: { ...spec, clusterIP: clusterIPs[0] ?? '', clusterIPs, ipFamilies: families } }
 }
 
 /** Returns a Service's IP families: `ipFamilies` if set, both for `RequireDualStack`, and otherwise IPv4. */
-export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[] {
+export function serviceIpFamilies(spec: NonNullable<Service['spec']>): readonly string[] {
   if (spec.ipFamilies !== undefined && spec.ipFamilies.length > 0) return spec.ipFamilies
   return spec.ipFamilyPolicy === 'RequireDualStack' ? ['IPv4', 'IPv6'] : ['IPv4']
 }
@@ -54,19 +54,19 @@ const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 // The highest `n`. It gives 10.96.255.0, which keeps the placeholders below the broadcast address of 10.96.0.0/16.
 const addressCount = 0x7f00
 
-function allocateAddress(key: string, used: Set<string>, format: (n: number) => string): string {
-  // `stableNumber` hashes the key to a number from 1 to `addressCount`, and skips numbers that are in use.
-  const address = format(stableNumber(key, addressCount, (n) => used.has(format(n))))
-  used.add(address)
+function allocateAddress(key: string, usedIps: Set<string>, format: (n: number) => string): string {
+  // `hashToFreeNumber` hashes the key to a number from 1 to `addressCount`, and skips numbers that are in use.
+  const address = format(hashToFreeNumber(key, addressCount, (n) => usedIps.has(format(n))))
+  usedIps.add(address)
   return address
 }
 
 // The start of the upper band of NodePorts, from which the API server also prefers to allocate (KEP-3668). The
-// offset from `stableNumber` is at least 1, so the placeholders range from 30087 to 32767.
+// offset from `hashToFreeNumber` is at least 1, so the placeholders range from 30087 to 32767.
 const firstNodePort = 30_086
 const nodePortCount = 32_767 - firstNodePort
 
-function withNodePorts(service: Service, used: Set<number | undefined>): Service {
+function withNodePorts(service: Service, usedPorts: Set<number | undefined>): Service {
   const { spec = {} } = service
   const isExposed =
     spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false)
@@ -74,14 +74,14 @@ function withNodePorts(service: Service, used: Set<number | undefined>): Service
   const ports = spec.ports.map((port) => {
     if (port.nodePort !== undefined) return port
     const key = `${keyOf(service)} ${port.name ?? port.port}`
-    const nodePort = firstNodePort + stableNumber(key, nodePortCount, (n) => used.has(firstNodePort + n))
-    used.add(nodePort)
+    const nodePort = firstNodePort + hashToFreeNumber(key, nodePortCount, (n) => usedPorts.has(firstNodePort + n))
+    usedPorts.add(nodePort)
     return { ...port, nodePort }
   })
   return { ...service, spec: { ...spec, ports } }
 }
 
-function addressProblem(service: Service): Problem {
+function assumedClusterIpWarning(service: Service): Problem {
   return {
     code: 'CLI_ASSUMED_ADDRESS',
     severity: 'warning',

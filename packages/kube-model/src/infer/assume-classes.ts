@@ -22,7 +22,7 @@ export interface ClassOptions {
  */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options
-  const hasControllerClass = classesOf(objects).some(
+  const hasControllerClass = ingressClassesOf(objects).some(
     ({ metadata, spec }) => metadata?.name === name || (name === 'nginx' && spec?.controller === controller),
   )
   if (hasControllerClass || !objects.some(({ kind }) => kind === 'Ingress')) return []
@@ -38,9 +38,9 @@ export function classOf({ metadata, spec }: Ingress): string | undefined {
  * Sets the default class on Ingresses without a class, as the DefaultIngressClass admission plugin does on creation. An
  * Ingress with a UID has already been created, and is left alone.
  */
-export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeObject[] {
+export function withDefaultIngressClass(objects: readonly KubeObject[]): readonly KubeObject[] {
   // If several classes are marked as default, the newest wins, and then the first by name.
-  const [defaultClass] = classesOf(objects)
+  const [defaultClass] = ingressClassesOf(objects)
     .filter(({ metadata }) => metadata?.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true')
     .sort((a, b) => (creationTimeMs(b) ?? 0) - (creationTimeMs(a) ?? 0) || compareObjects(a, b))
   const ingressClassName = defaultClass?.metadata?.name
@@ -53,6 +53,6 @@ export function withDefaultClass(objects: readonly KubeObject[]): readonly KubeO
   })
 }
 
-function classesOf(objects: readonly KubeObject[]): readonly IngressClass[] {
+function ingressClassesOf(objects: readonly KubeObject[]): readonly IngressClass[] {
   return objects.filter(({ kind }) => kind === 'IngressClass')
 }

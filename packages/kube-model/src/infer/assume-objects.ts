@@ -4,10 +4,10 @@
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
-import { assumeAddresses } from './assume-addresses.ts'
-import { assumeClasses, type ClassOptions, withDefaultClass } from './assume-classes.ts'
+import { assumeClusterIpsAndNodePorts } from './assume-addresses.ts'
+import { assumeClasses, type ClassOptions, withDefaultIngressClass } from './assume-classes.ts'
 import { assumeNamespaces } from './assume-namespaces.ts'
-import { assumeSlices } from './assume-slices.ts'
+import { assumeEndpointSlices } from './assume-slices.ts'
 
 /**
  * Returns the objects together with the assumed ones, and warnings about assumed addresses and endpoints. Most programs
@@ -22,8 +22,8 @@ export function assumeObjects(
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
-  const withAddresses = assumeAddresses(withDefaultClass(objects))
-  const slices = assumeSlices(withAddresses.objects)
+  const withAddresses = assumeClusterIpsAndNodePorts(withDefaultIngressClass(objects))
+  const slices = assumeEndpointSlices(withAddresses.objects)
   return {
     objects: [
       ...withAddresses.objects,

@@ -5,8 +5,8 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Node } from '../objects/node.ts'
 import type { Pod } from '../objects/pod.ts'
 import { compareObjects } from '../snapshot.ts'
-import { isPodGone, isPodReady } from './pod-readiness.ts'
-import { stableNumber } from './stable-number.ts'
+import { isExcludedFromEndpoints, isPodReady } from './pod-readiness.ts'
+import { hashToFreeNumber } from './stable-number.ts'
 import { workloadKinds } from './workloads.ts'
 
 /** A Pod in the manifests, or one that a workload in them would create. */
@@ -56,12 +56,12 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
     objects.filter((object): object is Node => object.kind === 'Node').map((node) => [node.metadata?.name ?? '', node]),
   )
   const context: PodContext = { allocateAddressIndex: createAddressAllocator(objects), nodes }
-  const owners = new Set(objects.flatMap(ownersOf))
+  const owners = new Set(objects.flatMap(ownerKeysOf))
   for (const object of [...objects].sort(compareObjects)) {
     const { kind = '', metadata: { name = '' } = {} } = object
-    if (kind === 'Pod' && !isPodGone(object)) pods.push(podOf(object, object, name, context))
+    if (kind === 'Pod' && !isExcludedFromEndpoints(object)) pods.push(buildAssumedPod(object, object, name, context))
     else if (workloadKinds.has(kind) && !owners.has(printRef(refOf(object)))) {
-      pods.push(...workloadPods(object, context))
+      pods.push(...buildWorkloadPods(object, context))
     }
   }
   return pods
@@ -74,7 +74,7 @@ interface PodContext {
 }
 
 // Returns the owners of a Pod or ReplicaSet. No Pods are assumed for them, because the input has their real ones.
-function ownersOf({ kind = '', metadata = {} }: KubeObject): string[] {
+function ownerKeysOf({ kind = '', metadata = {} }: KubeObject): string[] {
   if (kind !== 'Pod' && kind !== 'ReplicaSet') return []
   return (metadata.ownerReferences ?? []).map((owner) =>
     printRef(refOf({ kind: owner.kind ?? '', metadata: { ...metadata, name: owner.name ?? '' } })),
@@ -87,13 +87,13 @@ const addressCount = 0x7f00
 function createAddressAllocator(objects: readonly KubeObject[]): PodContext['allocateAddressIndex'] {
   const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
   return (key) => {
-    // `stableNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
+    // `hashToFreeNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
     // other Pods. That is slow once the placeholder range (`addressCount` addresses) is nearly full, so further Pods
     // get consecutive addresses beyond the range.
     const isNearlyFull = usedIps.size > addressCount * 0.75
     const index = isNearlyFull
       ? addressCount + usedIps.size
-      : stableNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
+      : hashToFreeNumber(key, addressCount, (n) => usedIps.has(ipv4Of(n)))
     usedIps.add(ipv4Of(index))
     return index
   }
@@ -109,7 +109,7 @@ function ipv4Of(n: number): string {
 // The IPv6 addresses start at fd00:10:244:8000::, with 65,536 addresses in each /64.
 const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toString(16)}::${(n & 0xffff).toString(16)}`
 
-function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
+function buildWorkloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const { replicas = 1, template = {}, serviceName, ordinals } = workload.spec ?? {}
   const { name = '', namespace } = workload.metadata ?? {}
   const isDaemonSet = workload.kind === 'DaemonSet'
@@ -128,7 +128,7 @@ function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
     }
     const labels = { ...template.metadata?.labels, ...(isStatefulSet ? statefulSetLabels(podName, ordinal) : {}) }
     const metadata = { ...template.metadata, labels, name: podName, ...(namespace === undefined ? {} : { namespace }) }
-    return podOf({ metadata, spec }, workload, podName, context)
+    return buildAssumedPod({ metadata, spec }, workload, podName, context)
   })
 }
 
@@ -143,7 +143,7 @@ function statefulSetLabels(podName: string, ordinal: number): { readonly [key: s
 }
 
 /** @param origin - the workload that would create the Pod, or the Pod itself if it is in the input */
-function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
+function buildAssumedPod(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
   const { spec = {}, metadata = {} } = pod
   let addresses = knownAddresses(pod, context.nodes)
   const isAddressAssumed = addresses.length === 0

@@ -8,21 +8,21 @@ import { type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Service, ServicePort } from '../objects/service.ts'
 import type { Problem } from '../problem.ts'
 import { compareObjects } from '../snapshot.ts'
-import { familiesOf } from './assume-addresses.ts'
+import { serviceIpFamilies } from './assume-addresses.ts'
 import { type AssumedPod, assumedPods } from './assume-pods.ts'
 import { mirrorEndpoints } from './mirror-endpoints.ts'
-import { labelIndex, podTemplateOf } from './workloads.ts'
+import { createLabelLookup, podTemplateOf } from './workloads.ts'
 
 /** Returns the inferred slices, and a warning for each Service that got some or whose selector matches nothing. */
-export function assumeSlices(objects: readonly KubeObject[]): {
+export function assumeEndpointSlices(objects: readonly KubeObject[]): {
   readonly objects: readonly EndpointSlice[]
   readonly problems: readonly Problem[]
 } {
-  // `labelIndex` returns a function that finds the items of a namespace that match a selector.
-  const selectPods = labelIndex(assumedPods(objects))
+  // `createLabelLookup` returns a function that finds the items of a namespace that match a selector.
+  const selectPods = createLabelLookup(assumedPods(objects))
   // Also index the labels of all workloads and Pods, running or not. If a Service selects no Pod, its warning can then
   // distinguish a wrong selector from, for example, a Deployment with no replicas.
-  const selectTemplates = labelIndex(
+  const selectTemplates = createLabelLookup(
     objects.map((object) => ({
       object,
       namespace: object.metadata?.namespace ?? 'default',
@@ -47,7 +47,7 @@ export function assumeSlices(objects: readonly KubeObject[]): {
       slices.push(...mirroredSlices)
       problems.push(mirroredEndpointsWarning(service, mirroredSlices))
     } else if (hasSelector) {
-      slices.push(...slicesOf(service, selected))
+      slices.push(...buildSlices(service, selected))
       if (selected.length > 0) problems.push(podEndpointsWarning(service, selected))
       else {
         const idleWorkloads = selectTemplates(namespace, selector).map(({ object }) => printRef(refOf(object)))
@@ -66,18 +66,18 @@ function serviceKeyOfSlice({ metadata }: KubeObject): string {
  * Returns one slice for each IP family and set of target ports. Pods on which a named port resolves differently go into
  * separate slices.
  */
-function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[] {
+function buildSlices(service: Service, pods: readonly AssumedPod[]): EndpointSlice[] {
   const { namespace, name } = service.metadata ?? {}
   const labels = {
     [serviceNameLabel]: name ?? '',
     ...(service.spec?.clusterIP === 'None' ? { 'service.kubernetes.io/headless': '' } : {}),
   }
   const slices: EndpointSlice[] = []
-  for (const family of familiesOf(service.spec ?? {})) {
+  for (const family of serviceIpFamilies(service.spec ?? {})) {
     // Pods are grouped by their ports as JSON text, because a map would compare arrays by identity.
     const groups = groupBy(
       pods.filter((pod) => addressOf(pod, family) !== undefined),
-      (pod) => JSON.stringify(portsOf(service.spec?.ports ?? [], pod)),
+      (pod) => JSON.stringify(resolveTargetPorts(service.spec?.ports ?? [], pod)),
     )
     for (const [portsJson, members] of groups) {
       slices.push({
@@ -118,7 +118,7 @@ function isReadyEndpoint({ isReady, isTerminating }: AssumedPod, { spec }: Servi
 }
 
 /** Returns the slice ports for one Pod. A named `targetPort` that the Pod does not have is omitted. */
-function portsOf(ports: readonly ServicePort[], pod: AssumedPod): object[] {
+function resolveTargetPorts(ports: readonly ServicePort[], pod: AssumedPod): object[] {
   return ports.flatMap(({ name = '', port, protocol = 'TCP', targetPort = port }) => {
     const number = typeof targetPort === 'number' ? targetPort : pod.namedPorts.get(`${protocol} ${targetPort}`)
     return number === undefined ? [] : [{ name, port: number, protocol }]
@@ -138,18 +138,18 @@ function noPodsWarning(service: Service, idleWorkloads: readonly string[]): Prob
 function podEndpointsWarning(service: Service, pods: readonly AssumedPod[]): Problem {
   const from = [...new Set(pods.map((pod) => pod.origin))].join(', ')
   const readyCount = pods.filter((pod) => isReadyEndpoint(pod, service)).length
-  return endpointsAssumed(service, readyCount, pods.length - readyCount, from)
+  return assumedEndpointsWarning(service, readyCount, pods.length - readyCount, from)
 }
 
 function mirroredEndpointsWarning(service: Service, slices: readonly EndpointSlice[]): Problem {
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
   const readyCount = endpoints.filter(({ conditions }) => conditions?.ready === true).length
   const from = printRef({ ...refOf(service), kind: 'Endpoints' })
-  return endpointsAssumed(service, readyCount, endpoints.length - readyCount, from)
+  return assumedEndpointsWarning(service, readyCount, endpoints.length - readyCount, from)
 }
 
 /** Builds the warning for a Service with inferred endpoints. `from` names the objects that they were inferred from. */
-function endpointsAssumed(service: Service, readyCount: number, notReadyCount: number, from: string): Problem {
+function assumedEndpointsWarning(service: Service, readyCount: number, notReadyCount: number, from: string): Problem {
   const ready = `${readyCount} ready ${readyCount === 1 ? 'endpoint' : 'endpoints'}`
   return {
     code: 'CLI_ASSUMED_ENDPOINTS',

@@ -2,11 +2,11 @@
 // configuration and DNS answers are generated. It applies API defaults and infers what a cluster would add. It does no
 // I/O, so the command line and the browser UI share it.
 
-import { identityOf } from '../api-groups.ts'
+import { objectIdentityKey } from '../api-groups.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import { withDefaultNamespace } from '../objects/scope.ts'
 import type { Problem } from '../problem.ts'
-import { receivedObjects } from '../received.ts'
+import { normalizeObjects } from '../received.ts'
 import { type ClusterSnapshot, isLookalikeResource, snapshotOf } from '../snapshot.ts'
 import { withApiDefaults } from './api-defaults.ts'
 import type { ClassOptions } from './assume-classes.ts'
@@ -24,9 +24,9 @@ export function manifestSnapshot(
   readonly snapshot: ClusterSnapshot
   readonly problems: readonly Problem[]
 } {
-  // `receivedObjects` removes null fields, and skips the objects that cannot be read.
-  const received = receivedObjects(objects)
-  const assumed = assumeObjects(asApplied(received.objects), options)
+  // `normalizeObjects` removes null fields, and skips the objects that cannot be read.
+  const received = normalizeObjects(objects)
+  const assumed = assumeObjects(defaultAndDeduplicate(received.objects), options)
   return { snapshot: snapshotOf(assumed.objects), problems: [...received.problems, ...assumed.problems] }
 }
 
@@ -40,17 +40,17 @@ export function manifestObjects(objects: readonly AnyObject[], options: ClassOpt
  * Custom resources that share a built-in kind's name, such as a Knative Service, are dropped.
  */
 export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObject[] {
-  return asApplied(receivedObjects(objects).objects)
+  return defaultAndDeduplicate(normalizeObjects(objects).objects)
 }
 
 /** Drops custom resources that are named like a built-in kind, applies defaults, and keeps the last of duplicates. */
-function asApplied(objects: readonly KubeObject[]): readonly KubeObject[] {
+function defaultAndDeduplicate(objects: readonly KubeObject[]): readonly KubeObject[] {
   // `isLookalikeResource` misses some API groups, such as misspelt ones. A core Service has no group
   // (`apiVersion: v1`), so drop every Service that has one.
   const isServiceWithGroup = ({ kind, apiVersion }: KubeObject): boolean =>
     kind === 'Service' && apiVersion?.includes('/') === true
-  const complete = objects
+  const defaultedObjects = objects
     .filter((object) => !isLookalikeResource(object) && !isServiceWithGroup(object))
     .map((object) => withApiDefaults(withDefaultNamespace(object)))
-  return [...new Map(complete.map((object) => [identityOf(object), object])).values()]
+  return [...new Map(defaultedObjects.map((object) => [objectIdentityKey(object), object])).values()]
 }

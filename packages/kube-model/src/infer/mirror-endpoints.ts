@@ -22,17 +22,17 @@ type EndpointAddress = Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> & {
  * subset yields one slice for each IP family in which it has addresses.
  */
 export function mirrorEndpoints(objects: readonly KubeObject[]): ReadonlyMap<string, readonly EndpointSlice[]> {
-  const mirrored = objects.filter((object): object is Endpoints => object.kind === 'Endpoints' && isMirrored(object))
-  return new Map(mirrored.map((endpoints) => [keyOf(endpoints), slicesOf(endpoints)]))
+  const mirrored = objects.filter((object): object is Endpoints => object.kind === 'Endpoints' && shouldMirror(object))
+  return new Map(mirrored.map((endpoints) => [keyOf(endpoints), buildMirroredSlices(endpoints)]))
 }
 
 // Endpoints that serve as legacy leader election locks, or that have the skip-mirror label, are not mirrored.
-function isMirrored({ metadata = {} }: Endpoints): boolean {
+function shouldMirror({ metadata = {} }: Endpoints): boolean {
   const isLock = Object.hasOwn(metadata.annotations ?? {}, 'control-plane.alpha.kubernetes.io/leader')
   return !isLock && metadata.labels?.['endpointslice.kubernetes.io/skip-mirror'] !== 'true'
 }
 
-function slicesOf({ metadata = {}, subsets = [] }: Endpoints): readonly EndpointSlice[] {
+function buildMirroredSlices({ metadata = {}, subsets = [] }: Endpoints): readonly EndpointSlice[] {
   const { namespace, name = '' } = metadata
   const bodies = subsets.flatMap((subset) => (['IPv4', 'IPv6'] as const).map((family) => sliceBodyOf(subset, family)))
   return bodies

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Pod } from '../objects/pod.ts'
-import { isPodGone, isPodReady } from './pod-readiness.ts'
+import { isExcludedFromEndpoints, isPodReady } from './pod-readiness.ts'
 
 const condition = (type: string, status: string): { readonly type: string; readonly status: string } => ({
   type,
@@ -36,5 +36,5 @@ test.each<[string, Pod, 'gone' | 'ready' | 'not ready']>([
     'not ready',
   ],
 ])('%s', (_, pod, expected) => {
-  expect(isPodGone(pod) ? 'gone' : isPodReady(pod) ? 'ready' : 'not ready').toBe(expected)
+  expect(isExcludedFromEndpoints(pod) ? 'gone' : isPodReady(pod) ? 'ready' : 'not ready').toBe(expected)
 })

@@ -5,7 +5,7 @@
 import type { Pod } from '../objects/pod.ts'
 
 /** Reports whether a Pod cannot be an endpoint, because it has completed or is pending without an IP. */
-export function isPodGone({ status = {} }: Pod): boolean {
+export function isExcludedFromEndpoints({ status = {} }: Pod): boolean {
   if (status.phase === 'Succeeded' || status.phase === 'Failed') return true
   const hasAddress = (status.podIP ?? '') !== '' || (status.podIPs ?? []).length > 0
   return status.phase === 'Pending' && !hasAddress

@@ -7,7 +7,7 @@
  *
  * @param isTaken - reports whether a number is already in use
  */
-export function stableNumber(key: string, size: number, isTaken: (n: number) => boolean): number {
+export function hashToFreeNumber(key: string, size: number, isTaken: (n: number) => boolean): number {
   let hash = 0x811c9dc5
   for (const byte of new TextEncoder().encode(key)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0
   const start = hash % size

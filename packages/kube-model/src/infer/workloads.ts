@@ -30,7 +30,7 @@ export function podTemplateOf(object: KubeObject): Pod | undefined {
  * Indexes items by label, and returns a function that finds those matching a selector in a namespace. It scans only the
  * items with the selector's rarest label. An empty selector matches nothing.
  */
-export function labelIndex<T extends { readonly namespace: string; readonly labels: Labels }>(
+export function createLabelLookup<T extends { readonly namespace: string; readonly labels: Labels }>(
   items: readonly T[],
 ): (namespace: string, selector: Labels) => readonly T[] {
   const entries = items.flatMap((item) =>

@@ -16,7 +16,7 @@ export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObj
       severity: 'warning',
       object: refOf(withDefaultNamespace(object)),
       path: printFieldPath(path),
-      message: `duplicate key ${quoteFound(path.at(-1))}, with another value at ${printLine(earlier)}${hint}`,
+      message: `duplicate key ${quoteFound(path.at(-1))}, with another value at ${printFileAndLine(earlier)}${hint}`,
       fallback: 'the last value is used',
       position,
     }
@@ -24,6 +24,6 @@ export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObj
 }
 
 /** Formats a position as `file:line`, for a message that points to an earlier definition. */
-export function printLine({ file, line }: Position): string {
+export function printFileAndLine({ file, line }: Position): string {
   return `${file}:${line}`
 }

@@ -4,7 +4,7 @@ import { deepEqual } from '../deep-equal.ts'
 import type { ManifestObject } from '../manifest.ts'
 import { type KubeObject, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
-import { printLine } from './duplicate-keys.ts'
+import { printFileAndLine } from './duplicate-keys.ts'
 
 /** One occurrence of an object in the input. `object` is absent if it could not be read. */
 interface Definition {
@@ -34,7 +34,7 @@ export function duplicateObjectProblem(
     severity: 'warning',
     object: refOf(later.object),
     path: 'metadata.name',
-    message: `duplicate object, defined differently ${earlierPosition ? `at ${printLine(earlierPosition)}` : 'earlier in the input'}`,
+    message: `duplicate object, defined differently ${earlierPosition ? `at ${printFileAndLine(earlierPosition)}` : 'earlier in the input'}`,
     fallback: isLaterUsed
       ? 'the last definition is used'
       : 'the earlier definition is used, because an API server would reject this one',

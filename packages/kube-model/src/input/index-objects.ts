@@ -19,7 +19,7 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
     const list = byKind.get(kind) ?? []
     const previous = before?.[name]
     const isSame = previous?.size === list.length && [...previous].every((object, at) => object === list[at])
-    return [name, isSame ? previous : collectionOf(list)]
+    return [name, isSame ? previous : buildCollection(list)]
   })
   return Object.fromEntries(entries)
 }
@@ -28,7 +28,7 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
  * Builds an iterable collection with `size` and `get`. It is an array underneath, because callers copy collections, and
  * copying an array is many times faster than copying another iterable.
  */
-function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
+function buildCollection(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
   let byKey: ReadonlyMap<string, KubeObject> | undefined
   return Object.assign([...list], {
     size: list.length,
@@ -39,27 +39,27 @@ function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject>
   })
 }
 
-/** Compares two collections by object identity. An update puts the old version in `gone` and the new in `added`. */
+/** Compares two collections by object identity. An update puts the old version in `removed` and the new in `added`. */
 export function changedObjects<T>(
   before: Iterable<T>,
   after: Iterable<T>,
-): { readonly gone: T[]; readonly added: T[] } {
-  if (before === after) return { gone: [], added: [] }
+): { readonly removed: T[]; readonly added: T[] } {
+  if (before === after) return { removed: [], added: [] }
   const oldList = [...before]
   const newList = [...after]
   // First compare the lists position by position, which is fast if few objects differ.
-  const gone = new Set<T>()
+  const removed = new Set<T>()
   const candidates: T[] = []
   for (let at = 0; at < oldList.length || at < newList.length; at++) {
     if (oldList[at] === newList[at]) continue
-    if (at < oldList.length) gone.add(oldList[at] as T)
+    if (at < oldList.length) removed.add(oldList[at] as T)
     if (at < newList.length) candidates.push(newList[at] as T)
   }
   const added: T[] = []
   for (const object of candidates) {
     // An object that is in both lists has only moved, so it is neither gone nor added.
-    const hasMoved = gone.delete(object)
+    const hasMoved = removed.delete(object)
     if (!hasMoved) added.push(object)
   }
-  return { gone: [...gone], added }
+  return { removed: [...removed], added }
 }

@@ -4,10 +4,10 @@
 import type { ApiObject } from '../api/api-object.ts'
 import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
 import type { DecodedFields } from '../api/decode-fields.ts'
-import { shortened } from '../api/field-error.ts'
+import { shortenMessage } from '../api/field-error.ts'
 import { validateConfigMap, validateSecret } from '../api/validate-data.ts'
 import { validateIngressClass } from '../api/validate-ingress.ts'
-import { builtInVersions } from '../api-groups.ts'
+import { builtInApiVersions } from '../api-groups.ts'
 import { parseFieldPath, printFieldPath } from '../decode/field-path.ts'
 import type { EndpointSlice } from '../objects/endpoint-slice.ts'
 import { type KubeObject, refOf } from '../objects/meta.ts'
@@ -23,40 +23,44 @@ import { enumError, typeError } from './why-unusable.ts'
  * @param decoded - the same object before defaults, with a list of its values that have the wrong type
  */
 export function validationWarnings(stored: KubeObject, decoded: DecodedFields): readonly Problem[] {
-  return whyInvalid(stored, decoded).map(
+  return apiValidationErrors(stored, decoded).map(
     ({ field, message }): Problem => ({
       code: 'MODEL_FIELD_VALUE',
       severity: 'warning',
       object: refOf(stored),
       path: field,
-      message: shortened(message),
+      message: shortenMessage(message),
       fallback: 'an API server would reject this object; it is used as it stands',
     }),
   )
 }
 
-function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly ObjectFault[] {
-  const { object: withoutDefaults, misfits: wrongTypes } = decoded
+function apiValidationErrors(stored: KubeObject, decoded: DecodedFields): readonly ObjectFault[] {
+  const { object: withoutDefaults, typeErrors: wrongTypes } = decoded
   const errors = [
     ...wrongTypes.map(typeError),
     // `apiVersion`, if set, must be the current one for the kind. `enumError` returns `undefined` if it is.
-    enumError(['apiVersion'], stored.apiVersion, builtInVersions.get(stored.kind ?? '') ?? ''),
+    enumError(['apiVersion'], stored.apiVersion, builtInApiVersions.get(stored.kind ?? '') ?? ''),
   ]
   // A Service that sets `clusterIPs` must also set `clusterIP`. No other kind has these fields.
   const { spec }: Service = withoutDefaults
   if (spec?.clusterIPs && !spec.clusterIP)
-    errors.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
+    errors.push({ fieldPath: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
   const basicErrors = errors
     .filter((error) => error !== undefined)
-    .map(({ steps, message }) => ({ field: printFieldPath(steps), message }))
+    .map(({ fieldPath, message }) => ({ field: printFieldPath(fieldPath), message }))
   // The validators below require correct types.
   if (wrongTypes.length > 0) return basicErrors
   // The validators apply defaults themselves, so they get the object without defaults. A Secret is the exception,
   // because its `stringData` must already be merged into `data`.
-  return [...basicErrors, ...checkMetadata(stored), ...valueErrors(stored.kind === 'Secret' ? stored : withoutDefaults)]
+  return [
+    ...basicErrors,
+    ...checkMetadata(stored),
+    ...kindSpecificErrors(stored.kind === 'Secret' ? stored : withoutDefaults),
+  ]
 }
 
-function valueErrors(object: KubeObject): readonly ObjectFault[] {
+function kindSpecificErrors(object: KubeObject): readonly ObjectFault[] {
   const apiObject = object as unknown as ApiObject
   // The `undefined` argument is a context that these validators do not use.
   switch (object.kind) {

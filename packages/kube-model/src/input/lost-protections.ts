@@ -10,11 +10,11 @@ import { type JsonObject, objectAt } from '../api/json.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
-import type { UnusableObject } from './why-unusable.ts'
+import type { FieldPathError } from './why-unusable.ts'
 
 /** A field that an API server would reject, or a value nested in one. `steps` is its path of keys and indexes. */
 interface RejectedField {
-  readonly steps: FieldPath
+  readonly fieldPath: FieldPath
   readonly value: unknown
 }
 
@@ -25,61 +25,61 @@ interface RejectedField {
  * @param decoded - the object, with its unknown fields and its values of the wrong type
  * @param parentPath - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
-export function lostProtections(
+export function findMisplacedProtections(
   decoded: DecodedFields,
   parentPath: readonly string[],
-  keys: readonly string[],
-): readonly UnusableObject[] {
+  protectionKeys: readonly string[],
+): readonly FieldPathError[] {
   const intendedParent = mappingAt(decoded.object, parentPath)
-  const errors: UnusableObject[] = []
+  const errors: FieldPathError[] = []
   // A work queue: the loop appends the children of each field, and so visits them too.
   const queue = rejectedFields(decoded, parentPath)
   // Guards against circular and shared values.
-  const seen = new Set<unknown>()
+  const visitedValues = new Set<unknown>()
   for (const field of queue) {
-    const { steps, value } = field
+    const { fieldPath, value } = field
     // Find the protection that this field's name resembles. Ignore one that is also set in the right place.
     const key = candidateNames(field, parentPath)
-      .map((name) => resembledKey(name, keys))
+      .map((name) => resembledKey(name, protectionKeys))
       .find((match) => match !== undefined && !intendedParent[match])
     // An empty list restricts nothing, so nothing is lost with it.
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
-      const error = placementError(steps, parentPath, key)
+      const error = placementError(fieldPath, parentPath, key)
       if (error !== undefined) errors.push(error)
-    } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
+    } else if (typeof value === 'object' && value !== null && !visitedValues.has(value)) {
       // A protection may be nested in this field.
-      seen.add(value)
-      for (const child of childFields(steps, value)) queue.push(child)
+      visitedValues.add(value)
+      for (const child of childFields(fieldPath, value)) queue.push(child)
     }
   }
   return errors
 }
 
 /** Returns an error if the field at `steps` is not directly under `parentPath`, or is not spelt as `key`. */
-function placementError(steps: FieldPath, parentPath: readonly string[], key: string): UnusableObject | undefined {
-  const isMisplaced = steps.slice(0, -1).join() !== parentPath.join()
-  if (isMisplaced) return { steps, message: `expected it under ${parentPath.join('.')}` }
-  return key === steps.at(-1) ? undefined : { steps, message: `unknown field, did you mean ${key}?` }
+function placementError(fieldPath: FieldPath, parentPath: readonly string[], key: string): FieldPathError | undefined {
+  const isMisplaced = fieldPath.slice(0, -1).join() !== parentPath.join()
+  if (isMisplaced) return { fieldPath, message: `expected it under ${parentPath.join('.')}` }
+  return key === fieldPath.at(-1) ? undefined : { fieldPath, message: `unknown field, did you mean ${key}?` }
 }
 
 /** Bounds the path in an error: a deeper field is reported with this many leading steps, followed by its own name. */
-const maxSteps = 20
+const maxPathLength = 20
 
 function childFields(steps: FieldPath, parent: object): readonly RejectedField[] {
   return Object.entries(parent).map(([name, value]) => ({
-    steps: [...steps.slice(0, maxSteps), Array.isArray(parent) ? Number(name) : name],
+    fieldPath: [...steps.slice(0, maxPathLength), Array.isArray(parent) ? Number(name) : name],
     value,
   }))
 }
 
 /** Returns the names under which a field might have been meant to set a protection. */
-function candidateNames({ steps, value }: RejectedField, parentPath: readonly string[]): readonly string[] {
+function candidateNames({ fieldPath, value }: RejectedField, parentPath: readonly string[]): readonly string[] {
   // A YAML mistake can turn a mapping into a string, so also try the first word of each of its lines.
   const firstWords = typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : []
-  const names = [String(steps.at(-1)), ...firstWords]
+  const names = [String(fieldPath.at(-1)), ...firstWords]
   // `helm --set` turns a key with unescaped dots, such as an annotation name, into nested mappings. Rejoin the parts.
-  if (steps.length > parentPath.length + 1) names.push(steps.slice(parentPath.length).join('.'))
+  if (fieldPath.length > parentPath.length + 1) names.push(fieldPath.slice(parentPath.length).join('.'))
   return names
 }
 
@@ -102,16 +102,16 @@ const textMaps = [['metadata', 'annotations'], ['data']]
  * map entries.
  */
 function rejectedFields(
-  { object, unknown, misfits: wrongTypes }: DecodedFields,
+  { object, unknownFields, typeErrors: wrongTypes }: DecodedFields,
   parentPath: readonly string[],
 ): RejectedField[] {
   const fields: RejectedField[] = []
-  for (const { steps, name, value } of unknown) fields.push({ steps: [...steps, name], value })
-  for (const { steps, key, value } of wrongTypes) {
+  for (const { parentPath: steps, name, value } of unknownFields) fields.push({ fieldPath: [...steps, name], value })
+  for (const { path, mapKey, value } of wrongTypes) {
     // A number or boolean directly under `parentPath` is in the right place, and cannot contain another setting.
     const isNumberOrBoolean = typeof value === 'number' || typeof value === 'boolean'
-    if (isNumberOrBoolean && steps.join() === parentPath.join()) continue
-    fields.push({ steps: key === undefined ? steps : [...steps, key], value })
+    if (isNumberOrBoolean && path.join() === parentPath.join()) continue
+    fields.push({ fieldPath: mapKey === undefined ? path : [...path, mapKey], value })
   }
   for (const path of [...labelMaps, ...textMaps])
     for (const [key, value] of Object.entries(mappingAt(object, path))) {
@@ -119,7 +119,7 @@ function rejectedFields(
       // Upper case is tolerated, because annotation keys may contain it.
       const isValid = isLabelKey(key.toLowerCase()) && (allowsAnyValue || isLabelValue(String(value)))
       // A value that is not a string is already among `wrongTypes`. Null makes the caller examine only the key.
-      if (!isValid && typeof value === 'string') fields.push({ steps: [...path, key], value: null })
+      if (!isValid && typeof value === 'string') fields.push({ fieldPath: [...path, key], value: null })
     }
   return fields
 }

@@ -106,7 +106,11 @@ it.each([
   [withPath({ backend: { service: { port: { name: 'http' } } } }), `${inPath}.backend`, 'a name'],
 ])('rejects %j, and hands it back', (bad, path, text) => {
   const problem = { severity: 'error', path, message: expect.stringContaining(text) }
-  expect(readObjects(bad)).toMatchObject({ objects: [], unread: [{ source: bad, problem }], problems: [problem] })
+  expect(readObjects(bad)).toMatchObject({
+    objects: [],
+    unreadableInputs: [{ source: bad, problem }],
+    problems: [problem],
+  })
 })
 
 it.each([
@@ -120,7 +124,7 @@ it.each([
   { ...withSpec('Gateway'), apiVersion: 'gateway.networking.k8s.io/v1beta1' },
   withSpec('Egress', {}),
 ])('accepts %j', (good) => {
-  expect(readObjects(good)).toMatchObject({ objects: [{ kind: good.kind }], unread: [], problems: [] })
+  expect(readObjects(good)).toMatchObject({ objects: [{ kind: good.kind }], unreadableInputs: [], problems: [] })
 })
 
 it.each([
@@ -139,7 +143,11 @@ it.each([
 it('does not fall back to an earlier version of an object, which may lack its protection', () => {
   const broken = { ...web, metadata: { name: 'web', namespace: 'default' }, spec: { loadBalancerSourceRanges: 5 } }
   expect(readObjects([web, broken]).objects).toEqual([])
-  expect(readObjects([broken, web])).toMatchObject({ objects: { length: 1 }, unread: [], problems: { length: 1 } })
+  expect(readObjects([broken, web])).toMatchObject({
+    objects: { length: 1 },
+    unreadableInputs: [],
+    problems: { length: 1 },
+  })
   expect(readObjects([web, { ...broken, apiVersion: 'serving.knative.dev/v1' }]).objects).toHaveLength(1)
   expect(readObjects([web, { ...broken, metadata: { name: 'web', namespace: 'shop' } }]).objects).toHaveLength(1)
 })
@@ -156,7 +164,7 @@ it.each([
   ['GOOD\n---\nb: 1\na: [\n---\nGOOD', 'b: 1\na: ['],
   ['GOOD\n---\nb: 1', 'b: 1'],
 ])('hands back the text of the broken document in %j', (text, source) => {
-  expect(readObjects(text.replaceAll('GOOD', JSON.stringify(web))).unread).toMatchObject([{ source }])
+  expect(readObjects(text.replaceAll('GOOD', JSON.stringify(web))).unreadableInputs).toMatchObject([{ source }])
 })
 
 it('says which of several texts is broken', () => {
@@ -172,8 +180,13 @@ it.each([
   ['networking.io/v1', false],
   ['extensions/v1', false],
 ])('takes %s for another group: %s', (apiVersion, isOther) => {
-  const { others, invalid } = readObjects({ ...withSpec('Ingress', { defaultBackend: backend }), apiVersion })
-  expect([others.length, invalid.map(({ path }) => path)]).toEqual(isOther ? [1, []] : [0, ['apiVersion']])
+  const { lookalikeResources, validationWarnings } = readObjects({
+    ...withSpec('Ingress', { defaultBackend: backend }),
+    apiVersion,
+  })
+  expect([lookalikeResources.length, validationWarnings.map(({ path }) => path)]).toEqual(
+    isOther ? [1, []] : [0, ['apiVersion']],
+  )
 })
 
 it('gives the line of a wrong type', () => {

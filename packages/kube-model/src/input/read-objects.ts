@@ -2,7 +2,7 @@
 // which build kube-proxy rules, nginx configuration and DNS records. Because those carry real traffic, what a cluster
 // would add to manifests, such as addresses and endpoints, is inferred only with the option `isPreview`.
 //
-// The input is flattened into items, one for each object as it was given. Reading an item gives an `ItemResult`, also
+// The input is flattened into items, one for each object as it was given. Reading an item gives an `ItemReadResult`, also
 // called a reading: the decoded `object` or, if it is unusable, the reason (`unread`). Two readings have the same
 // `identity` if their group, kind, namespace and name are equal. A reading `isProtected` if its object restricts
 // access, as an Ingress with an IP allow list does.
@@ -15,39 +15,39 @@ import { type KubeObject, printRef, refOf } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
 import { duplicateObjectProblem } from './duplicate-objects.ts'
 import type { ObjectSource } from './object-source.ts'
-import { type Checks, type ItemResult, readItem, type Unread } from './read-item.ts'
-import { type Item, isSameItem, type ParsedManifestText, sourceItems } from './source-items.ts'
+import { type GeneratorChecks, type ItemReadResult, readItem, type UnreadableInput } from './read-item.ts'
+import { flattenSource, type InputItem, isSameItem, type ParsedManifestText } from './source-items.ts'
 
 export type { DecodedFields } from '../api/decode-fields.ts'
-export { withDefaultClass } from '../infer/assume-classes.ts'
+export { withDefaultIngressClass } from '../infer/assume-classes.ts'
 export { assumeNamespaces } from '../infer/assume-namespaces.ts'
 export { changedObjects, indexObjects } from './index-objects.ts'
-export { lostProtections } from './lost-protections.ts'
-export type { FindProtections, ProtectionCheck, Unread } from './read-item.ts'
-export { meantField, type UnusableObject } from './why-unusable.ts'
+export { findMisplacedProtections } from './lost-protections.ts'
+export type { FindProtections, ProtectionCheck, UnreadableInput } from './read-item.ts'
+export { type FieldPathError, suggestFieldName } from './why-unusable.ts'
 
 /** The result of `readObjects`. */
-export interface ReadObjects {
+export interface ReadObjectsResult {
   readonly objects: readonly KubeObject[]
   /** Custom resources that share their kind with a built-in one, such as Knative Services. */
-  readonly others: readonly KubeObject[]
+  readonly lookalikeResources: readonly KubeObject[]
   /** The objects and documents that were skipped because they could not be used. */
-  readonly unread: readonly Unread[]
+  readonly unreadableInputs: readonly UnreadableInput[]
   /** The problems found while reading, including those of `unread`. */
   readonly problems: readonly Problem[]
-  /** Warnings about objects that are used although an API server would reject them. `completeProblems` reports them. */
-  readonly invalid: readonly Problem[]
+  /** Warnings about objects that are used although an API server would reject them. `addWarningsAndPositions` reports them. */
+  readonly validationWarnings: readonly Problem[]
   /** If true, no object was added or removed since the previous result. If false, that is unknown. */
-  readonly hasSameNames: boolean
+  readonly hasOnlyUpdates: boolean
   /**
    * True if `isPreview` is off, the source text has no problems, and no object is defined twice. Only then can the
    * next call take the fast path, which swaps updated objects into this result.
    */
-  readonly isPlain: boolean
+  readonly canUpdateInPlace: boolean
   /** The result for each input object, kept so that the next call can reuse it. */
-  readonly readings: readonly ItemResult[]
+  readonly itemResults: readonly ItemReadResult[]
   /** The parsed manifest texts, also kept for the next call. */
-  readonly texts: readonly ParsedManifestText[]
+  readonly parsedTexts: readonly ParsedManifestText[]
 }
 
 /**
@@ -63,84 +63,95 @@ export interface ReadObjects {
 export function readObjects(
   source: ObjectSource,
   options: ClassOptions & { readonly isPreview?: boolean } = {},
-  checks: Checks = {},
-  before?: ReadObjects,
-): ReadObjects {
-  const { items, texts, problems } = sourceItems(source, before?.texts)
-  const readings = readItems(items, before?.readings ?? [], checks)
+  checks: GeneratorChecks = {},
+  before?: ReadObjectsResult,
+): ReadObjectsResult {
+  const { items, parsedTexts, problems } = flattenSource(source, before?.parsedTexts)
+  const itemResults = readItems(items, before?.itemResults ?? [], checks)
   const allowsFastPath = !options.isPreview && problems.length === 0
-  if (allowsFastPath && before?.isPlain) {
-    const replaced = replacedObjects(before, readings)
-    if (replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
+  if (allowsFastPath && before?.canUpdateInPlace) {
+    const replaced = tryReplaceUpdatedObjects(before, itemResults)
+    if (replaced) return { ...before, objects: replaced, itemResults, parsedTexts, hasOnlyUpdates: true }
   }
 
-  const { latest, skipped, invalid, problems: itemProblems } = resolveDuplicates(readings)
+  const {
+    effectiveByIdentity,
+    skippedVersions,
+    validationWarnings,
+    problems: itemProblems,
+  } = resolveDuplicates(itemResults)
   const objects: KubeObject[] = []
-  const others: KubeObject[] = []
-  for (const { object, isOtherGroup } of latest.values()) {
+  const lookalikeResources: KubeObject[] = []
+  for (const { object, isLookalikeResource } of effectiveByIdentity.values()) {
     if (object === undefined) continue
-    if (isOtherGroup) others.push(object)
+    if (isLookalikeResource) lookalikeResources.push(object)
     else objects.push(object)
   }
-  const unread: Unread[] = texts.flatMap(({ broken: invalidDocuments }) => invalidDocuments)
-  for (const reading of skipped) {
+  const unreadableInputs: UnreadableInput[] = parsedTexts.flatMap(({ invalidDocuments }) => invalidDocuments)
+  for (const itemResult of skippedVersions) {
     // A skipped version no longer matters once a later, usable version has replaced it.
-    const isReplaced = latest.get(reading.identity)?.object !== undefined
-    if (reading.unread !== undefined && !isReplaced) unread.push(reading.unread)
+    const isReplaced = effectiveByIdentity.get(itemResult.identity)?.object !== undefined
+    if (itemResult.unreadable !== undefined && !isReplaced) unreadableInputs.push(itemResult.unreadable)
   }
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
   return {
     objects: complete.objects,
-    others,
-    unread,
+    lookalikeResources,
+    unreadableInputs,
     problems: [...problems, ...itemProblems, ...complete.problems],
-    invalid,
-    isPlain: allowsFastPath && latest.size === readings.length,
-    hasSameNames: false,
-    readings,
-    texts,
+    validationWarnings,
+    canUpdateInPlace: allowsFastPath && effectiveByIdentity.size === itemResults.length,
+    hasOnlyUpdates: false,
+    itemResults,
+    parsedTexts,
   }
 }
 
 /** Chooses the version of each object that counts, and collects the problems of all versions. */
-function resolveDuplicates(readings: readonly ItemResult[]): Pick<ReadObjects, 'problems' | 'invalid'> & {
+function resolveDuplicates(itemResults: readonly ItemReadResult[]): Pick<
+  ReadObjectsResult,
+  'problems' | 'validationWarnings'
+> & {
   /** The version that counts, by identity. */
-  readonly latest: ReadonlyMap<string, ItemResult>
+  readonly effectiveByIdentity: ReadonlyMap<string, ItemReadResult>
   /** The unusable versions, including those that a later version replaced. */
-  readonly skipped: readonly ItemResult[]
+  readonly skippedVersions: readonly ItemReadResult[]
 } {
-  const latest = new Map<string, ItemResult>()
+  const effectiveByIdentity = new Map<string, ItemReadResult>()
   const problems: Problem[] = []
-  const invalid: Problem[] = []
-  const skipped: ItemResult[] = []
-  for (const reading of readings) {
-    for (const problem of reading.problems) problems.push(problem)
-    for (const problem of reading.invalid) invalid.push(problem)
-    const earlier = latest.get(reading.identity)
+  const validationWarnings: Problem[] = []
+  const skippedVersions: ItemReadResult[] = []
+  for (const itemResult of itemResults) {
+    for (const problem of itemResult.problems) problems.push(problem)
+    for (const problem of itemResult.validationWarnings) validationWarnings.push(problem)
+    const earlier = effectiveByIdentity.get(itemResult.identity)
     // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
     // access too.
-    const dropsProtection = earlier?.isProtected === true && !reading.isProtected
-    const isUsed = !(dropsProtection && apiServerWouldReject(reading))
-    const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
+    const dropsProtection = earlier?.isProtected === true && !itemResult.isProtected
+    const isUsed = !(dropsProtection && apiServerWouldReject(itemResult))
+    const duplicate = earlier && duplicateObjectProblem(earlier, itemResult, isUsed)
     if (duplicate) problems.push(duplicate)
     if (!isUsed) continue
-    if (reading.unread !== undefined) skipped.push(reading)
-    latest.set(reading.identity, reading)
+    if (itemResult.unreadable !== undefined) skippedVersions.push(itemResult)
+    effectiveByIdentity.set(itemResult.identity, itemResult)
   }
-  return { latest, skipped, problems, invalid }
+  return { effectiveByIdentity, skippedVersions, problems, validationWarnings }
 }
 
 /**
  * The fast path for the usual change, in which valid objects replace their earlier versions. Returns `undefined` for
  * any other change.
  */
-function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): readonly KubeObject[] | undefined {
-  if (readings.length !== before.readings.length) return undefined
+function tryReplaceUpdatedObjects(
+  before: ReadObjectsResult,
+  itemResults: readonly ItemReadResult[],
+): readonly KubeObject[] | undefined {
+  if (itemResults.length !== before.itemResults.length) return undefined
   const objects = [...before.objects]
   let objectIndex = 0
-  for (let at = 0; at < readings.length; at++) {
-    const old = before.readings[at]
-    const current = readings[at]
+  for (let at = 0; at < itemResults.length; at++) {
+    const old = before.itemResults[at]
+    const current = itemResults[at]
     if (old === current) continue
     if (!old?.object || !current?.object || old.identity !== current.identity) return undefined
     // The objects are in the order of the readings, so the search can resume at the previous position.
@@ -151,27 +162,31 @@ function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): 
   return objects
 }
 
-function hasProblems({ problems, invalid }: ItemResult): boolean {
-  return problems.length > 0 || invalid.length > 0
+function hasProblems({ problems, validationWarnings }: ItemReadResult): boolean {
+  return problems.length > 0 || validationWarnings.length > 0
 }
 
 // `MODEL_` is the prefix of the decoder's problem codes, such as those for a wrong type or an unknown field.
-function apiServerWouldReject({ invalid, problems }: ItemResult): boolean {
-  return invalid.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
+function apiServerWouldReject({ validationWarnings, problems }: ItemReadResult): boolean {
+  return validationWarnings.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
 }
 
 /** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */
-function readItems(items: readonly Item[], previous: readonly ItemResult[], checks: Checks): ItemResult[] {
+function readItems(
+  items: readonly InputItem[],
+  previous: readonly ItemReadResult[],
+  checks: GeneratorChecks,
+): ItemReadResult[] {
   // The earlier results that are no longer at their index, by input object.
-  const moved = new Map<unknown, ItemResult>()
-  const unmoved = previous.map((reading, at) => {
-    if (isSameItem(reading.item, items[at])) return reading
+  const moved = new Map<unknown, ItemReadResult>()
+  const unmoved = previous.map((itemResult, at) => {
+    if (isSameItem(itemResult.item, items[at])) return itemResult
     // The problem of an object without a kind may include its index, so that result cannot be reused at another index.
-    if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
+    if (itemResult.unreadable?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(itemResult.item.rawObject, itemResult)
     return undefined
   })
-  const reuseOrRead = (item: Item, at: number): ItemResult => {
-    const earlier = moved.get(item.given)
+  const reuseOrRead = (item: InputItem, at: number): ItemReadResult => {
+    const earlier = moved.get(item.rawObject)
     return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, checks)
   }
   return items.map((item, at) => unmoved[at] ?? reuseOrRead(item, at))
@@ -181,15 +196,15 @@ function readItems(items: readonly Item[], previous: readonly ItemResult[], chec
  * Returns a generator's problems, followed by the API validation warnings that they do not already cover. A problem
  * about an object that was parsed from text gets its line number.
  */
-export function completeProblems(
-  { invalid, readings }: ReadObjects,
+export function addWarningsAndPositions(
+  { validationWarnings, itemResults }: ReadObjectsResult,
   generatorProblems: readonly Problem[],
 ): readonly Problem[] {
   // A duplicate key or object says nothing about whether a value is valid, so it covers no warning.
   const aboutValues = generatorProblems.filter(
     ({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT',
   )
-  const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
+  const byObject = groupBy(validationWarnings.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
   // A warning is covered if the object already has an error, or a problem whose path is a prefix of the warning's, as
   // `spec.ports` is of `spec.ports[0].name`.
   const isCovered = ({ object, path }: Problem): boolean =>
@@ -197,15 +212,15 @@ export function completeProblems(
       (other) =>
         other.severity === 'error' || (other.path !== '' && path.toLowerCase().startsWith(other.path.toLowerCase())),
     )
-  const problems = [...generatorProblems, ...invalid.filter((problem) => !isCovered(problem))]
-  return problems.length === 0 ? problems : withPositions(problems, readings)
+  const problems = [...generatorProblems, ...validationWarnings.filter((problem) => !isCovered(problem))]
+  return problems.length === 0 ? problems : withPositions(problems, itemResults)
 }
 
 /** Adds the source position of its field to each problem that lacks one, if the object was parsed from text. */
-function withPositions(problems: readonly Problem[], readings: readonly ItemResult[]): readonly Problem[] {
-  const positions = new Map<string, Item['positionOf']>()
-  for (const { object, item, isOtherGroup } of readings) {
-    if (object === undefined || isOtherGroup) continue
+function withPositions(problems: readonly Problem[], itemResults: readonly ItemReadResult[]): readonly Problem[] {
+  const positions = new Map<string, InputItem['positionOf']>()
+  for (const { object, item, isLookalikeResource } of itemResults) {
+    if (object === undefined || isLookalikeResource) continue
     // If an object is defined twice and the later version has no position, `undefined` must overwrite the earlier
     // position. While the map is empty, there is nothing to overwrite.
     if (item.positionOf !== undefined || positions.size > 0) positions.set(printRef(refOf(object)), item.positionOf)

@@ -9,35 +9,35 @@ import { duplicateKeyProblems } from './duplicate-keys.ts'
 import type { ObjectSource } from './object-source.ts'
 
 /** One input object, before any validation. */
-export interface Item {
-  readonly given: AnyObject
+export interface InputItem {
+  readonly rawObject: AnyObject
   /** The kind of the list response that contained the object. Items of such a list have no `kind` of their own. */
   readonly listKind?: string | undefined
-  readonly listVersion?: string | undefined
+  readonly listApiVersion?: string | undefined
   /** Returns the file position of a field, if the object was parsed from text. */
   readonly positionOf?: ManifestObject['positionOf'] | undefined
 }
 
-/** A parsed manifest text. `broken` pairs each parsing problem with the text of its YAML document. */
+/** A parsed manifest text. `invalidDocuments` pairs each parsing problem with the text of its YAML document. */
 export interface ParsedManifestText {
   readonly text: string
-  readonly parsed: Manifests
-  readonly broken: readonly { readonly source: string; readonly problem: Problem }[]
+  readonly manifests: Manifests
+  readonly invalidDocuments: readonly { readonly source: string; readonly problem: Problem }[]
 }
 
 /** The objects of an input, with its parsed texts and their problems. */
-export interface SourceItems {
-  readonly items: Item[]
-  readonly texts: ParsedManifestText[]
+export interface FlattenedSource {
+  readonly items: InputItem[]
+  readonly parsedTexts: ParsedManifestText[]
   readonly problems: Problem[]
 }
 
 /**
  * Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again.
  */
-export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): SourceItems {
-  const items: Item[] = []
-  const texts: ParsedManifestText[] = []
+export function flattenSource(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): FlattenedSource {
+  const items: InputItem[] = []
+  const parsedTexts: ParsedManifestText[] = []
   const problems: Problem[] = []
   const ancestors = new Set<object>()
   const add = (source: ObjectSource): void => {
@@ -45,23 +45,23 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
       addText(source)
     } else if (typeof source !== 'object' || source === null) {
       // An empty object stands in for a value such as null, so that it is later reported as having no kind.
-      items.push({ given: {} })
+      items.push({ rawObject: {} })
     } else if (Symbol.iterator in source) {
       addIterable(source)
     } else if (isParsed(source)) {
       addParsed(source)
     } else if ('items' in source && Array.isArray(source.items)) {
       for (const given of source.items)
-        items.push({ given: given ?? {}, listKind: source.kind, listVersion: source.apiVersion })
+        items.push({ rawObject: given ?? {}, listKind: source.kind, listApiVersion: source.apiVersion })
     } else {
-      items.push({ given: source })
+      items.push({ rawObject: source })
     }
   }
   const addText = (text: string): void => {
-    const earlier = previousTexts[texts.length]
-    const parsedText = earlier?.text === text ? earlier : parseText(text, texts.length + 1)
-    texts.push(parsedText)
-    addParsed(parsedText.parsed)
+    const earlier = previousTexts[parsedTexts.length]
+    const parsedText = earlier?.text === text ? earlier : parseText(text, parsedTexts.length + 1)
+    parsedTexts.push(parsedText)
+    addParsed(parsedText.manifests)
   }
   const addParsed = (parsed: ParsedSource): void => {
     for (const problem of parsed.problems) problems.push(problem)
@@ -69,7 +69,7 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
     for (const placed of parsed.placed ?? [])
       if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
     const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
-    for (const given of parsed.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
+    for (const given of parsed.objects) items.push({ rawObject: given ?? {}, positionOf: positions.get(given) })
   }
   const addIterable = (parts: Uint8Array | Iterable<ObjectSource>): void => {
     // Bytes are iterable too, but they hold one text, not a list of inputs.
@@ -82,31 +82,36 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
     }
   }
   add(root)
-  return { items, texts, problems }
+  return { items, parsedTexts, problems }
 }
 
 /** Reports whether an item is unchanged. Objects are compared by identity, so they must never be mutated. */
-export function isSameItem(a: Item, b: Item | undefined): boolean {
+export function isSameItem(a: InputItem, b: InputItem | undefined): boolean {
   return (
-    a.given === b?.given &&
+    a.rawObject === b?.rawObject &&
     a.positionOf === b.positionOf &&
     a.listKind === b.listKind &&
-    a.listVersion === b.listVersion
+    a.listApiVersion === b.listApiVersion
   )
 }
 
 /** Returns the item's object, with `kind` and `apiVersion` taken from its list if it has no kind. */
-export function typedObject({ given, listKind, listVersion }: Item): KubeObject {
+export function objectWithListKind({ rawObject, listKind, listApiVersion }: InputItem): KubeObject {
   const kind = listKind?.replace(/List$/, '')
-  return given.kind || !kind ? given : { ...given, kind, ...(listVersion && { apiVersion: listVersion }) }
+  return rawObject.kind || !kind
+    ? rawObject
+    : { ...rawObject, kind, ...(listApiVersion && { apiVersion: listApiVersion }) }
 }
 
-/** Parses a text. `number` counts the input's texts from 1, and tells them apart in the file name of a problem. */
-function parseText(text: string, number: number): ParsedManifestText {
-  const parsed = parseManifests(text, number === 1 ? 'manifests' : `manifests #${number}`)
-  const lines = parsed.problems.length === 0 ? [] : text.split('\n')
-  const broken = parsed.problems.map((problem) => ({ source: documentAt(lines, problem.position?.line ?? 1), problem }))
-  return { text, parsed, broken }
+/** Parses a text. `textNumber` counts the input's texts from 1, and tells them apart in the file name of a problem. */
+function parseText(text: string, textNumber: number): ParsedManifestText {
+  const manifests = parseManifests(text, textNumber === 1 ? 'manifests' : `manifests #${textNumber}`)
+  const lines = manifests.problems.length === 0 ? [] : text.split('\n')
+  const invalidDocuments = manifests.problems.map((problem) => ({
+    source: documentAt(lines, problem.position?.line ?? 1),
+    problem,
+  }))
+  return { text, manifests, invalidDocuments }
 }
 
 /** Returns the text of the YAML document that contains a 1-based line. */

@@ -3,7 +3,7 @@
 // objects are still used, because objects that are built in code and never sent to an API server may reasonably omit a
 // field such as `pathType`. The file also has helpers for error messages, such as the suggestion for a misspelt field.
 
-import type { DecodedFields, UndeclaredField, WrongValue } from '../api/decode-fields.ts'
+import type { DecodedFields, FieldTypeMismatch, UndeclaredField } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
 import { nearestWord } from '../nearest-word.ts'
 import type { Ingress, IngressBackend } from '../objects/ingress.ts'
@@ -12,23 +12,23 @@ import type { Service } from '../objects/service.ts'
 import { quoteFound } from '../problem.ts'
 
 /** Why an object is unusable: an error message, and the path (`steps`) of the field that it is about. */
-export interface UnusableObject {
-  readonly steps: FieldPath
+export interface FieldPathError {
+  readonly fieldPath: FieldPath
   readonly message: string
 }
 
 /** Returns the first reason why the object must be skipped, if there is one. */
-export function whyUnusable(object: KubeObject, { misfits: wrongTypes }: DecodedFields): UnusableObject | undefined {
+export function whyUnusable(object: KubeObject, { typeErrors: wrongTypes }: DecodedFields): FieldPathError | undefined {
   const { apiVersion, kind, metadata } = object
   // An IngressClass is never skipped, even if its API version has been removed.
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
-    return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
+    return { fieldPath: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
   // A Service is in the core group, so its `apiVersion` has no `GROUP/` prefix.
   if (kind === 'Service' && String(apiVersion).includes('/')) return enumError(['apiVersion'], apiVersion, 'v1')
-  const mismatch = wrongTypes.find(isEssential)
+  const mismatch = wrongTypes.find(isInEssentialField)
   if (mismatch !== undefined) return typeError(mismatch)
-  if (metadata?.name === undefined) return { steps: ['metadata', 'name'], message: 'expected a name, got none' }
+  if (metadata?.name === undefined) return { fieldPath: ['metadata', 'name'], message: 'expected a name, got none' }
   if (kind === 'Service') return serviceError(object)
   return kind === 'Ingress' ? ingressError(object) : undefined
 }
@@ -45,12 +45,12 @@ const essentialFields: ReadonlySet<string> = new Set(
 )
 
 /** Reports whether a type error is in a field that the generators depend on. */
-function isEssential({ steps, type, value }: WrongValue): boolean {
-  const isEmptyMapping = Array.isArray(value) && value.length === 0 && ['map', 'message'].includes(type.kind)
+function isInEssentialField({ path, expectedType, value }: FieldTypeMismatch): boolean {
+  const isEmptyMapping = Array.isArray(value) && value.length === 0 && ['map', 'message'].includes(expectedType.kind)
   // Tolerate `[]` in place of an empty map or API type (a "message", as in protobuf). Also tolerate a number that is
   // not a valid integer, such as the port 80.5, because the generator skips only that port.
-  if (isEmptyMapping || (type.kind === 'int' && typeof value === 'number')) return false
-  return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
+  if (isEmptyMapping || (expectedType.kind === 'int' && typeof value === 'number')) return false
+  return path.every((step) => typeof step === 'number' || essentialFields.has(step))
 }
 
 /** The JSON type to name in a message, for each kind of field that is not a string. A `message` is an API type. */
@@ -64,22 +64,22 @@ const typeNames: { readonly [kind: string]: string } = {
 }
 
 /** Describes a type error. The message omits the value, which may be part of a Secret. */
-export function typeError({ steps, key, type, value }: WrongValue): UnusableObject {
-  const message = `expected ${typeNames[type.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
-  return { steps: key === undefined ? steps : [...steps, key], message }
+export function typeError({ path, mapKey, expectedType, value }: FieldTypeMismatch): FieldPathError {
+  const message = `expected ${typeNames[expectedType.kind] ?? 'string'}, got ${Array.isArray(value) ? 'array' : typeof value}`
+  return { fieldPath: mapKey === undefined ? path : [...path, mapKey], message }
 }
 
 /** Returns an error unless the value is empty or one of the allowed values. */
 export function enumError(
-  steps: FieldPath,
+  fieldPath: FieldPath,
   value: string | undefined,
   ...allowed: string[]
-): UnusableObject | undefined {
+): FieldPathError | undefined {
   if (!value || allowed.includes(value)) return undefined
-  return { steps, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
+  return { fieldPath, message: `expected one of ${allowed.map(quoteFound).join(', ')}, got ${quoteFound(value)}` }
 }
 
-function serviceError({ spec }: Service): UnusableObject | undefined {
+function serviceError({ spec }: Service): FieldPathError | undefined {
   return (
     enumError(['spec', 'type'], spec?.type, 'ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName') ??
     enumError(['spec', 'externalTrafficPolicy'], spec?.externalTrafficPolicy, 'Cluster', 'Local') ??
@@ -87,11 +87,11 @@ function serviceError({ spec }: Service): UnusableObject | undefined {
   )
 }
 
-function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): UnusableObject | undefined {
+function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: Ingress): FieldPathError | undefined {
   for (const [i, { http }] of rules.entries())
     for (const [j, { path = '/', pathType, backend }] of (http?.paths ?? []).entries()) {
       const at = (field: string): FieldPath => ['spec', 'rules', i, 'http', 'paths', j, field]
-      if (!path.startsWith('/')) return { steps: at('path'), message: 'expected a path that starts with /' }
+      if (!path.startsWith('/')) return { fieldPath: at('path'), message: 'expected a path that starts with /' }
       const error =
         enumError(at('pathType'), pathType, 'Exact', 'Prefix', 'ImplementationSpecific') ??
         backendError(at('backend'), backend)
@@ -99,23 +99,23 @@ function ingressError({ spec: { defaultBackend, rules = [], tls = [] } = {} }: I
     }
   for (const [i, { hosts = [] }] of tls.entries()) {
     const j = hosts.findIndex((host) => !/^[\w*.-]*$/.test(host))
-    if (j >= 0) return { steps: ['spec', 'tls', i, 'hosts', j], message: 'expected a host name' }
+    if (j >= 0) return { fieldPath: ['spec', 'tls', i, 'hosts', j], message: 'expected a host name' }
   }
   return defaultBackend && backendError(['spec', 'defaultBackend'], defaultBackend)
 }
 
-function backendError(steps: FieldPath, backend: IngressBackend | undefined): UnusableObject | undefined {
-  if (backend === undefined) return { steps, message: 'expected object, got undefined' }
+function backendError(fieldPath: FieldPath, backend: IngressBackend | undefined): FieldPathError | undefined {
+  if (backend === undefined) return { fieldPath, message: 'expected object, got undefined' }
   const { service, resource } = backend
   if (resource !== undefined) return undefined
   const hasPort = Boolean(service?.port?.number || service?.port?.name)
   if (service?.name && hasPort) return undefined
-  return { steps, message: 'expected a resource, or a service with a name and a port' }
+  return { fieldPath, message: 'expected a resource, or a service with a name and a port' }
 }
 
-/** Suggests the field that an unknown `name` is a typo of. `known` has the valid fields at the same level. */
-export function meantField({ name, known }: UndeclaredField): string | undefined {
-  const names = [...known.keys()]
+/** Suggests the field that an unknown `name` is a typo of. `declaredFields` has the valid fields at the same level. */
+export function suggestFieldName({ name, declaredFields }: UndeclaredField): string | undefined {
+  const names = [...declaredFields.keys()]
   return (
     names.find((candidate) => candidate.toLowerCase() === name.toLowerCase()) ??
     nearestWord(name, names, name.length > 8 ? 2 : 1)

@@ -7,7 +7,7 @@ import type { KubeObject } from '../objects/meta.ts'
  * Returns an object with this name, or else with a name up to two edits away (one edit for a name of up to four
  * characters). If several objects have the chosen name, the one in `namespace` is preferred.
  */
-export function closestNamed<T extends KubeObject>(
+export function findObjectWithClosestName<T extends KubeObject>(
   objects: readonly T[],
   name: string,
   namespace: string,

@@ -8,7 +8,7 @@ import { isOneEditAway } from '../nearest-word.ts'
 import { keyOf } from '../objects/meta.ts'
 import type { ServicePort } from '../objects/service.ts'
 import { type ClusterSnapshot, sortedObjects } from '../snapshot.ts'
-import { PlaceError } from './place-error.ts'
+import { ConnectionEndError } from './place-error.ts'
 
 /** The source or destination of a connection. */
 export interface ConnectionEnd {
@@ -17,7 +17,7 @@ export interface ConnectionEnd {
   /** The protocol of the Service port, if a Service was named. */
   readonly protocol?: string
   /** True if the Pod's status has no IP, so that the address is from an EndpointSlice or is a placeholder. */
-  readonly isAssumed?: boolean
+  readonly isIpAssumed?: boolean
 }
 
 /**
@@ -27,15 +27,15 @@ export interface ConnectionEnd {
  *
  * @throws PlaceError if the text has none of these forms, or the snapshot lacks the object, its address or its port
  */
-export function parsePlace(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
+export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []
-  if (kind === 'service') return serviceEnd(rest, snapshot)
+  if (kind === 'service') return parseServiceEnd(rest, snapshot)
   if (kind === 'pod') {
     const [key = '', port] = rest.split(':')
-    return { ...podEnd(key, snapshot), ...(port === undefined ? {} : { port: portNumber(port) }) }
+    return { ...parsePodEnd(key, snapshot), ...(port === undefined ? {} : { port: parsePortNumber(port) }) }
   }
-  if (kind === 'node') return nodeEnd(rest, snapshot)
-  return addressEnd(text)
+  if (kind === 'node') return parseNodeEnd(rest, snapshot)
+  return parseAddressEnd(text)
 }
 
 const bracketedHost = /\[([^\]]+)\]/.source
@@ -43,100 +43,107 @@ const bracketedHost = /\[([^\]]+)\]/.source
 const plainHost = /([^:[\]]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*)/.source
 const hostAndPort = new RegExp(`^(?:${bracketedHost}|${plainHost})(?::([0-9]+))?$`)
 
-function addressEnd(text: string): ConnectionEnd {
+function parseAddressEnd(text: string): ConnectionEnd {
   const [, bracketed, plain, port] = hostAndPort.exec(text) ?? []
   const ip = parseIp(bracketed ?? plain ?? '')
   if (ip === undefined) {
     // The message lists the short forms, which users may type because `resolveConnectionEnd` expands them beforehand.
-    throw new PlaceError(
+    throw new ConnectionEndError(
       `expected an address, ADDRESS:PORT, pod/NAME, deploy/NAME, svc/NAME or node/NAME, found ${JSON.stringify(text)}`,
     )
   }
-  return port === undefined ? { ip } : { ip, port: portNumber(port) }
+  return port === undefined ? { ip } : { ip, port: parsePortNumber(port) }
 }
 
-function portNumber(text: string): number {
+function parsePortNumber(text: string): number {
   const port = Number(text)
   if (!/^[0-9]+$/.test(text) || port < 1 || port > 65_535)
-    throw new PlaceError(`expected a port from 1 to 65535, found ${JSON.stringify(text)}`)
+    throw new ConnectionEndError(`expected a port from 1 to 65535, found ${JSON.stringify(text)}`)
   return port
 }
 
-function serviceEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
-  const [key = '', wanted] = text.split(':')
+function parseServiceEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
+  const [key = '', portNameOrNumber] = text.split(':')
   const [namespace = '', name = ''] = key.split('/')
   const service = snapshot.services.get(name, namespace)
   if (service === undefined) throw notFoundError('Service', key, [...snapshot.services].map(keyOf))
   const { clusterIP = '', clusterIPs = [clusterIP], ports = [] } = service.spec ?? {}
   const ip = parseIp(clusterIPs[0] ?? '')
-  if (ip === undefined) throw new PlaceError(`expected a Service with a cluster IP, Service ${key} has none`)
-  const port = findPort(ports, wanted)
+  if (ip === undefined) throw new ConnectionEndError(`expected a Service with a cluster IP, Service ${key} has none`)
+  const port = findPort(ports, portNameOrNumber)
   if (port === undefined) {
-    const known = ports.map((candidate) => candidate.name ?? candidate.port).join(', ')
-    throw new PlaceError(`expected a port of Service ${key} (${known}), found ${JSON.stringify(wanted ?? '')}`)
+    const availablePorts = ports.map((candidate) => candidate.name ?? candidate.port).join(', ')
+    throw new ConnectionEndError(
+      `expected a port of Service ${key} (${availablePorts}), found ${JSON.stringify(portNameOrNumber ?? '')}`,
+    )
   }
   return { ip, port: port.port, protocol: (port.protocol ?? 'TCP').toLowerCase() }
 }
 
-function findPort(ports: readonly ServicePort[], wanted: string | undefined): ServicePort | undefined {
-  if (wanted === undefined) return ports[0]
-  return ports.find((port) => port.name === wanted) ?? ports.find((port) => String(port.port) === wanted)
+function findPort(ports: readonly ServicePort[], portNameOrNumber: string | undefined): ServicePort | undefined {
+  if (portNameOrNumber === undefined) return ports[0]
+  return (
+    ports.find((port) => port.name === portNameOrNumber) ?? ports.find((port) => String(port.port) === portNameOrNumber)
+  )
 }
 
-function podEnd(key: string, snapshot: ClusterSnapshot): ConnectionEnd {
+function parsePodEnd(key: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [namespace = '', name = ''] = key.split('/')
   const pod = snapshot.pods.get(name, namespace)
-  const known = parseIp(pod?.status?.podIP ?? '')
-  if (known !== undefined) return { ip: known }
-  const endpoint = podEndpoints(snapshot).get(key)
-  if (pod === undefined && endpoint === undefined) {
-    throw notFoundError('Pod', key, [...[...snapshot.pods].map(keyOf), ...podEndpoints(snapshot).keys()])
+  const statusIp = parseIp(pod?.status?.podIP ?? '')
+  if (statusIp !== undefined) return { ip: statusIp }
+  const endpointIp = collectEndpointIpsByPod(snapshot).get(key)
+  if (pod === undefined && endpointIp === undefined) {
+    throw notFoundError('Pod', key, [...[...snapshot.pods].map(keyOf), ...collectEndpointIpsByPod(snapshot).keys()])
   }
   // A Pod from a manifest has no `status.podIP`. Use its address in an EndpointSlice, or else the placeholder address
   // that `assumedPods` assigns to it. The Nodes are passed because a Pod with `hostNetwork` has its Node's address.
-  const assumed = assumedPods([...snapshot.pods, ...snapshot.nodes]).find(
+  const assumedPod = assumedPods([...snapshot.pods, ...snapshot.nodes]).find(
     (candidate) => candidate.namespace === namespace && candidate.name === name,
   )
-  const ip = parseIp(endpoint ?? assumed?.ipv4 ?? '')
-  if (ip === undefined) throw new PlaceError(`Pod ${key} has no IP address; specify an address instead`)
-  return { ip, isAssumed: true }
+  const ip = parseIp(endpointIp ?? assumedPod?.ipv4 ?? '')
+  if (ip === undefined) throw new ConnectionEndError(`Pod ${key} has no IP address; specify an address instead`)
+  return { ip, isIpAssumed: true }
 }
 
 /** Returns the Pod IPs in EndpointSlices by `namespace/name`, including those of Pods inferred from workloads. */
-function podEndpoints(snapshot: ClusterSnapshot): ReadonlyMap<string, string> {
-  const found = new Map<string, string>()
+function collectEndpointIpsByPod(snapshot: ClusterSnapshot): ReadonlyMap<string, string> {
+  const ipsByPod = new Map<string, string>()
   for (const { endpoints = [] } of sortedObjects(snapshot.endpointSlices)) {
     for (const { targetRef, addresses = [] } of endpoints) {
       const key = `${targetRef?.namespace}/${targetRef?.name}`
-      if (targetRef?.kind === 'Pod' && addresses[0] !== undefined && !found.has(key)) found.set(key, addresses[0])
+      if (targetRef?.kind === 'Pod' && addresses[0] !== undefined && !ipsByPod.has(key)) ipsByPod.set(key, addresses[0])
     }
   }
-  return found
+  return ipsByPod
 }
 
-function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
+function parseNodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [name = '', port] = text.split(':')
   const node = snapshot.nodes.get(name)
   if (node === undefined) {
     const { message } = notFoundError('Node', name, [...snapshot.nodes].map(keyOf))
-    throw new PlaceError(`${message}; you can also specify an IP address`)
+    throw new ConnectionEndError(`${message}; you can also specify an IP address`)
   }
   const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? ''
   const ip = parseIp(address)
-  if (ip === undefined) throw new PlaceError(`expected a Node with an InternalIP, Node ${name} has none`)
-  return port === undefined ? { ip } : { ip, port: portNumber(port) }
+  if (ip === undefined) throw new ConnectionEndError(`expected a Node with an InternalIP, Node ${name} has none`)
+  return port === undefined ? { ip } : { ip, port: parsePortNumber(port) }
 }
 
 /** Builds the error for an unknown object. It lists up to five `keys`: those with similar names, or else any. */
-function notFoundError(kind: string, key: string, keys: readonly string[]): PlaceError {
-  const known = [...new Set(keys)].sort()
+function notFoundError(kind: string, key: string, keys: readonly string[]): ConnectionEndError {
+  const existingKeys = [...new Set(keys)].sort()
   const prefix = `${kind} ${key} is not in the input`
-  if (known.length === 0) return new PlaceError(`${prefix}; there is no ${kind}`)
+  if (existingKeys.length === 0) return new ConnectionEndError(`${prefix}; there is no ${kind}`)
   const name = nameOf(key)
-  const similar = known.filter((other) => nameOf(other) === name || isOneEditAway(nameOf(other), name))
-  const listed = (similar.length > 0 ? similar : known).slice(0, 5)
-  const more = similar.length === 0 && known.length > listed.length ? ` and ${known.length - listed.length} more` : ''
-  return new PlaceError(`${prefix}; there ${listed.length === 1 ? 'is' : 'are'} ${listed.join(', ')}${more}`)
+  const similar = existingKeys.filter((other) => nameOf(other) === name || isOneEditAway(nameOf(other), name))
+  const listed = (similar.length > 0 ? similar : existingKeys).slice(0, 5)
+  const more =
+    similar.length === 0 && existingKeys.length > listed.length
+      ? ` and ${existingKeys.length - listed.length} more`
+      : ''
+  return new ConnectionEndError(`${prefix}; there ${listed.length === 1 ? 'is' : 'are'} ${listed.join(', ')}${more}`)
 }
 
 function nameOf(key: string): string {

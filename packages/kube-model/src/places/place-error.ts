@@ -1,4 +1,4 @@
 /** A name such as `svc/shop/api:80` is malformed or ambiguous, or names an object that is not in the input. */
-export class PlaceError extends Error {
+export class ConnectionEndError extends Error {
   override readonly name = 'PlaceError'
 }

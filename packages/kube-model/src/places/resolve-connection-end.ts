@@ -8,17 +8,17 @@ import { podTemplateOf, workloadKinds } from '../infer/workloads.ts'
 import { type AnyObject, type KubeObject, keyOf, printRef, refOf } from '../objects/meta.ts'
 import type { Pod } from '../objects/pod.ts'
 import { type ClusterSnapshot, snapshotOf } from '../snapshot.ts'
-import { closestNamed, printObjectName } from './closest-named.ts'
-import { PlaceError } from './place-error.ts'
+import { findObjectWithClosestName, printObjectName } from './closest-named.ts'
+import { ConnectionEndError } from './place-error.ts'
 
 /** A name in its full form, such as `pod/shop/tea-0:80`. */
 export interface ResolvedConnectionEnd {
-  readonly text: string
+  readonly expandedText: string
   /** The input snapshot, plus the Pod that represents a workload if it was not there. */
   readonly snapshot: ClusterSnapshot
   /** Remarks for the user, such as that the Pod's address is assumed. */
   readonly notes: readonly string[]
-  /** For a Pod or workload name, all Pods that it refers to. `text` names the first, if there is any. */
+  /** For a Pod or workload name, all Pods that it refers to. `expandedText` names the first, if there is any. */
   readonly pods?: readonly Pod[]
 }
 
@@ -47,25 +47,25 @@ const kindsByName: ReadonlyMap<string, string> = new Map([
  * @throws PlaceError if a name is ambiguous, or a workload is not in the input or has no Pod
  */
 export function resolveConnectionEnd(
-  text: string,
+  expandedText: string,
   input: { readonly objects: readonly AnyObject[]; readonly snapshot: ClusterSnapshot },
   preferredNamespace?: string,
 ): ResolvedConnectionEnd {
   const { snapshot } = input
   // The form is `KIND/[NAMESPACE/]NAME[:PORT]`.
   const [, kindName = '', givenNamespace, name = '', port = ''] =
-    /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
+    /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(expandedText) ?? []
   const kind = kindsByName.get(kindName.toLowerCase())
-  if (kind === undefined) return { text, snapshot, notes: [] }
+  if (kind === undefined) return { expandedText, snapshot, notes: [] }
   const namespace = givenNamespace ?? (preferredNamespace || 'default')
   // Picks the object in `namespace`. If the text names no namespace, any other will do as long as there is only one.
   const chooseByNamespace = <T extends KubeObject>(all: readonly T[]): T | undefined => {
-    const found = all.find(({ metadata }) => metadata?.namespace === namespace)
-    if (found !== undefined || givenNamespace !== undefined) return found
+    const inNamespace = all.find(({ metadata }) => metadata?.namespace === namespace)
+    if (inNamespace !== undefined || givenNamespace !== undefined) return inNamespace
     const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
     if (namespaces.size > 1)
-      throw new PlaceError(
-        `${text} is in the namespaces ${[...namespaces].join(', ')}; write ${kindName}/NAMESPACE/${name}`,
+      throw new ConnectionEndError(
+        `${expandedText} is in the namespaces ${[...namespaces].join(', ')}; write ${kindName}/NAMESPACE/${name}`,
       )
     return all[0]
   }
@@ -73,54 +73,61 @@ export function resolveConnectionEnd(
   const defaultKey = `${namespace}/${name}`
   if (kind === 'Service') {
     const service = chooseByNamespace([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
-    return { text: `service/${service === undefined ? defaultKey : keyOf(service)}${port}`, snapshot, notes: [] }
+    return {
+      expandedText: `service/${service === undefined ? defaultKey : keyOf(service)}${port}`,
+      snapshot,
+      notes: [],
+    }
   }
   const objects = appliedObjects(input.objects)
-  const candidates = podsNamed(kind, name, objects)
+  const candidates = findPodsByOwnerOrName(kind, name, objects)
   const pod = chooseByNamespace(candidates)
   if (pod === undefined) {
-    if (kind !== 'Pod') throw workloadNotFound({ kind, name, namespace: givenNamespace }, objects, preferredNamespace)
-    return { text: `pod/${defaultKey}${port}`, snapshot, notes: [], pods: [] }
+    if (kind !== 'Pod')
+      throw workloadNotFoundError({ kind, name, namespace: givenNamespace }, objects, preferredNamespace)
+    return { expandedText: `pod/${defaultKey}${port}`, snapshot, notes: [], pods: [] }
   }
   const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod.metadata?.namespace)
   const fullName = `pod/${keyOf(pod)}${port}`
   const isInSnapshot = snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined
-  if (isInSnapshot) return { text: fullName, snapshot, notes: [], pods }
+  if (isInSnapshot) return { expandedText: fullName, snapshot, notes: [], pods }
   // The snapshot lacks the Pod, as it does if the Pod is inferred from a workload. Add it, for `parsePlace` to find.
   return {
-    text: fullName,
+    expandedText: fullName,
     snapshot: { ...snapshot, pods: snapshotOf([...snapshot.pods, pod]).pods },
-    notes: [`${text} has no address yet; ${pod.status?.podIP} is assumed`],
+    notes: [`${expandedText} has no address yet; ${pod.status?.podIP} is assumed`],
     pods,
   }
 }
 
 /** Builds the error for a workload without Pods in the input, suggesting the workload with the closest name. */
-function workloadNotFound(
+function workloadNotFoundError(
   { kind, name, namespace }: { readonly kind: string; readonly name: string; readonly namespace: string | undefined },
   objects: readonly KubeObject[],
   preferredNamespace: string | undefined,
-): PlaceError {
+): ConnectionEndError {
   const workloads = objects.filter((object) => object.kind !== 'Pod' && podTemplateOf(object))
-  const closest = closestNamed(workloads, name, namespace ?? preferredNamespace ?? '')
+  const closest = findObjectWithClosestName(workloads, name, namespace ?? preferredNamespace ?? '')
   // If the closest match is the requested workload itself, it exists but has no Pods.
   const isItself = closest?.kind === kind && keyOf(closest) === `${namespace ?? closest.metadata?.namespace}/${name}`
   const hint = closest && !isItself ? `; did you mean ${printObjectName(closest)}?` : ', or has no Pod'
-  return new PlaceError(`${kind} ${namespace === undefined ? name : `${namespace}/${name}`} is not in the input${hint}`)
+  return new ConnectionEndError(
+    `${kind} ${namespace === undefined ? name : `${namespace}/${name}`} is not in the input${hint}`,
+  )
 }
 
 /**
  * Returns the Pods of the workloads with this kind and name, in all namespaces. For the kind `Pod`, returns the Pods
  * with this name, followed by the Pods of any workload with this name, so that `pod/tea` also finds Deployment `tea`.
  */
-function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
+function findPodsByOwnerOrName(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
   const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
   // The input's Pods, and those that its workloads would create, with placeholder addresses where they have none.
   const pods = assumedPods(objects)
   const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
   const owned = pods.filter(({ origin, labels }) => {
     // `origin` names the Pod or workload in the input that this Pod comes from, such as `Deployment shop/tea`.
-    return belongsTo(kind, name, byRef.get(origin) ?? {}, labels['pod-template-hash'])
+    return isOrIsOwnedBy(kind, name, byRef.get(origin) ?? {}, labels['pod-template-hash'])
   })
   return [...new Set([...exact, ...owned])].map(
     ({ name: podName, namespace, labels, origin, nodeName, ipv4, ipv6 }) => ({
@@ -138,7 +145,7 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
 /**
  * Reports whether `source`, a Pod or workload, is the named object or is owned by it. The kind `Pod` matches any kind.
  */
-function belongsTo(kind: string, name: string, source: KubeObject, podTemplateHash: string | undefined): boolean {
+function isOrIsOwnedBy(kind: string, name: string, source: KubeObject, podTemplateHash: string | undefined): boolean {
   const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
   // A Deployment owns its Pods only through a ReplicaSet, whose name is `DEPLOYMENT-TEMPLATEHASH`.
   if (kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${podTemplateHash}`)) return true

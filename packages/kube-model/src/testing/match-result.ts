@@ -2,7 +2,7 @@
 
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
 import { printProblem } from '../problem.ts'
-import { receivedObjects } from '../received.ts'
+import { normalizeObjects } from '../received.ts'
 
 /** The result of a matcher, in the form that `expect.extend` of vitest and jest expects. */
 export interface MatchResult {
@@ -15,9 +15,9 @@ export interface MatchResult {
  *
  * @throws Error if they are not an array of Kubernetes objects, because a test without objects could pass by accident
  */
-export function objectsUnderTest(given: readonly AnyObject[]): readonly KubeObject[] {
-  if (!Array.isArray(given)) throw new Error(`expected an array of Kubernetes objects, found ${typeof given}`)
-  const { objects, problems } = receivedObjects(given)
+export function normalizeMatcherInput(rawObjects: readonly AnyObject[]): readonly KubeObject[] {
+  if (!Array.isArray(rawObjects)) throw new Error(`expected an array of Kubernetes objects, found ${typeof rawObjects}`)
+  const { objects, problems } = normalizeObjects(rawObjects)
   if (problems.length > 0) throw new Error(problems.map(printProblem).join('\n'))
   return objects
 }

@@ -3,27 +3,27 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeDocuments, parseManifests } from '@kubewire/kube-model/manifest'
-import { type Fields, fieldsOf, stringsOf } from '../fields.ts'
-import { type FileValues, type FoundFiles, findFiles } from '../find-files.ts'
+import { fieldsOf, stringsOf, type UnvalidatedFields } from '../fields.ts'
+import { type CollectedManifests, collectManifests, type FileFlags } from '../find-files.ts'
 import { isDirectory } from '../read-file.ts'
 import { createWorkspace, type Workspace } from '../workspace.ts'
-import { type Files, inRepository } from './repository.ts'
+import { type FilesByPath, withTempRepository } from './repository.ts'
 
 /** A recorded invocation of a fake program. */
 export interface ProgramRun {
   readonly program: string
   readonly args: readonly string[]
   /** For kubectl, the fields of the kustomization that it rendered. */
-  readonly fields?: Fields
+  readonly fields?: UnvalidatedFields
   /** For helm, the texts of its values files. */
   readonly values?: readonly string[]
 }
 
 /**
- * The result of `findFiles`, with summaries for assertions. The temporary repository's root is removed from the paths
+ * The result of `collectManifests`, with summaries for assertions. The temporary repository's root is removed from the paths
  * in `files`, `skipped`, `problems`, `runs`, `progress` and `skips`.
  */
-export interface FindResult extends FoundFiles {
+export interface FakeCollectResult extends CollectedManifests {
   readonly runs: readonly ProgramRun[]
   /** The progress messages of slow steps, such as `rendering 1 of 2: NAME`. */
   readonly progress: readonly string[]
@@ -33,7 +33,7 @@ export interface FindResult extends FoundFiles {
    */
   readonly services: string
   /** The skipped entries, each as `reason id`, or as `reason name` if it has no `id`. */
-  readonly skips: readonly string[]
+  readonly skipSummaries: readonly string[]
 }
 
 /**
@@ -42,20 +42,28 @@ export interface FindResult extends FoundFiles {
  * @param values - command-line flags that override or add to these
  * @param missing - the programs that act as if not installed
  */
-export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): FindResult {
-  return inRepository(files, (root) => {
+export function collectWithFakePrograms(
+  files: FilesByPath,
+  flags: Partial<FileFlags> = {},
+  missingPrograms: readonly string[] = [],
+): FakeCollectResult {
+  return withTempRepository(files, (root) => {
     const runs: ProgramRun[] = []
     const progress: string[] = []
-    const { filename = ['.'], kustomize = [] } = values
+    const { filename = ['.'], kustomize = [] } = flags
     const inRoot = (path: string): string => join(root, path)
-    const found = findFiles(
-      { recursive: true, ...values, filename: filename.map(inRoot), kustomize: kustomize.map(inRoot) },
+    const found = collectManifests(
+      { recursive: true, ...flags, filename: filename.map(inRoot), kustomize: kustomize.map(inRoot) },
       {
-        progress: (text, isSlow) => {
+        onProgress: (text, isSlow) => {
           if (isSlow) progress.push(text)
         },
       },
-      { ...createWorkspace(), start: fakeStart(runs, missing), isInstalled: (program) => !missing.includes(program) },
+      {
+        ...createWorkspace(),
+        start: fakeStart(runs, missingPrograms),
+        isInstalled: (program) => !missingPrograms.includes(program),
+      },
     )
     // These parts contain absolute paths, from which the temporary root is removed by way of JSON.
     const withPaths = { files: found.files, skipped: found.skipped, problems: found.problems, runs, progress }
@@ -63,12 +71,12 @@ export function find(files: Files, values: Partial<FileValues> = {}, missing: re
       ...found,
       ...JSON.parse(JSON.stringify(withPaths).replaceAll(`${root}/`, '')),
       services: found.files.flatMap(servicesIn).sort().join(' '),
-      skips: found.skipped.map(({ reason, id, name }) => `${reason} ${id ?? name.replace(`${root}/`, '')}`),
+      skipSummaries: found.skipped.map(({ reason, id, name }) => `${reason} ${id ?? name.replace(`${root}/`, '')}`),
     }
   })
 }
 
-function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][number]): readonly string[] {
+function servicesIn({ text, name, cluster, namespace }: CollectedManifests['files'][number]): readonly string[] {
   const clusterPrefix = cluster === undefined ? '' : `${cluster}:`
   const prefix = namespace === undefined ? clusterPrefix : `${clusterPrefix}${namespace}/`
   return parseManifests(text, name).objects.flatMap(({ kind, metadata }) =>
@@ -76,12 +84,13 @@ function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][numb
   )
 }
 
-function fakeStart(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
+function fakeStart(runs: ProgramRun[], missingPrograms: readonly string[]): Workspace['start'] {
   return (program, args) => {
     // `target` is helm's chart or kubectl's directory. For helm, the argument before it is the release name.
     const [release = '', target = ''] = args.slice(-2)
     try {
-      if (missing.includes(program)) return () => ({ stdout: '', stderr: '', failure: { code: 'ENOENT', message: '' } })
+      if (missingPrograms.includes(program))
+        return () => ({ stdout: '', stderr: '', failure: { code: 'ENOENT', message: '' } })
       const values = args.flatMap((arg) => (arg.startsWith('--values=') ? read(arg.slice('--values='.length)) : []))
       runs.push(program === 'helm' ? { program, args, values } : { program, args, fields: kustomizationIn(target) })
       const stdout =
@@ -95,7 +104,7 @@ function fakeStart(runs: ProgramRun[], missing: readonly string[]): Workspace['s
 
 const read = (path: string): string => readFileSync(path, 'utf8')
 
-function kustomizationIn(directory: string): Fields {
+function kustomizationIn(directory: string): UnvalidatedFields {
   const [document] = decodeDocuments(read(join(directory, 'kustomization.yaml')))
   return fieldsOf(fieldsOf(document)['value'])
 }

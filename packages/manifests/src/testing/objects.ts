@@ -20,7 +20,7 @@ export function varsConfigMap(data: object): object {
 const sourceRef = { kind: 'GitRepository', name: 'flux-system' }
 
 /** A Flux Kustomization of the directory `apps`. */
-export function flux(spec: object = {}, name = 'apps'): object {
+export function fluxKustomization(spec: object = {}, name = 'apps'): object {
   return object('kustomize.toolkit.fluxcd.io/v1 Kustomization', name, { path: './apps', sourceRef, ...spec })
 }
 
@@ -33,18 +33,18 @@ export function helmRelease(spec: object = {}, path = './chart'): object {
 }
 
 /** The HelmRelease `web` of a chart in the HelmRepository `far`. */
-export function remoteRelease(spec: object = {}): object {
+export function remoteHelmRelease(spec: object = {}): object {
   return helmRelease({ chart: { spec: { chart: 'web', sourceRef: { kind: 'HelmRepository', name: 'far' } } }, ...spec })
 }
 
 /** An Argo CD Application that deploys the directory `apps` to the namespace `shop`. */
-export function argo(source: object = {}, spec: object = {}, name = 'apps'): object {
+export function argoApplication(source: object = {}, spec: object = {}, name = 'apps'): object {
   const applicationSpec = { destination: { namespace: 'shop' }, source: { path: 'apps', ...source }, ...spec }
   return object('argoproj.io/v1alpha1 Application', name, applicationSpec)
 }
 
 /** The files of a chart. By default its Service has the name of the release. */
-export function chart(directory = 'chart', template: object = service('{{ .Release.Name }}')): object {
+export function chartFiles(directory = 'chart', template: object = service('{{ .Release.Name }}')): object {
   return {
     [`${directory}/Chart.yaml`]: 'apiVersion: v2\nname: web\nversion: 1.0.0',
     [`${directory}/templates/a.yaml`]: template,

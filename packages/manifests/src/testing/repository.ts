@@ -7,17 +7,17 @@ import { dirname, join } from 'node:path'
  * File contents by path: a text, one or more objects to write as YAML documents, or a symbolic link. A path may start
  * with one `../`, to lie outside the repository.
  */
-export type Files = { readonly [path: string]: string | object | { readonly linkTo: string } }
+export type FilesByPath = { readonly [path: string]: string | object | { readonly linkTo: string } }
 
 /**
  * Writes the files to a temporary directory, calls the synchronous function `use` with its path, and removes it. A stub
  * `.git` makes the directory count as a repository root, although git itself cannot use it.
  */
-export function inRepository<T>(files: Files, use: (root: string) => T): T {
+export function withTempRepository<T>(files: FilesByPath, use: (root: string) => T): T {
   const tempDirectory = realpathSync(mkdtempSync(join(tmpdir(), 'repository-')))
   const root = join(tempDirectory, 'repository')
   try {
-    for (const [name, content] of Object.entries<Files[string]>({ '.git/HEAD': '', ...files })) {
+    for (const [name, content] of Object.entries<FilesByPath[string]>({ '.git/HEAD': '', ...files })) {
       const path = join(root, name)
       mkdirSync(dirname(path), { recursive: true })
       if (typeof content === 'string') writeFileSync(path, content)

@@ -13,8 +13,8 @@ function range(from: number, to: number): number[] {
 /** How many endpoints each slice has afterwards, and how many each further one. */
 function sizes(held: readonly (readonly number[])[], wanted: readonly number[]): [number[], number[]] {
   const slices = held.map((ids) => ({ endpoints: ids.map(endpoint) }))
-  const { kept, added } = distributeEndpoints(slices, wanted.map(endpoint))
-  return [kept.map(({ length }) => length), added.map(({ length }) => length)]
+  const { forExistingSlices, forNewSlices } = distributeEndpoints(slices, wanted.map(endpoint))
+  return [forExistingSlices.map(({ length }) => length), forNewSlices.map(({ length }) => length)]
 }
 
 describe('endpoints over slices', () => {
@@ -45,8 +45,8 @@ describe('endpoints over slices', () => {
     const changed = { ...endpoint(1), conditions: { ready: false } }
     const slices = [{ endpoints: range(0, 3).map(endpoint) }]
     expect(distributeEndpoints(slices, [endpoint(0), changed, endpoint(2)])).toEqual({
-      kept: [[endpoint(0), changed, endpoint(2)]],
-      added: [],
+      forExistingSlices: [[endpoint(0), changed, endpoint(2)]],
+      forNewSlices: [],
     })
   })
 })

@@ -5,18 +5,21 @@
 import { type JsonObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 
 /** The maximum number of endpoints per slice, which is kube-controller-manager's default. */
-const maxEndpoints: number = 100
+const maxEndpointsPerSlice: number = 100
 
 /** The endpoints that each slice should have. */
-export interface Distribution {
+export interface EndpointDistribution {
   /** One list for each existing slice, in input order. An empty list means that the slice can be deleted. */
-  readonly kept: readonly (readonly JsonObject[])[]
+  readonly forExistingSlices: readonly (readonly JsonObject[])[]
   /** One list for each new slice. */
-  readonly added: readonly (readonly JsonObject[])[]
+  readonly forNewSlices: readonly (readonly JsonObject[])[]
 }
 
 /** Distributes endpoints of one address family and one set of ports over the slices that exist for them. */
-export function distributeEndpoints(slices: readonly JsonObject[], endpoints: readonly JsonObject[]): Distribution {
+export function distributeEndpoints(
+  slices: readonly JsonObject[],
+  endpoints: readonly JsonObject[],
+): EndpointDistribution {
   const unassigned = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
   // Each existing slice keeps those of its endpoints that are still wanted. `isChanged` means that it lost some.
   const assignments = slices.map((slice) => {
@@ -32,20 +35,22 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
   })
   const toAdd = [...unassigned.values()]
   // A slice that lost some but not all endpoints must be updated anyway, so it is filled up first.
-  for (const { endpoints, isChanged } of assignments) {
-    if (isChanged && endpoints.length > 0) endpoints.push(...toAdd.splice(0, maxEndpoints - endpoints.length))
+  for (const { endpoints, isChanged: hasLostEndpoints } of assignments) {
+    if (hasLostEndpoints && endpoints.length > 0)
+      endpoints.push(...toAdd.splice(0, maxEndpointsPerSlice - endpoints.length))
   }
-  // The endpoints still to add go into new slices of `maxEndpoints` each. The remainder, such as 30 of 230, goes into
+  // The endpoints still to add go into new slices of `maxEndpointsPerSlice` each. The remainder, such as 30 of 230, goes into
   // the fullest existing slice with room for all of it, or else into one more new slice.
-  const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpoints))
+  const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpointsPerSlice))
   const [fullestWithRoom] = assignments
-    .filter((assignment) => assignment.endpoints.length + remainder.length <= maxEndpoints)
+    .filter((assignment) => assignment.endpoints.length + remainder.length <= maxEndpointsPerSlice)
     .sort((a, b) => b.endpoints.length - a.endpoints.length)
   if (fullestWithRoom) fullestWithRoom.endpoints.push(...remainder)
   else toAdd.push(...remainder)
-  const added: JsonObject[][] = []
-  for (let from = 0; from < toAdd.length; from += maxEndpoints) added.push(toAdd.slice(from, from + maxEndpoints))
-  return { kept: assignments.map((assignment) => assignment.endpoints), added }
+  const forNewSlices: JsonObject[][] = []
+  for (let from = 0; from < toAdd.length; from += maxEndpointsPerSlice)
+    forNewSlices.push(toAdd.slice(from, from + maxEndpointsPerSlice))
+  return { forExistingSlices: assignments.map((assignment) => assignment.endpoints), forNewSlices }
 }
 
 /**

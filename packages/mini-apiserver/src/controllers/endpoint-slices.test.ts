@@ -16,12 +16,12 @@ function scene() {
       nodeName: 'n1',
       containers: [{ name: 'c', image: 'i', ports: [{ name: 'web', containerPort: 8080 }] }],
     }
-    await server.ask(`POST ${pods}`, { metadata: { name, labels: { app: 'tea' } }, spec })
+    await server.sendRequest(`POST ${pods}`, { metadata: { name, labels: { app: 'tea' } }, spec })
     const ready = { phase: 'Running', podIP: ip, conditions: [{ type: 'Ready', status: 'True' }], ...status }
-    await server.ask(`PATCH ${pods}/${name}/status`, { status: ready }, strategic)
+    await server.sendRequest(`PATCH ${pods}/${name}/status`, { status: ready }, strategic)
     server.clock.advance(1)
   }
-  const list = async () => (await server.ask(`GET ${slices}`)).body['items'] as JsonObject[]
+  const list = async () => (await server.sendRequest(`GET ${slices}`)).body['items'] as JsonObject[]
   return { server, addPod, list }
 }
 
@@ -33,8 +33,10 @@ const tea = {
 describe('EndpointSlices from Services and Pods', () => {
   it('holds ready pods with their named port, node and owner', async () => {
     const { server, addPod, list } = scene()
-    await server.ask('POST /api/v1/nodes', { metadata: { name: 'n1', labels: { 'topology.kubernetes.io/zone': 'z' } } })
-    await server.ask('POST /api/v1/namespaces/default/services', tea)
+    await server.sendRequest('POST /api/v1/nodes', {
+      metadata: { name: 'n1', labels: { 'topology.kubernetes.io/zone': 'z' } },
+    })
+    await server.sendRequest('POST /api/v1/namespaces/default/services', tea)
     await addPod('a', '10.244.1.5')
     expect(await list()).toMatchObject([
       {
@@ -59,11 +61,11 @@ describe('EndpointSlices from Services and Pods', () => {
 
   it('shows a pod that is not ready, one that ends, and none that has ended', async () => {
     const { server, addPod, list } = scene()
-    await server.ask('POST /api/v1/namespaces/default/services', tea)
+    await server.sendRequest('POST /api/v1/namespaces/default/services', tea)
     await addPod('a', '10.244.1.5', { conditions: [{ type: 'Ready', status: 'False' }] })
     await addPod('b', '10.244.1.6')
     await addPod('c', '10.244.1.7', { phase: 'Succeeded' })
-    await server.ask(`DELETE ${pods}/b`)
+    await server.sendRequest(`DELETE ${pods}/b`)
     server.clock.advance(1)
     const [slice] = await list()
     expect(slice?.['endpoints']).toMatchObject([
@@ -74,8 +76,8 @@ describe('EndpointSlices from Services and Pods', () => {
 
   it('leaves slices of others alone, makes none where there never was a pod, and cleans up after the Service', async () => {
     const { server, addPod, list } = scene()
-    await server.ask('POST /api/v1/namespaces/default/services', tea)
-    await server.ask(`POST ${slices}`, {
+    await server.sendRequest('POST /api/v1/namespaces/default/services', tea)
+    await server.sendRequest(`POST ${slices}`, {
       metadata: { name: 'mine', labels: { 'kubernetes.io/service-name': 'tea' } },
       addressType: 'IPv4',
       endpoints: [],
@@ -85,7 +87,7 @@ describe('EndpointSlices from Services and Pods', () => {
     expect(await list()).toHaveLength(1)
     await addPod('a', '10.244.1.5')
     expect(await list()).toHaveLength(2)
-    await server.ask('DELETE /api/v1/namespaces/default/services/tea')
+    await server.sendRequest('DELETE /api/v1/namespaces/default/services/tea')
     server.clock.advance(1)
     expect(await list()).toMatchObject([{ metadata: { name: 'mine' } }])
   })
@@ -116,7 +118,7 @@ describe('the work that a change makes', () => {
     // Each endpoint asks once for the zone of its node.
     const zones = vi.spyOn(storage.collection('nodes'), 'get')
     // Each write decodes the slice; comparing does not. All servers share one kind, so the count begins anew.
-    const kind = server.state.kinds.find('discovery.k8s.io', 'v1', 'endpointslices')
+    const kind = server.state.kinds.findByResource('discovery.k8s.io', 'v1', 'endpointslices')
     const decoded = kind && vi.spyOn(kind, 'decode').mockClear()
     const slices = { written: 0 }
     storage.collection('endpointslices.discovery.k8s.io').subscribe(() => slices.written++)
@@ -149,7 +151,7 @@ describe('the work that a change makes', () => {
   it('goes on after the storage went back to a former version', async () => {
     const { server, stop } = await cluster({ services: 1, pods: 2 }, () => 'tea')
     const { storage } = server.state
-    const before = storage.version()
+    const before = storage.currentVersion()
     storage.remove('pods', 'default/p1')
     server.clock.advance(1)
     storage.rollBack(before)
@@ -168,22 +170,22 @@ describe('the end of a namespace', () => {
   it('takes its contents along, but waits for finalizers', async () => {
     const server = createTestServer()
     runNamespaceController(server.state)
-    await server.ask('POST /api/v1/namespaces', { metadata: { name: 'shop' } })
-    await server.ask('POST /api/v1/namespaces/shop/configmaps', { metadata: { name: 'a' } })
-    await server.ask('POST /api/v1/namespaces/shop/configmaps', {
+    await server.sendRequest('POST /api/v1/namespaces', { metadata: { name: 'shop' } })
+    await server.sendRequest('POST /api/v1/namespaces/shop/configmaps', { metadata: { name: 'a' } })
+    await server.sendRequest('POST /api/v1/namespaces/shop/configmaps', {
       metadata: { name: 'held', finalizers: ['example.org/x'] },
     })
-    await server.ask('DELETE /api/v1/namespaces/shop')
+    await server.sendRequest('DELETE /api/v1/namespaces/shop')
     server.clock.advance(1500)
-    expect((await server.ask('GET /api/v1/namespaces/shop/configmaps')).body['items']).toMatchObject([
+    expect((await server.sendRequest('GET /api/v1/namespaces/shop/configmaps')).body['items']).toMatchObject([
       { metadata: { name: 'held' } },
     ])
-    await server.ask(
+    await server.sendRequest(
       'PATCH /api/v1/namespaces/shop/configmaps/held',
       { metadata: { finalizers: null } },
       'application/merge-patch+json',
     )
     server.clock.advance(1500)
-    expect((await server.ask('GET /api/v1/namespaces/shop')).status).toBe(404)
+    expect((await server.sendRequest('GET /api/v1/namespaces/shop')).status).toBe(404)
   })
 })

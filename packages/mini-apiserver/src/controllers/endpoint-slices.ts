@@ -3,7 +3,7 @@
 // creates none for a Service that selects no Pods and has no slices yet, so hand-written slices work unchanged.
 
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
-import { type ApiObject, type JsonObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, type JsonObject, objectAt, storageKeyOf } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
 
 import { createObject } from '../verbs/create.ts'
@@ -11,12 +11,12 @@ import { updateObject } from '../verbs/update.ts'
 import { createLabelIndex, type LabelIndex } from './label-index.ts'
 import {
   controllerName,
-  isSelecting,
-  managedBy,
+  type DesiredSlice,
+  hasManagedSlices,
+  managedByLabel,
   planSlices,
   serviceNameLabel,
   sliceLabels,
-  type WantedSlice,
 } from './plan-slices.ts'
 import { createSelectorIndex, type SelectorIndex, serviceSelector } from './selector-index.ts'
 
@@ -31,15 +31,15 @@ export function runEndpointSliceController(state: ServerState): () => void {
   const slices = storage.collection('endpointslices.discovery.k8s.io')
   const indexes: Indexes = { selectors: createSelectorIndex(), pods: createLabelIndex(), slices: createLabelIndex() }
   // The keys (`namespace/name`) of the Services that need reconciling.
-  const dirty = new Set<string>()
+  const dirtyServiceKeys = new Set<string>()
   let cancelTimer: (() => void) | undefined
   const schedule = (): void => {
-    if (dirty.size === 0) return
+    if (dirtyServiceKeys.size === 0) return
     cancelTimer ??= clock.after(0, () => {
       cancelTimer = undefined
       let podCount = 0
-      for (const key of dirty) {
-        dirty.delete(key)
+      for (const key of dirtyServiceKeys) {
+        dirtyServiceKeys.delete(key)
         podCount += reconcile(state, indexes, key)
         if (podCount >= podsPerTurn) break
       }
@@ -47,7 +47,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
     })
   }
   const markDirty = (keys: Iterable<string>): void => {
-    for (const key of keys) dirty.add(key)
+    for (const key of keys) dirtyServiceKeys.add(key)
     schedule()
   }
   // Rebuilds the indexes and reconciles every Service. It runs at startup and after the storage is rolled back, as by a
@@ -57,7 +57,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
     for (const pod of pods.list()) indexes.pods.replace(undefined, pod)
     for (const slice of slices.list()) indexes.slices.replace(undefined, slice)
     for (const service of services.list()) indexes.selectors.replace(undefined, service)
-    markDirty(services.list().map(keyOfObject))
+    markDirty(services.list().map(storageKeyOf))
   }
   rebuildIndexes()
   const stops = [
@@ -67,7 +67,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
     }),
     pods.subscribe(({ before, after }) => {
       indexes.pods.replace(before, after)
-      for (const pod of [before, after]) if (pod) markDirty(indexes.selectors.selecting(pod))
+      for (const pod of [before, after]) if (pod) markDirty(indexes.selectors.findServicesSelecting(pod))
     }),
     slices.subscribe(({ before, after }) => indexes.slices.replace(before, after)),
     storage.onRollBack(rebuildIndexes),
@@ -91,47 +91,47 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
   const { storage } = state
   const [namespace = '', name = ''] = key.split('/')
   const service = storage.collection('services').get(key)
-  const existing = slices.matching(namespace, { [serviceNameLabel]: name, [managedBy]: controllerName })
+  const existingSlices = slices.findByLabels(namespace, { [serviceNameLabel]: name, [managedByLabel]: controllerName })
   const remove = (removed: readonly ApiObject[]): void => {
-    for (const slice of removed) storage.remove('endpointslices.discovery.k8s.io', keyOfObject(slice))
+    for (const slice of removed) storage.remove('endpointslices.discovery.k8s.io', storageKeyOf(slice))
   }
   // A Service that is deleted, has no selector or is of type ExternalName must not have managed slices.
-  if (!service || !isSelecting(service)) {
-    remove(existing)
+  if (!service || !hasManagedSlices(service)) {
+    remove(existingSlices)
     return 0
   }
-  const selected = pods.matching(namespace, serviceSelector(service))
-  if (selected.length === 0 && existing.length === 0) return 0
+  const selectedPods = pods.findByLabels(namespace, serviceSelector(service))
+  if (selectedPods.length === 0 && existingSlices.length === 0) return 0
   const zoneOf = (node: string) => storage.collection('nodes').get(node)?.metadata.labels?.[zoneLabel]
-  const { wanted, removed } = planSlices(service, selected, existing, zoneOf)
-  for (const slice of wanted) writeSlice(state, service, slice)
-  remove(removed)
-  return selected.length
+  const { desiredSlices, slicesToDelete } = planSlices(service, selectedPods, existingSlices, zoneOf)
+  for (const slice of desiredSlices) writeSlice(state, service, slice)
+  remove(slicesToDelete)
+  return selectedPods.length
 }
 
-// Reports whether the stored slice (`old`) is up to date. This is much cheaper than an update that changes nothing.
-function isUpToDate(service: ApiObject, { ports, endpoints, old }: WantedSlice): boolean {
+// Reports whether the stored slice (`existingSlice`) is up to date. This is much cheaper than an update that changes nothing.
+function isUpToDate(service: ApiObject, { ports, endpoints, existingSlice }: DesiredSlice): boolean {
   return (
-    old !== undefined &&
-    deepEqual(old['endpoints'] ?? [], endpoints) &&
-    deepEqual(old['ports'] ?? [], ports) &&
-    deepEqual(old.metadata.labels, sliceLabels(service)) &&
-    old.metadata.ownerReferences?.[0]?.['uid'] === service.metadata.uid
+    existingSlice !== undefined &&
+    deepEqual(existingSlice['endpoints'] ?? [], endpoints) &&
+    deepEqual(existingSlice['ports'] ?? [], ports) &&
+    deepEqual(existingSlice.metadata.labels, sliceLabels(service)) &&
+    existingSlice.metadata.ownerReferences?.[0]?.['uid'] === service.metadata.uid
   )
 }
 
 /** Creates or updates a slice through the same code as an API request, so that it is defaulted and validated. */
-function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice): void {
-  if (isUpToDate(service, wanted)) return
-  const { old } = wanted
-  const kind = state.kinds.find('discovery.k8s.io', 'v1', 'endpointslices')
+function writeSlice(state: ServerState, service: ApiObject, desired: DesiredSlice): void {
+  if (isUpToDate(service, desired)) return
+  const { existingSlice } = desired
+  const kind = state.kinds.findByResource('discovery.k8s.io', 'v1', 'endpointslices')
   if (!kind) return
   const { namespace = '', name = '', uid = '' } = service.metadata
   const request = {
     namespace,
-    name: old?.metadata.name ?? '',
+    name: existingSlice?.metadata.name ?? '',
     user: 'system:serviceaccount:kube-system:endpointslice-controller',
-    manager: 'kube-controller-manager',
+    fieldManager: 'kube-controller-manager',
     isDryRun: false,
   }
   const owner: JsonObject = { apiVersion: 'v1', kind: 'Service', name, uid, controller: true, blockOwnerDeletion: true }
@@ -139,18 +139,18 @@ function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice)
     kind: kind.kind,
     apiVersion: 'discovery.k8s.io/v1',
     metadata: {
-      ...(old ? { name: old.metadata.name } : { generateName: `${name}-` }),
+      ...(existingSlice ? { name: existingSlice.metadata.name } : { generateName: `${name}-` }),
       namespace,
       labels: sliceLabels(service),
       ownerReferences: [owner],
     },
-    addressType: wanted.addressType,
-    endpoints: [...wanted.endpoints],
-    ports: [...wanted.ports],
+    addressType: desired.addressType,
+    endpoints: [...desired.endpoints],
+    ports: [...desired.ports],
   }
   const object = { kind: kind.kind, apiVersion: 'discovery.k8s.io/v1', ...kind.decode(raw).object }
   // `object` has no resourceVersion. `isPatch` marks the update as one that may omit it.
-  if (old) updateObject(state, kind, old, object, request, { subresource: '', isPatch: true })
+  if (existingSlice) updateObject(state, kind, existingSlice, object, request, { subresource: '', isPatch: true })
   else if (isNamespaceActive(state, namespace)) createObject(state, kind, object, request)
 }
 

@@ -18,15 +18,15 @@ async function family(...members: readonly string[]) {
       name: owner,
       uid: uids.get(owner),
     }))
-    const { body } = await server.ask(`POST ${path}`, { metadata: { name, ownerReferences } })
+    const { body } = await server.sendRequest(`POST ${path}`, { metadata: { name, ownerReferences } })
     uids.set(name, (body['metadata'] as JsonObject)['uid'])
   }
   const names = async () => {
-    const { items } = (await server.ask(`GET ${path}`)).body as { items: { metadata: { name: string } }[] }
+    const { items } = (await server.sendRequest(`GET ${path}`)).body as { items: { metadata: { name: string } }[] }
     return items.map(({ metadata }) => metadata.name).filter((name) => name !== 'kube-root-ca.crt')
   }
   const remove = (name: string, propagationPolicy: string) =>
-    server.ask(`DELETE ${path}/${name}`, { propagationPolicy })
+    server.sendRequest(`DELETE ${path}/${name}`, { propagationPolicy })
   return { server, names, remove }
 }
 
@@ -47,20 +47,20 @@ describe('what belonged to a deleted object', () => {
   it('holds a Foreground owner while a finalizer holds it', async () => {
     const { server, names, remove } = await family('a', 'b < a')
     const merge = 'application/merge-patch+json'
-    await server.ask(`PATCH ${path}/b`, { metadata: { finalizers: ['example.org/x'] } }, merge)
+    await server.sendRequest(`PATCH ${path}/b`, { metadata: { finalizers: ['example.org/x'] } }, merge)
     const { body } = await remove('a', 'Foreground')
     expect(body['metadata']).toMatchObject({ finalizers: ['foregroundDeletion'], deletionGracePeriodSeconds: 0 })
     server.clock.advance(1)
     expect(await names()).toEqual(['a', 'b'])
-    await server.ask(`PATCH ${path}/b`, { metadata: { finalizers: null } }, merge)
+    await server.sendRequest(`PATCH ${path}/b`, { metadata: { finalizers: null } }, merge)
     server.clock.advance(1)
     expect(await names()).toEqual([])
   })
 
   it('is known again after the storage went back to a former version', async () => {
     const { server, names, remove } = await family('a', 'b < a')
-    const before = server.state.storage.version()
-    await server.ask(`DELETE ${path}/b`)
+    const before = server.state.storage.currentVersion()
+    await server.sendRequest(`DELETE ${path}/b`)
     server.state.storage.rollBack(before)
     await remove('a', 'Background')
     server.clock.advance(1)
@@ -71,6 +71,8 @@ describe('what belonged to a deleted object', () => {
     const { server, remove } = await family('a', 'x', 'b < a < x')
     await remove('a', 'Background')
     server.clock.advance(1)
-    expect((await server.ask(`GET ${path}/b`)).body['metadata']).toMatchObject({ ownerReferences: [{ name: 'x' }] })
+    expect((await server.sendRequest(`GET ${path}/b`)).body['metadata']).toMatchObject({
+      ownerReferences: [{ name: 'x' }],
+    })
   })
 })

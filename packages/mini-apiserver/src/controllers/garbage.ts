@@ -8,11 +8,11 @@
 //
 // References to owners that never existed do not cause a deletion.
 
-import { type ApiObject, type JsonObject, keyOfObject, storageKey, textAt } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, type JsonObject, storageKey, storageKeyOf, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'
 import type { StorageChange } from '../storage/collection.ts'
-import { deleteObject, foregroundFinalizer, orphanFinalizer, removeObject } from '../verbs/delete.ts'
+import { deleteObject, foregroundFinalizer, orphanFinalizer, removeFromStorage } from '../verbs/delete.ts'
 
 /** Locates a stored object. `resource` is its collection, such as `pods`. `key` is `namespace/name` or `name`. */
 interface StorageRef {
@@ -38,7 +38,7 @@ export function runGarbageCollector(state: ServerState): () => void {
     const owner = terminatingOwners.get(uid)
     if (owner) finalizeOwner(state, owner, uid, dependentRefs)
     // A queued owner that is not in `terminatingOwners` is treated as deleted.
-    else for (const ref of dependentRefs) collectDependent(state, ref, uid)
+    else for (const ref of dependentRefs) deleteUnlessStillOwned(state, ref, uid)
   }
   const enqueueOwner = (uid: string): void => {
     queuedOwners.add(uid)
@@ -51,13 +51,13 @@ export function runGarbageCollector(state: ServerState): () => void {
   }
   const trackAsDependent = (resource: string, { key, before, after }: ObjectChange): void => {
     const ref = { resource, key }
-    for (const uid of ownersOf(before)) {
+    for (const uid of ownerUidsOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)
       if (dependents.get(uid)?.size === 0) dependents.delete(uid)
       // A terminating owner may have been waiting for this dependent to be deleted.
       if (!after && terminatingOwners.has(uid)) enqueueOwner(uid)
     }
-    for (const uid of ownersOf(after)) {
+    for (const uid of ownerUidsOf(after)) {
       dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
     }
   }
@@ -78,9 +78,9 @@ export function runGarbageCollector(state: ServerState): () => void {
   const rebuildIndexes = (): void => {
     dependents.clear()
     terminatingOwners.clear()
-    for (const resource of new Set(state.kinds.all().map(({ storage }) => storage))) {
+    for (const resource of new Set(state.kinds.all().map(({ collectionName }) => collectionName))) {
       const objects = state.storage.collection(resource).list()
-      for (const object of objects) trackChange(resource, { key: keyOfObject(object), after: object })
+      for (const object of objects) trackChange(resource, { key: storageKeyOf(object), after: object })
     }
   }
   rebuildIndexes()
@@ -91,7 +91,7 @@ export function runGarbageCollector(state: ServerState): () => void {
   }
 }
 
-function ownersOf(object: ApiObject | undefined): string[] {
+function ownerUidsOf(object: ApiObject | undefined): string[] {
   return (object?.metadata.ownerReferences ?? []).map((owner) => textAt(owner, 'uid'))
 }
 
@@ -116,27 +116,31 @@ function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, depen
 
 // Deletes a dependent of the deleted owner `uid`. A dependent that has another existing owner is kept, and only loses
 // its references to owners that do not exist.
-function collectDependent(state: ServerState, ref: StorageRef, uid: string): void {
+function deleteUnlessStillOwned(state: ServerState, ref: StorageRef, uid: string): void {
   const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
   // A storage key is `namespace/name`, or only the name for a cluster-scoped object.
   const namespace = ref.key.includes('/') ? (ref.key.split('/')[0] ?? '') : ''
   const isExistingOwner = (reference: JsonObject): boolean => {
-    const kind = state.kinds.ofObject(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
+    const kind = state.kinds.findByKind(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
     const key = storageKey(kind?.isNamespaced ? namespace : '', textAt(reference, 'name'))
-    const owner = kind && state.storage.collection(kind.storage).get(key)
+    const owner = kind && state.storage.collection(kind.collectionName).get(key)
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
   if (references.some(isExistingOwner)) filterOwnerReferences(state, ref, isExistingOwner)
   else deleteDependent(state, ref)
 }
 
-/** Removes an object's owner references, except those that `keeps` accepts. */
-function filterOwnerReferences(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
+/** Removes an object's owner references, except those that `shouldKeep` accepts. */
+function filterOwnerReferences(
+  state: ServerState,
+  ref: StorageRef,
+  shouldKeep: (reference: JsonObject) => boolean,
+): void {
   const found = findObject(state, ref)
   if (!found) return
   const { kind, object } = found
   const { ownerReferences = [], ...metadata } = object.metadata
-  const kept = ownerReferences.filter(keeps)
+  const kept = ownerReferences.filter(shouldKeep)
   storeOrRemove(state, kind, {
     ...object,
     metadata: { ...metadata, ...(kept.length > 0 ? { ownerReferences: kept } : {}) },
@@ -155,7 +159,7 @@ function findObject(
   { resource, key }: StorageRef,
 ): { readonly kind: ApiKind; readonly object: ApiObject } | undefined {
   const stored = state.storage.collection(resource).get(key)
-  const kind = state.kinds.all().find(({ storage }) => storage === resource)
+  const kind = state.kinds.all().find(({ collectionName }) => collectionName === resource)
   return stored && kind && { kind, object: kind.fromStorage(stored) }
 }
 
@@ -164,6 +168,6 @@ function findObject(
 function storeOrRemove(state: ServerState, kind: ApiKind, next: ApiObject): void {
   const { finalizers = [], deletionTimestamp, deletionGracePeriodSeconds = 0 } = next.metadata
   const isGone = deletionTimestamp !== undefined && finalizers.length === 0 && deletionGracePeriodSeconds === 0
-  if (isGone) removeObject(state, kind, next)
-  else state.storage.put(kind.storage, kind.toStorage(next))
+  if (isGone) removeFromStorage(state, kind, next)
+  else state.storage.put(kind.collectionName, kind.toStorage(next))
 }

@@ -13,7 +13,7 @@ describe('objects by their labels', () => {
   index.replace(undefined, pod('a', { app: 'tea', color: 'red' }))
   index.replace(undefined, pod('a', { app: 'tea' }, 'other'))
   const found = (labels: { [key: string]: string }, namespace: string = 'shop') =>
-    index.matching(namespace, labels).map(({ metadata }) => metadata.name)
+    index.findByLabels(namespace, labels).map(({ metadata }) => metadata.name)
 
   it.each([
     ['one label, in key order', { app: 'tea' }, ['a', 'b']],

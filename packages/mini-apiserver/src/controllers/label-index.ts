@@ -1,7 +1,7 @@
 // An index of objects by namespace and label. It lets the EndpointSlice controller find a Service's Pods and slices
 // without scanning all objects.
 
-import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, storageKeyOf } from '@kubewire/kube-model/internal/api'
 
 /** Finds objects by their labels. */
 export interface LabelIndex {
@@ -10,7 +10,7 @@ export interface LabelIndex {
    */
   replace(before: ApiObject | undefined, after: ApiObject | undefined): void
   /** Returns the objects in `namespace` that have all of `labels`, sorted by name. Empty `labels` match nothing. */
-  matching(namespace: string, labels: { readonly [key: string]: string }): ApiObject[]
+  findByLabels(namespace: string, labels: { readonly [key: string]: string }): ApiObject[]
   clear(): void
 }
 
@@ -22,19 +22,19 @@ export function createLabelIndex(): LabelIndex {
       if (before) {
         for (const indexKey of indexKeysOf(before)) {
           const objects = byLabel.get(indexKey)
-          objects?.delete(keyOfObject(before))
+          objects?.delete(storageKeyOf(before))
           if (objects?.size === 0) byLabel.delete(indexKey)
         }
       }
       if (!after) return
       for (const indexKey of indexKeysOf(after)) {
         const objects = byLabel.get(indexKey) ?? new Map<string, ApiObject>()
-        byLabel.set(indexKey, objects.set(keyOfObject(after), after))
+        byLabel.set(indexKey, objects.set(storageKeyOf(after), after))
       }
     },
-    matching: (namespace, labels) => {
-      const wanted = Object.entries(labels)
-      const sets = wanted.map(([label, value]) => byLabel.get(indexKeyOf(namespace, label, value)))
+    findByLabels: (namespace, labels) => {
+      const requiredLabels = Object.entries(labels)
+      const sets = requiredLabels.map(([label, value]) => byLabel.get(indexKeyOf(namespace, label, value)))
       // Scan only the objects of the rarest label, and check the other labels on each of them.
       let smallest = sets[0]
       for (const set of sets) {
@@ -43,7 +43,7 @@ export function createLabelIndex(): LabelIndex {
         if (set.size < smallest.size) smallest = set
       }
       const found = [...(smallest ?? [])].filter(([, { metadata }]) =>
-        wanted.every(([label, value]) => metadata.labels?.[label] === value),
+        requiredLabels.every(([label, value]) => metadata.labels?.[label] === value),
       )
       return found.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, object]) => object)
     },

@@ -8,12 +8,12 @@ const finalizers = ['example.org/held']
 async function terminating(metadata: object = {}) {
   const server = createTestServer()
   runNamespaceController(server.state)
-  await server.ask('POST /api/v1/namespaces', { metadata: { name: 'shop', ...metadata } })
-  await server.ask(`DELETE ${path}`)
+  await server.sendRequest('POST /api/v1/namespaces', { metadata: { name: 'shop', ...metadata } })
+  await server.sendRequest(`DELETE ${path}`)
   return {
     ...server,
-    exists: async () => (await server.ask(`GET ${path}`)).status === 200,
-    patch: (patch: object) => server.ask(`PATCH ${path}`, { metadata: patch }, 'application/merge-patch+json'),
+    exists: async () => (await server.sendRequest(`GET ${path}`)).status === 200,
+    patch: (patch: object) => server.sendRequest(`PATCH ${path}`, { metadata: patch }, 'application/merge-patch+json'),
   }
 }
 
@@ -37,14 +37,14 @@ test.each([
   [finalizers, true],
   [[], false],
 ])('after a finalize request with the metadata.finalizers %j, the Namespace exists: %s', async (sent, expected) => {
-  const { ask, exists } = await terminating({ finalizers })
-  await ask(`PUT ${path}/finalize`, { metadata: { name: 'shop', finalizers: sent }, spec: {} })
+  const { sendRequest, exists } = await terminating({ finalizers })
+  await sendRequest(`PUT ${path}/finalize`, { metadata: { name: 'shop', finalizers: sent }, spec: {} })
   expect(await exists()).toBe(expected)
 })
 
 test('removes a terminating Namespace that a rollback restores', async () => {
   const { state, exists, clock } = await terminating()
-  const version = state.storage.version()
+  const version = state.storage.currentVersion()
   clock.advance(1500)
   state.storage.rollBack(version)
   expect(await exists()).toBe(true)

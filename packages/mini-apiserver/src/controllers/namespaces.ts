@@ -1,7 +1,7 @@
 // The namespace controller, which deletes the contents of a terminating Namespace and then the Namespace itself. Like
 // kube-controller-manager, it waits briefly first, so clients can observe the Terminating phase.
 
-import { keyOfObject, objectAt, textsAt } from '@kubewire/kube-model/internal/api'
+import { objectAt, storageKeyOf, textsAt } from '@kubewire/kube-model/internal/api'
 import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import type { ServerState } from '../server-state.ts'
 import { deleteObject } from '../verbs/delete.ts'
@@ -27,7 +27,7 @@ export function runNamespaceController(state: ServerState): () => void {
   // A rollback can restore a terminating Namespace, and reports no change.
   const stopOnRollBack = state.storage.onRollBack(() => {
     for (const namespace of state.storage.collection('namespaces').list()) {
-      if (namespace.metadata.deletionTimestamp !== undefined) scheduleFinalize(keyOfObject(namespace))
+      if (namespace.metadata.deletionTimestamp !== undefined) scheduleFinalize(storageKeyOf(namespace))
     }
   })
   return () => {
@@ -55,10 +55,10 @@ function finalizeNamespace(state: ServerState, name: string): boolean {
   let isEmpty = true
   for (const kind of state.kinds.all().filter((candidate) => candidate.isNamespaced)) {
     // Kinds can share a collection, as the core and events.k8s.io Events do, so `fromStorage` converts to this kind.
-    const collection = state.storage.collection(kind.storage)
+    const collection = state.storage.collection(kind.collectionName)
     for (const object of collection.list().filter(({ metadata }) => metadata.namespace === name)) {
       deleteObject(state, kind, kind.fromStorage(object), options)
-      if (collection.get(keyOfObject(object))) isEmpty = false
+      if (collection.get(storageKeyOf(object))) isEmpty = false
     }
   }
   if (!isEmpty) return false

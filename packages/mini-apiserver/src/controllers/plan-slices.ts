@@ -14,32 +14,32 @@ import {
 import { distributeEndpoints } from './distribute-endpoints.ts'
 
 /** The label that names the controller that manages a slice. */
-export const managedBy = 'endpointslice.kubernetes.io/managed-by'
-/** This controller's value for the `managedBy` label, the same as kube-controller-manager's. */
+export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
+/** This controller's value for the `managedByLabel` label, the same as kube-controller-manager's. */
 export const controllerName = 'endpointslice-controller.k8s.io'
 /** Label with the name of the Service that a slice belongs to. */
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** The desired content of a slice. `old` is the existing slice to update; without it, a new one is created. */
-export interface WantedSlice {
+/** The desired content of a slice. `existingSlice` is the existing slice to update; without it, a new one is created. */
+export interface DesiredSlice {
   readonly addressType: string
   readonly ports: readonly JsonObject[]
   readonly endpoints: readonly JsonObject[]
-  readonly old?: ApiObject
+  readonly existingSlice?: ApiObject
 }
 
 /** The slices to write and to delete for one Service. */
 export interface SlicePlan {
   /** The desired slices, including those that are already up to date. */
-  readonly wanted: readonly WantedSlice[]
-  readonly removed: readonly ApiObject[]
+  readonly desiredSlices: readonly DesiredSlice[]
+  readonly slicesToDelete: readonly ApiObject[]
 }
 
 /**
  * Reports whether the controller manages a Service's slices: the Service has a selector and is not of type
  * ExternalName.
  */
-export function isSelecting(service: ApiObject): boolean {
+export function hasManagedSlices(service: ApiObject): boolean {
   const spec = objectAt(service, 'spec')
   return textAt(spec, 'type') !== 'ExternalName' && Object.keys(objectAt(spec, 'selector')).length > 0
 }
@@ -58,36 +58,41 @@ export function planSlices(
   zoneOf: (node: string) => string | undefined,
 ): SlicePlan {
   const spec = objectAt(service, 'spec')
-  const wanted: WantedSlice[] = []
+  const desiredSlices: DesiredSlice[] = []
   // The existing slices that this plan has not given any endpoints so far. Those left at the end are deleted, or
   // emptied for an IP family that has no endpoints.
   const unusedSlices = new Set(slices)
   for (const addressType of textsAt(spec, 'ipFamilies')) {
-    for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {
+    for (const { ports, endpoints } of groupEndpointsByPorts(service, pods, addressType, zoneOf)) {
       const matchingSlices = [...unusedSlices].filter(
         (slice) => slice['addressType'] === addressType && deepEqual(slice['ports'] ?? [], ports),
       )
-      // `kept` has the endpoints for each of `matchingSlices`, and `added` those for each new slice.
-      const { kept, added } = distributeEndpoints(matchingSlices, endpoints)
-      for (const [at, old] of matchingSlices.entries()) {
-        const sliceEndpoints = kept[at] ?? []
+      // `forExistingSlices` has the endpoints for each of `matchingSlices`, and `forNewSlices` those for each new slice.
+      const { forExistingSlices, forNewSlices } = distributeEndpoints(matchingSlices, endpoints)
+      for (const [at, existingSlice] of matchingSlices.entries()) {
+        const sliceEndpoints = forExistingSlices[at] ?? []
         if (sliceEndpoints.length === 0) continue
-        unusedSlices.delete(old)
-        wanted.push({ addressType, ports, endpoints: sliceEndpoints, old })
+        unusedSlices.delete(existingSlice)
+        desiredSlices.push({ addressType, ports, endpoints: sliceEndpoints, existingSlice })
       }
-      for (const sliceEndpoints of added) wanted.push({ addressType, ports, endpoints: sliceEndpoints })
+      for (const sliceEndpoints of forNewSlices) desiredSlices.push({ addressType, ports, endpoints: sliceEndpoints })
     }
   }
-  const removed = [...unusedSlices]
+  const slicesToDelete = [...unusedSlices]
   // An IP family without endpoints still gets one empty placeholder slice. An unused slice is reused for it if
   // possible.
   for (const addressType of textsAt(spec, 'ipFamilies')) {
-    if (wanted.some((slice) => slice.addressType === addressType)) continue
-    const at = removed.findIndex((slice) => slice['addressType'] === addressType)
-    const [old] = at < 0 ? [] : removed.splice(at, 1)
-    wanted.push({ addressType, ports: [], endpoints: [], ...(old === undefined ? {} : { old }) })
+    if (desiredSlices.some((slice) => slice.addressType === addressType)) continue
+    const at = slicesToDelete.findIndex((slice) => slice['addressType'] === addressType)
+    const [existingSlice] = at < 0 ? [] : slicesToDelete.splice(at, 1)
+    desiredSlices.push({
+      addressType,
+      ports: [],
+      endpoints: [],
+      ...(existingSlice === undefined ? {} : { existingSlice }),
+    })
   }
-  return { wanted, removed }
+  return { desiredSlices, slicesToDelete }
 }
 
 interface EndpointGroup {
@@ -97,7 +102,7 @@ interface EndpointGroup {
 
 // Groups the endpoints by their ports. Pods can resolve a named port to different numbers, but a slice has only one set
 // of ports.
-function groupsOf(
+function groupEndpointsByPorts(
   service: ApiObject,
   pods: readonly ApiObject[],
   addressType: string,
@@ -105,9 +110,9 @@ function groupsOf(
 ): EndpointGroup[] {
   const groups: EndpointGroup[] = []
   for (const pod of pods) {
-    const endpoint = endpointOf(pod, service, addressType, zoneOf)
+    const endpoint = buildEndpoint(pod, service, addressType, zoneOf)
     if (!endpoint) continue
-    const ports = portsFor(pod, objectAt(service, 'spec'))
+    const ports = resolveEndpointPorts(pod, objectAt(service, 'spec'))
     const group = groups.find((candidate) => deepEqual(candidate.ports, ports))
     if (group) group.endpoints.push(endpoint)
     else groups.push({ ports, endpoints: [endpoint] })
@@ -122,14 +127,14 @@ export function sliceLabels(service: ApiObject): { [key: string]: string } {
   const isHeadless = textAt(objectAt(service, 'spec'), 'clusterIP') === 'None'
   return {
     ...service.metadata.labels,
-    [managedBy]: controllerName,
+    [managedByLabel]: controllerName,
     [serviceNameLabel]: service.metadata.name ?? '',
     ...(isHeadless ? { 'service.kubernetes.io/headless': '' } : {}),
   }
 }
 
 /** Returns a Pod's endpoint, or `undefined` if the Pod has finished or has no address of this family. */
-function endpointOf(
+function buildEndpoint(
   pod: ApiObject,
   service: ApiObject,
   addressType: string,
@@ -146,7 +151,7 @@ function endpointOf(
   const isServing = objectsAt(status, 'conditions').some(
     (condition) => condition['type'] === 'Ready' && condition['status'] === 'True',
   )
-  const publishesAll = serviceSpec['publishNotReadyAddresses'] === true
+  const publishesNotReady = serviceSpec['publishNotReadyAddresses'] === true
   const nodeName = textAt(podSpec, 'nodeName')
   const zone = zoneOf(nodeName)
   // An endpoint has a hostname only if the Pod's subdomain is the Service's name.
@@ -155,7 +160,7 @@ function endpointOf(
   return {
     addresses: [address],
     conditions: {
-      ready: publishesAll || (isServing && !isTerminating),
+      ready: publishesNotReady || (isServing && !isTerminating),
       serving: isServing,
       terminating: isTerminating,
     },
@@ -163,13 +168,13 @@ function endpointOf(
     targetRef: { kind: 'Pod', namespace, name, uid },
     ...(nodeName === '' ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),
-    ...hintsFor(textAt(serviceSpec, 'trafficDistribution'), nodeName, zone),
+    ...buildTopologyHints(textAt(serviceSpec, 'trafficDistribution'), nodeName, zone),
   }
 }
 
 // Returns the topology hints for `spec.trafficDistribution` (KEP-3015): the endpoint's zone and, for `PreferSameNode`,
 // also its node.
-function hintsFor(distribution: string, nodeName: string, zone: string | undefined): JsonObject {
+function buildTopologyHints(distribution: string, nodeName: string, zone: string | undefined): JsonObject {
   const zoneHints = zone === undefined ? {} : { forZones: [{ name: zone }] }
   const prefersZone = distribution === 'PreferClose' || distribution === 'PreferSameZone'
   if (prefersZone && zone !== undefined) return { hints: zoneHints }
@@ -187,10 +192,10 @@ function addressesOf(status: JsonObject): string[] {
 }
 
 // Resolves the Service's ports for one Pod. A named target port that the Pod does not have is omitted.
-function portsFor(pod: ApiObject, serviceSpec: JsonObject): JsonObject[] {
+function resolveEndpointPorts(pod: ApiObject, serviceSpec: JsonObject): JsonObject[] {
   return objectsAt(serviceSpec, 'ports').flatMap((port) => {
     const protocol = textAt(port, 'protocol') || 'TCP'
-    const number = targetPort(pod, port, protocol)
+    const number = resolveTargetPort(pod, port, protocol)
     if (number === undefined) return []
     const appProtocol = textAt(port, 'appProtocol')
     return [{ name: textAt(port, 'name'), protocol, port: number, ...(appProtocol === '' ? {} : { appProtocol }) }]
@@ -198,9 +203,9 @@ function portsFor(pod: ApiObject, serviceSpec: JsonObject): JsonObject[] {
 }
 
 /** Returns the number of a Service port's target in a Pod. A name must match a container port of the same protocol. */
-function targetPort(pod: ApiObject, port: JsonObject, protocol: string): number | undefined {
+function resolveTargetPort(pod: ApiObject, port: JsonObject, protocol: string): number | undefined {
   const target = port['targetPort'] ?? port['port']
-  // A `targetPort` of 0 means that it is unset.
+  // A `resolveTargetPort` of 0 means that it is unset.
   if (typeof target === 'number') return target === 0 ? numberAt(port, 'port') : target
   const podSpec = objectAt(pod, 'spec')
   const containers = [

@@ -22,37 +22,37 @@ import {
   statusSubresource,
   type TableColumn,
 } from '../kinds/define-kind.ts'
-import { type DecodedObject, decodeJson } from '../schema/decode-json.ts'
+import { type DecodedObject, decodeAsGoType } from '../schema/decode-json.ts'
 import type { ServerState } from '../server-state.ts'
 import { readJsonPath } from './json-path.ts'
-import { fillDefaults, prune, type Schema } from './structural-schema.ts'
+import { fillDefaults, type OpenApiSchema, pruneUnknownFields } from './structural-schema.ts'
 import { validateSchema } from './validate-schema.ts'
 
 /** Starts serving the kinds of a CRD, or updates them. Does nothing if `object` is not a CRD. */
-export function createCustomKinds(state: ServerState, object: ApiObject): void {
+export function registerKindsIfCrd(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
-  const kinds = customKinds(object)
+  const kinds = buildCustomKinds(object)
   // `collection` creates a collection on first use, and a watch cannot start from before that. Create it now, so that
   // clients can watch from the resourceVersion of the CRD.
-  for (const { storage } of kinds) state.storage.collection(storage)
-  state.kinds.setCustom(object.metadata.name ?? '', kinds)
+  for (const { collectionName } of kinds) state.storage.collection(collectionName)
+  state.kinds.setCustomKinds(object.metadata.name ?? '', kinds)
 }
 
 /** Stops serving the kinds of a CRD and deletes their objects. Does nothing if `object` is not a CRD. */
-export function removeCustomKinds(state: ServerState, object: ApiObject): void {
+export function removeKindsIfCrd(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
-  for (const { storage } of customKinds(object)) state.storage.drop(storage)
-  state.kinds.setCustom(object.metadata.name ?? '', [])
+  for (const { collectionName } of buildCustomKinds(object)) state.storage.dropCollection(collectionName)
+  state.kinds.setCustomKinds(object.metadata.name ?? '', [])
 }
 
-function customKinds(crd: ApiObject): ApiKind[] {
+function buildCustomKinds(crd: ApiObject): ApiKind[] {
   const spec = objectAt(crd, 'spec')
   return objectsAt(spec, 'versions')
     .filter((version) => version['served'] === true)
-    .map((version) => customKind(spec, version))
+    .map((version) => buildCustomKind(spec, version))
 }
 
-function customKind(spec: JsonObject, version: JsonObject): ApiKind {
+function buildCustomKind(spec: JsonObject, version: JsonObject): ApiKind {
   const names = objectAt(spec, 'names')
   const group = textAt(spec, 'group')
   const plural = textAt(names, 'plural')
@@ -75,16 +75,16 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     isNamespaced: textAt(spec, 'scope') !== 'Cluster',
     verbs: allVerbs,
     subresources: subresourcesOf(objectAt(version, 'subresources')),
-    storage: `${plural}.${group}`,
+    collectionName: `${plural}.${group}`,
     // Only built-in kinds have a Go type to name here.
-    typeName: undefined,
+    goTypeName: undefined,
     decode: (raw) => decodeCustom(raw, schema),
     // An object is stored in the version in which it was written, and converted when it is read.
     fromStorage: (object) => (object.apiVersion === apiVersion ? object : withApiVersion(object, apiVersion)),
     toStorage: (object) => object,
-    selectable: Object.fromEntries(selectable) as ApiKind['selectable'],
+    selectableFields: Object.fromEntries(selectable) as ApiKind['selectableFields'],
     // Of kube-apiserver's two errors for an unsupported field selector, `own` selects "field label not supported".
-    selectorStyle: 'own',
+    selectorErrorStyle: 'own',
     isNamespaceSelectable: true,
     columns: columnsOf(version),
     isCreatedByPut: false,
@@ -95,7 +95,7 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     emptyBody: {},
     isCustom: true,
     schema,
-    rules: {
+    strategy: {
       setDefaults: (object) => fillDefaults(object, schema),
       // A status write also checks all fields but the metadata. `''` is the root's field path, for error messages.
       validate: (object) => validateSchema(withoutMeta(object), schema, ''),
@@ -121,13 +121,13 @@ function withApiVersion(object: ApiObject, apiVersion: string): ApiObject {
  * Decodes a custom object. `metadata` is decoded like that of a built-in kind, and the other fields are pruned by the
  * CRD's schema.
  */
-function decodeCustom(raw: JsonObject, schema: Schema): DecodedObject {
+function decodeCustom(raw: JsonObject, schema: OpenApiSchema): DecodedObject {
   const { kind: _kind, apiVersion: _version, metadata = {}, ...rest } = raw
   // Any built-in type would do here, because only its `metadata` field is used.
-  const decoded = decodeJson({ metadata }, 'apiext.CustomResourceDefinition')
+  const decoded = decodeAsGoType({ metadata }, 'apiext.CustomResourceDefinition')
   const unknownFields = decoded.unknownFields.filter((path) => path.startsWith('metadata.'))
   const prunedPaths: string[] = []
-  const body = prune(rest, schema, '', prunedPaths)
+  const body = pruneUnknownFields(rest, schema, '', prunedPaths)
   const object: JsonObject = { metadata: objectAt(decoded.object, 'metadata'), ...(isObject(body) ? body : {}) }
   return { object, unknownFields: [...unknownFields, ...prunedPaths] }
 }
@@ -136,14 +136,14 @@ function withoutMeta({ kind: _kind, apiVersion: _version, metadata: _metadata, .
   return rest
 }
 
-function subresourcesOf(given: JsonObject): Subresource[] {
+function subresourcesOf(declared: JsonObject): Subresource[] {
   const scale: Subresource = {
     name: 'scale',
     verbs: ['get', 'patch', 'update'],
     responseKind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
-    scalePaths: objectAt(given, 'scale'),
+    scalePaths: objectAt(declared, 'scale'),
   }
-  return [...(isObject(given['status']) ? [statusSubresource] : []), ...(isObject(given['scale']) ? [scale] : [])]
+  return [...(isObject(declared['status']) ? [statusSubresource] : []), ...(isObject(declared['scale']) ? [scale] : [])]
 }
 
 function columnsOf(version: JsonObject): readonly TableColumn[] {

@@ -12,14 +12,14 @@ const step = new RegExp([dotStep, indexStep, quotedStep, filterStep].map(({ sour
 
 /** Returns the first value that `path` selects, or `undefined` if there is none or the syntax is not supported. */
 export function readJsonPath(value: Json, path: string): Json | undefined {
-  let found = [value]
+  let selectedValues = [value]
   let end = 0
   for (const match of path.matchAll(step)) {
     end = match.index + match[0].length
-    found = found.flatMap((parent) => selectChildren(parent, match))
+    selectedValues = selectedValues.flatMap((parent) => selectChildren(parent, match))
   }
   // Text that remains after the last step is unsupported syntax.
-  return end === path.length ? found[0] : undefined
+  return end === path.length ? selectedValues[0] : undefined
 }
 
 function selectChildren(parent: Json, match: RegExpMatchArray): readonly Json[] {

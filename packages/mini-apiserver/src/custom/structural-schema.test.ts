@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { readJsonPath } from './json-path.ts'
-import { fillDefaults, prune } from './structural-schema.ts'
+import { fillDefaults, pruneUnknownFields } from './structural-schema.ts'
 import { validateSchema } from './validate-schema.ts'
 
 const schema = {
@@ -30,7 +30,9 @@ describe('the schema of a custom kind', () => {
   it('drops unknown fields, names them, and keeps them where it says so', () => {
     const unknown: string[] = []
     const value = { spec: { type: 'A', junk: 1, any: { x: 1 }, list: [{ q: 1 }], map: { k: 1 } } }
-    expect(prune(value, schema, '', unknown)).toEqual({ spec: { type: 'A', any: { x: 1 }, list: [{}], map: { k: 1 } } })
+    expect(pruneUnknownFields(value, schema, '', unknown)).toEqual({
+      spec: { type: 'A', any: { x: 1 }, list: [{}], map: { k: 1 } },
+    })
     expect(unknown).toEqual(['spec.junk', 'spec.list[0].q'])
   })
 

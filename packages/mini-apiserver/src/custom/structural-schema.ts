@@ -5,7 +5,7 @@
 import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from '@kubewire/kube-model/internal/api'
 
 /** An `openAPIV3Schema` or a part of it. */
-export type Schema = JsonObject
+export type OpenApiSchema = JsonObject
 
 const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
 
@@ -18,27 +18,33 @@ const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
  * @param parentPreserves - whether the enclosing object or array preserves unknown fields. If so, `value` preserves
  *   them too, unless its schema declares `properties`.
  */
-export function prune(value: Json, schema: Schema, path: string, prunedPaths: string[], parentPreserves = false): Json {
+export function pruneUnknownFields(
+  value: Json,
+  schema: OpenApiSchema,
+  path: string,
+  prunedPaths: string[],
+  parentPreserves = false,
+): Json {
   const preservesUnknown =
     schema[preserveUnknownKey] === true || (parentPreserves && schema['properties'] === undefined)
   if (Array.isArray(value)) {
     const items = objectAt(schema, 'items')
-    return value.map((item, i) => prune(item, items, `${path}[${i}]`, prunedPaths, preservesUnknown))
+    return value.map((item, i) => pruneUnknownFields(item, items, `${path}[${i}]`, prunedPaths, preservesUnknown))
   }
   if (!isObject(value)) return value
   const properties = objectAt(schema, 'properties')
-  const additional = schema['additionalProperties']
+  const additionalProperties = schema['additionalProperties']
   const result: JsonObject = {}
   for (const key of Object.keys(value).sort()) {
     const item = value[key]
     if (item === undefined) continue
     const fieldPath = path === '' ? key : `${path}.${key}`
     const declaredSchema = Object.hasOwn(properties, key) ? properties[key] : undefined
-    const fieldSchema = declaredSchema ?? additional
+    const fieldSchema = declaredSchema ?? additionalProperties
     if (isEmbeddedMetaField(schema, key)) setKey(result, key, copyJson(item))
     else if (isObject(fieldSchema))
-      setKey(result, key, prune(item, fieldSchema, fieldPath, prunedPaths, preservesUnknown))
-    else if (preservesUnknown || additional === true) setKey(result, key, copyJson(item))
+      setKey(result, key, pruneUnknownFields(item, fieldSchema, fieldPath, prunedPaths, preservesUnknown))
+    else if (preservesUnknown || additionalProperties === true) setKey(result, key, copyJson(item))
     else prunedPaths.push(fieldPath)
   }
   return result
@@ -48,7 +54,7 @@ export function prune(value: Json, schema: Schema, path: string, prunedPaths: st
  * Reports whether `key` is the `apiVersion`, `kind` or `metadata` of an embedded Kubernetes object, which are never
  * pruned.
  */
-function isEmbeddedMetaField(schema: Schema, key: string): boolean {
+function isEmbeddedMetaField(schema: OpenApiSchema, key: string): boolean {
   return schema['x-kubernetes-embedded-resource'] === true && ['apiVersion', 'kind', 'metadata'].includes(key)
 }
 
@@ -56,15 +62,15 @@ function isEmbeddedMetaField(schema: Schema, key: string): boolean {
  * Fills in defaults in place. A field gets its default if it is missing, or if it is `null` and not `nullable`. Parents
  * are filled in first, so that the fields of a defaulted object get their own defaults.
  */
-export function fillDefaults(value: Json, schema: Schema): void {
+export function fillDefaults(value: Json, schema: OpenApiSchema): void {
   if (Array.isArray(value)) {
     for (const item of value) fillDefaults(item, objectAt(schema, 'items'))
     return
   }
   if (!isObject(value)) return
-  const additional = schema['additionalProperties']
-  if (isObject(additional))
-    for (const item of Object.values(value)) if (item !== undefined) fillDefaults(item, additional)
+  const additionalProperties = schema['additionalProperties']
+  if (isObject(additionalProperties))
+    for (const item of Object.values(value)) if (item !== undefined) fillDefaults(item, additionalProperties)
   for (const [key, property] of Object.entries(objectAt(schema, 'properties'))) {
     if (!isObject(property)) continue
     const isUnset = value[key] === undefined || (value[key] === null && property['nullable'] !== true)

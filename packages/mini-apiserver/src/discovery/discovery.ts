@@ -5,10 +5,10 @@
 import { createHash } from 'node:crypto'
 import { compareText } from '@kubewire/kube-model'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
-import { resourceNotFound } from '../api-status.ts'
+import { resourceNotServed } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import { parseClause } from '../request/negotiate.ts'
+import { parseAcceptClause } from '../request/negotiate.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
 import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
@@ -31,7 +31,7 @@ export function discoveryResponse(state: ServerState, request: ApiRequest, path:
 
 /** Serves `/api`, which describes the core group. That group's name is the empty string. */
 function coreRootResponse(state: ServerState, request: ApiRequest): ApiResponse {
-  const version = aggregatedVersion(request.accept)
+  const version = negotiateAggregatedVersion(request.accept)
   if (version !== undefined) return aggregatedResponse(state, request, [''], version)
   return documentResponse({
     kind: 'APIVersions',
@@ -42,17 +42,17 @@ function coreRootResponse(state: ServerState, request: ApiRequest): ApiResponse 
 
 /** Serves `/apis`, which lists all other groups. */
 function groupListResponse(state: ServerState, request: ApiRequest): ApiResponse {
-  const version = aggregatedVersion(request.accept)
-  if (version !== undefined) return aggregatedResponse(state, request, groupNames(state), version)
-  const groups = groupNames(state).map((group) => groupEntry(state, group))
+  const version = negotiateAggregatedVersion(request.accept)
+  if (version !== undefined) return aggregatedResponse(state, request, nonCoreGroupNames(state), version)
+  const groups = nonCoreGroupNames(state).map((group) => groupEntry(state, group))
   return documentResponse({ kind: 'APIGroupList', apiVersion: 'v1', groups })
 }
 
 /**
  * Returns the version of aggregated discovery that the client prefers, or `undefined` if it prefers the legacy format.
  */
-function aggregatedVersion(accept: string | undefined): string | undefined {
-  for (const { parameters } of (accept ?? '').split(',').map(parseClause)) {
+function negotiateAggregatedVersion(accept: string | undefined): string | undefined {
+  for (const { parameters } of (accept ?? '').split(',').map(parseAcceptClause)) {
     const isAggregated =
       parameters.get('as') === 'APIGroupDiscoveryList' && parameters.get('g') === 'apidiscovery.k8s.io'
     const version = parameters.get('v')
@@ -85,9 +85,9 @@ function aggregatedResponse(
 function aggregatedGroup(state: ServerState, group: string): JsonObject {
   return {
     metadata: group === '' ? {} : { name: group },
-    versions: versionsOf(state, group).map((version) => ({
+    versions: servedVersionsOf(state, group).map((version) => ({
       version,
-      resources: kindsOf(state, group, version).map(aggregatedResource),
+      resources: kindsOfGroupVersion(state, group, version).map(aggregatedResource),
       freshness: 'Current',
     })),
   }
@@ -96,12 +96,12 @@ function aggregatedGroup(state: ServerState, group: string): JsonObject {
 function aggregatedResource(kind: ApiKind): JsonObject {
   const subresources = kind.subresources.map(({ name, verbs, responseKind }) => ({
     subresource: name,
-    responseKind: responseKind ? { ...responseKind } : ownKind(kind),
+    responseKind: responseKind ? { ...responseKind } : defaultResponseKind(kind),
     verbs: [...verbs],
   }))
   return {
     resource: kind.plural,
-    responseKind: ownKind(kind),
+    responseKind: defaultResponseKind(kind),
     scope: kind.isNamespaced ? 'Namespaced' : 'Cluster',
     singularResource: kind.singular,
     verbs: [...kind.verbs],
@@ -112,14 +112,14 @@ function aggregatedResource(kind: ApiKind): JsonObject {
 }
 
 // COMPAT: aggregated discovery leaves the group and version of a resource's own kind empty.
-function ownKind({ kind }: ApiKind): JsonObject {
+function defaultResponseKind({ kind }: ApiKind): JsonObject {
   return { group: '', version: '', kind }
 }
 
 function resourceListResponse(state: ServerState, group: string, version: string): ApiResponse {
-  const kinds = kindsOf(state, group, version)
+  const kinds = kindsOfGroupVersion(state, group, version)
   const groupVersion = group === '' ? version : `${group}/${version}`
-  if (kinds.length === 0) throw resourceNotFound()
+  if (kinds.length === 0) throw resourceNotServed()
   const resources = kinds.flatMap((kind) => [resourceEntry(kind), ...subresourceEntries(kind)])
   return documentResponse({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources })
 }
@@ -153,22 +153,22 @@ function subresourceEntries(kind: ApiKind): JsonObject[] {
 }
 
 function groupEntry(state: ServerState, group: string): JsonObject {
-  const versions = versionsOf(state, group).map((version) => ({ groupVersion: `${group}/${version}`, version }))
+  const versions = servedVersionsOf(state, group).map((version) => ({ groupVersion: `${group}/${version}`, version }))
   return { name: group, versions, preferredVersion: versions[0] ?? {} }
 }
 
 /** Returns the API groups other than core: the built-in ones, then those of CRDs. */
-export function groupNames(state: ServerState): string[] {
+export function nonCoreGroupNames(state: ServerState): string[] {
   return [...new Set(state.kinds.all().map(({ group }) => group))].filter((group) => group !== '')
 }
 
 /** Returns the versions of a group in order of preference, such as `v2`, `v1`, `v1beta1`, `v1alpha1`. */
-export function versionsOf(state: ServerState, group: string): string[] {
+export function servedVersionsOf(state: ServerState, group: string): string[] {
   const versions = new Set(kindsOfGroup(state, group).map(({ version }) => version))
   return [...versions].sort(compareVersions)
 }
 
-export function kindsOf(state: ServerState, group: string, version: string): ApiKind[] {
+export function kindsOfGroupVersion(state: ServerState, group: string, version: string): ApiKind[] {
   return kindsOfGroup(state, group).filter((kind) => kind.version === version)
 }
 
@@ -183,14 +183,14 @@ function compareVersions(a: string, b: string): number {
   return right.stability - left.stability || right.major - left.major || right.minor - left.minor || compareText(a, b)
 }
 
-const stabilities: { readonly [stage: string]: number } = { alpha: 1, beta: 2, stable: 3 }
+const stabilityRanks: { readonly [stage: string]: number } = { alpha: 1, beta: 2, stable: 3 }
 
 /** Parses a version: `v2beta1` has major 2 and minor 1. All parts are 0 for a name that is not a Kubernetes version. */
 function parseVersion(text: string): { readonly stability: number; readonly major: number; readonly minor: number } {
   const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text)
   if (!match) return { stability: 0, major: 0, minor: 0 }
   const [, major, stage = 'stable', minor = 0] = match
-  return { stability: stabilities[stage] ?? 0, major: Number(major), minor: Number(minor) }
+  return { stability: stabilityRanks[stage] ?? 0, major: Number(major), minor: Number(minor) }
 }
 
 function documentResponse(body: JsonObject): ApiResponse {

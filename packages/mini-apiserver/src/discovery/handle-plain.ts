@@ -12,7 +12,7 @@ import { openApiResponse } from './openapi.ts'
  *
  * @throws ApiStatusError 405 if the path is known but the method is not GET
  */
-export function handlePlain(state: ServerState, request: ApiRequest, path: string): ApiResponse {
+export function handleNonResourcePath(state: ServerState, request: ApiRequest, path: string): ApiResponse {
   const response = findResponse(state, request, path)
   if (!response) {
     return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }

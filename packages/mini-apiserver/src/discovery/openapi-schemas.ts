@@ -8,8 +8,8 @@ import {
   type FieldType,
   type JsonObject,
   type MessageSchema,
-  messageOf,
   objectAt,
+  schemaOf,
 } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 
@@ -32,7 +32,7 @@ function schemaName(typeName: string): string {
 
 /** Returns the schema name of a kind. For a custom kind the group is reversed, as in `org.example.v1.Widget`. */
 export function kindSchemaName(kind: ApiKind): string {
-  if (kind.typeName !== undefined) return schemaName(kind.typeName)
+  if (kind.goTypeName !== undefined) return schemaName(kind.goTypeName)
   return [...kind.group.split('.').reverse(), kind.version, kind.kind].join('.')
 }
 
@@ -41,37 +41,38 @@ export function kindSchemaName(kind: ApiKind): string {
  *
  * @param refPrefix - `#/components/schemas/` (v3) or `#/definitions/` (v2)
  */
-export function schemasOf(kinds: readonly ApiKind[], refPrefix: string): JsonObject {
+export function buildSchemas(kinds: readonly ApiKind[], refPrefix: string): JsonObject {
   const schemas: JsonObject = {}
-  const add = (typeName: string): void => {
+  const addSchemaOfType = (typeName: string): void => {
     const name = schemaName(typeName)
     if (schemas[name] !== undefined) return
-    const message = messageOf(typeName)
-    schemas[name] = messageSchema(message, refPrefix)
-    for (const field of message.fields) for (const used of typesIn(field.type)) add(used)
+    const message = schemaOf(typeName)
+    schemas[name] = structSchema(message, refPrefix)
+    for (const field of message.fields)
+      for (const referencedType of referencedStructNames(field.type)) addSchemaOfType(referencedType)
   }
   for (const kind of kinds) {
     // Only built-in kinds have a `typeName`.
-    if (kind.typeName === undefined) {
-      add('meta.ObjectMeta')
-      schemas[kindSchemaName(kind)] = customSchema(kind, refPrefix)
-    } else add(kind.typeName)
+    if (kind.goTypeName === undefined) {
+      addSchemaOfType('meta.ObjectMeta')
+      schemas[kindSchemaName(kind)] = customResourceSchema(kind, refPrefix)
+    } else addSchemaOfType(kind.goTypeName)
     const schema = schemas[kindSchemaName(kind)] as JsonObject
     schema['properties'] = {
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
       ...objectAt(schema, 'properties'),
     }
-    schema[gvkKey] = [{ group: kind.group, kind: kind.kind, version: kind.version }]
+    schema[gvkExtensionKey] = [{ group: kind.group, kind: kind.kind, version: kind.version }]
   }
   return schemas
 }
 
 /** The extension that ties a schema or an operation to a kind. */
-export const gvkKey = 'x-kubernetes-group-version-kind'
+export const gvkExtensionKey = 'x-kubernetes-group-version-kind'
 
 /** Returns the schema of a struct. */
-function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
+function structSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
   // A field is required if it has no `omitempty` in Go (`isAlwaysWritten`), is a plain scalar or a list, and is not a
   // pointer. A struct is not required, because the server fills in a missing one.
@@ -90,25 +91,28 @@ function isScalarOrList(type: FieldType): boolean {
 }
 
 // Returns the schema of a field, with the extensions that say how it is merged. `mergeKey` identifies the elements of a
-// list in a strategic merge patch, and `listKeys` in server-side apply. For both, an empty value means that the list is
+// list in a strategic merge patch, and `listMapKeys` in server-side apply. For both, an empty value means that the list is
 // merged as a set, and `undefined` that it is replaced.
-function fieldSchema({ type, mergeKey, retainsKeys, listKeys, isAtomic }: FieldSchema, refPrefix: string): JsonObject {
+function fieldSchema(
+  { type, mergeKey, retainsKeys, listMapKeys, isAtomic }: FieldSchema,
+  refPrefix: string,
+): JsonObject {
   const schema = typeSchema(type, refPrefix)
   const strategies = [...(mergeKey === undefined ? [] : ['merge']), ...(retainsKeys ? ['retainKeys'] : [])]
   if (strategies.length > 0) schema['x-kubernetes-patch-strategy'] = strategies.join(',')
   if (mergeKey) schema['x-kubernetes-patch-merge-key'] = mergeKey
   if (isAtomic) schema['x-kubernetes-map-type'] = 'atomic'
-  if (listKeys !== undefined) schema['x-kubernetes-list-type'] = listKeys.length === 0 ? 'set' : 'map'
-  if (listKeys !== undefined && listKeys.length > 0) schema['x-kubernetes-list-map-keys'] = [...listKeys]
+  if (listMapKeys !== undefined) schema['x-kubernetes-list-type'] = listMapKeys.length === 0 ? 'set' : 'map'
+  if (listMapKeys !== undefined && listMapKeys.length > 0) schema['x-kubernetes-list-map-keys'] = [...listMapKeys]
   return schema
 }
 
 function typeSchema(type: FieldType, refPrefix: string): JsonObject {
   switch (type.kind) {
     case 'list':
-      return { type: 'array', items: typeSchema(type.of, refPrefix) }
+      return { type: 'array', items: typeSchema(type.elementType, refPrefix) }
     case 'map':
-      return { type: 'object', additionalProperties: typeSchema(type.of, refPrefix) }
+      return { type: 'object', additionalProperties: typeSchema(type.elementType, refPrefix) }
     case 'message': {
       const reference = { $ref: `${refPrefix}${schemaName(type.name)}` }
       // OpenAPI 3 ignores keywords next to a `$ref`, so wrap it in `allOf`.
@@ -139,12 +143,12 @@ function typeSchema(type: FieldType, refPrefix: string): JsonObject {
 }
 
 /** Returns the name of the struct that a type refers to, directly or through lists and maps, if there is one. */
-function typesIn(type: FieldType): string[] {
+function referencedStructNames(type: FieldType): string[] {
   if (type.kind === 'message') return [type.name]
-  return type.kind === 'list' || type.kind === 'map' ? typesIn(type.of) : []
+  return type.kind === 'list' || type.kind === 'map' ? referencedStructNames(type.elementType) : []
 }
 
-function customSchema(kind: ApiKind, refPrefix: string): JsonObject {
+function customResourceSchema(kind: ApiKind, refPrefix: string): JsonObject {
   const schema = copyJson(kind.schema ?? {})
   const metadata = typeSchema({ kind: 'message', name: 'meta.ObjectMeta' }, refPrefix)
   return { ...schema, type: 'object', properties: { metadata, ...objectAt(schema, 'properties') } }

@@ -8,40 +8,44 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ServerState } from '../server-state.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
-import { groupNames, kindsOf, versionsOf } from './discovery.ts'
-import { gvkKey, kindSchemaName, schemasOf } from './openapi-schemas.ts'
+import { kindsOfGroupVersion, nonCoreGroupNames, servedVersionsOf } from './discovery.ts'
+import { buildSchemas, gvkExtensionKey, kindSchemaName } from './openapi-schemas.ts'
 
 /** Returns the response for a known path below `/openapi`, and otherwise `undefined`. */
 export function openApiResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
-  if (path === '/openapi/v2') return { kind: 'document', status: 200, document: swaggerDocument(state) }
-  if (path === '/openapi/v3') return indexResponse(state, request)
+  if (path === '/openapi/v2') return { kind: 'document', status: 200, document: buildV2Document(state) }
+  if (path === '/openapi/v3') return v3IndexResponse(state, request)
   const match = /^\/openapi\/v3\/(?:api\/([^/]+)|apis\/([^/]+)\/([^/]+))$/.exec(path)
   if (!match) return undefined
   const [, coreVersion, group = '', groupVersion = ''] = match
-  const kinds = kindsOf(state, group, coreVersion ?? groupVersion)
-  return kinds.length === 0 ? undefined : documentResponse(kinds, request)
+  const kinds = kindsOfGroupVersion(state, group, coreVersion ?? groupVersion)
+  return kinds.length === 0 ? undefined : v3DocumentResponse(kinds, request)
 }
 
 // The v3 index lists a hash of each document. The hashes are cached, because kubectl requests the index before every
 // write. They are valid for one `revision`, a counter that grows when the served kinds change, as with a new CRD.
-const hashes = new WeakMap<ServerState, { readonly revision: number; readonly byGroupVersion: Map<string, string> }>()
+const documentHashCache = new WeakMap<
+  ServerState,
+  { readonly revision: number; readonly byGroupVersion: Map<string, string> }
+>()
 
 function hashOfGroupVersion(state: ServerState, group: string, version: string): string {
   const { revision } = state.kinds
-  const known = hashes.get(state)
-  const cache = known?.revision === revision ? known : { revision, byGroupVersion: new Map<string, string>() }
-  hashes.set(state, cache)
+  const cached = documentHashCache.get(state)
+  const cache = cached?.revision === revision ? cached : { revision, byGroupVersion: new Map<string, string>() }
+  documentHashCache.set(state, cache)
   const groupVersion = `${group}/${version}`
   const hash =
-    cache.byGroupVersion.get(groupVersion) ?? hashOf(JSON.stringify(openApiDocument(kindsOf(state, group, version))))
+    cache.byGroupVersion.get(groupVersion) ??
+    hashOf(JSON.stringify(buildV3Document(kindsOfGroupVersion(state, group, version))))
   cache.byGroupVersion.set(groupVersion, hash)
   return hash
 }
 
-function indexResponse(state: ServerState, request: ApiRequest): ApiResponse {
+function v3IndexResponse(state: ServerState, request: ApiRequest): ApiResponse {
   const paths: JsonObject = {}
-  for (const group of ['', ...groupNames(state)]) {
-    for (const version of versionsOf(state, group)) {
+  for (const group of ['', ...nonCoreGroupNames(state)]) {
+    for (const version of servedVersionsOf(state, group)) {
       const groupVersion = group === '' ? `api/${version}` : `apis/${group}/${version}`
       paths[groupVersion] = {
         serverRelativeURL: `/openapi/v3/${groupVersion}?hash=${hashOfGroupVersion(state, group, version)}`,
@@ -56,38 +60,38 @@ function indexResponse(state: ServerState, request: ApiRequest): ApiResponse {
   return { kind: 'document', status: 200, document: { paths }, headers }
 }
 
-function documentResponse(kinds: readonly ApiKind[], request: ApiRequest): ApiResponse {
-  const document = openApiDocument(kinds)
+function v3DocumentResponse(kinds: readonly ApiKind[], request: ApiRequest): ApiResponse {
+  const document = buildV3Document(kinds)
   const etag = `"${hashOf(JSON.stringify(document))}"`
   if (request.headers['if-none-match'] === etag) return { kind: 'empty', status: 304, headers: { etag } }
   return { kind: 'document', status: 200, document, headers: { etag, vary: 'Accept' } }
 }
 
-function openApiDocument(kinds: readonly ApiKind[]): JsonObject {
-  const paths = Object.fromEntries(kinds.flatMap(pathsOf))
-  const schemas = schemasOf(kinds, '#/components/schemas/')
+function buildV3Document(kinds: readonly ApiKind[]): JsonObject {
+  const paths = Object.fromEntries(kinds.flatMap(buildPathItems))
+  const schemas = buildSchemas(kinds, '#/components/schemas/')
   return { openapi: '3.0.0', info: { title: 'Kubernetes', version: 'v1.37.2' }, paths, components: { schemas } }
 }
 
 /** Returns the OpenAPI v2 (Swagger) document, which has the schemas of all kinds and no operations. */
-function swaggerDocument(state: ServerState): JsonObject {
+function buildV2Document(state: ServerState): JsonObject {
   const kinds = state.kinds.all()
   return {
     swagger: '2.0',
     info: { title: 'Kubernetes', version: 'v1.37.2' },
     paths: {},
-    definitions: schemasOf(kinds, '#/definitions/'),
+    definitions: buildSchemas(kinds, '#/definitions/'),
   }
 }
 
-function pathsOf(kind: ApiKind): [string, JsonObject][] {
+function buildPathItems(kind: ApiKind): [string, JsonObject][] {
   const root = kind.group === '' ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`
   const collection = `${root}${kind.isNamespaced ? '/namespaces/{namespace}' : ''}/${kind.plural}`
   const gvk = { group: kind.group, kind: kind.kind, version: kind.version }
   const schema = { $ref: `#/components/schemas/${kindSchemaName(kind)}` }
   const content = { 'application/json': { schema } }
   const operation = (action: string): JsonObject => ({
-    [gvkKey]: gvk,
+    [gvkExtensionKey]: gvk,
     'x-kubernetes-action': action,
     parameters: ['dryRun', 'fieldManager', 'fieldValidation'].map((name) => ({
       name,
@@ -98,7 +102,7 @@ function pathsOf(kind: ApiKind): [string, JsonObject][] {
     responses: { '200': { description: 'OK', content } },
   })
   // Review kinds, such as TokenReview, can only be created.
-  if (kind.review) return [[collection, { post: operation('post') }]]
+  if (kind.answerReview) return [[collection, { post: operation('post') }]]
   return [
     [collection, { post: operation('post') }],
     [`${collection}/{name}`, { put: operation('put'), patch: operation('patch') }],

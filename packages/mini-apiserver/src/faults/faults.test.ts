@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { WatchEvent } from '../verbs/watch.ts'
 import { createFaultRules, type FaultRule } from './faults.ts'
 import { parseFault } from './parse-fault.ts'
-import { type FaultOutput, watchFault } from './watch-faults.ts'
+import { createFaultFilter, type WatchStreamWriter } from './watch-faults.ts'
 
 describe('fault rules as text', () => {
   it.each([
@@ -34,15 +34,15 @@ describe('which requests a rule hits', () => {
   it('lets some pass, hits some, then is spent', () => {
     const rules = createFaultRules(() => {})
     rules.add({ kind: 'throttle', resource: 'services', skip: 1, times: 2 })
-    expect([1, 2, 3, 4].map(() => rules.take(list).length)).toEqual([0, 1, 1, 0])
-    expect(rules.take({ ...list, resource: 'pods' })).toEqual([])
+    expect([1, 2, 3, 4].map(() => rules.consumeMatching(list).length)).toEqual([0, 1, 1, 0])
+    expect(rules.consumeMatching({ ...list, resource: 'pods' })).toEqual([])
   })
 
   it('a watch fault waits for watches, and zero times means for ever', () => {
     const rules = createFaultRules(() => {})
     rules.add({ kind: 'stall', times: 0, userAgent: 'coredns' })
-    expect(rules.take(list)).toEqual([])
-    expect([1, 2, 3].map(() => rules.take({ ...list, verb: 'watch' }).length)).toEqual([1, 1, 1])
+    expect(rules.consumeMatching(list)).toEqual([])
+    expect([1, 2, 3].map(() => rules.consumeMatching({ ...list, verb: 'watch' }).length)).toEqual([1, 1, 1])
     rules.clear()
     expect(rules.list()).toEqual([])
   })
@@ -61,16 +61,16 @@ describe('faults of a stream of frames', () => {
   })
   const run = (rule: FaultRule, frames: readonly WatchEvent[]) => {
     const seen: string[] = []
-    const output: FaultOutput = {
-      frame: ({ type, object }) =>
+    const output: WatchStreamWriter = {
+      sendFrame: ({ type, object }) =>
         seen.push(`${type} ${(object['metadata'] as { name?: string }).name ?? (object['code'] as number)}`),
-      raw: (text) => seen.push(`raw ${text.length > 60 ? 'long' : text.trim()}`),
-      encode: ({ object }) => `<${(object['metadata'] as { name: string }).name}>\n`,
+      writeRaw: (text) => seen.push(`raw ${text.length > 60 ? 'long' : text.trim()}`),
+      encodeFrame: ({ object }) => `<${(object['metadata'] as { name: string }).name}>\n`,
       end: () => seen.push('end'),
-      reset: () => seen.push('reset'),
-      chunk: (bytes) => seen.push(`chunk ${bytes}`),
+      resetConnection: () => seen.push('reset'),
+      setChunkSize: (bytes) => seen.push(`chunk ${bytes}`),
     }
-    const filter = watchFault(rule, output)
+    const filter = createFaultFilter(rule, output)
     for (const each of frames) filter(each)
     return seen
   }

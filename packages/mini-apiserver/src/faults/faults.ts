@@ -41,7 +41,7 @@ export interface FaultRule {
 }
 
 /** The attributes of a request that rules are matched against. */
-export interface FaultContext {
+export interface FaultRequestAttributes {
   readonly verb: string
   readonly resource: string
   readonly name: string
@@ -57,16 +57,16 @@ export interface FaultRules {
   add(rule: FaultRule): void
   clear(): void
   /** Returns the rules that apply to this request, and counts it against their `skip` and `times`. */
-  take(context: FaultContext): readonly FaultRule[]
+  consumeMatching(context: FaultRequestAttributes): readonly FaultRule[]
   /** Returns the rules that are not used up. */
   list(): readonly FaultRule[]
 }
 
-/** A rule with its remaining counts: `skip` matching requests still pass, and then `remaining` are affected. */
+/** A rule with its remaining counts: `skip` matching requests still pass, and then `remainingTimes` are affected. */
 interface ActiveRule {
   readonly rule: FaultRule
-  skip: number
-  remaining: number
+  remainingSkips: number
+  remainingTimes: number
 }
 
 /** Creates an empty rule set. `runServerFault` executes the faults that affect the whole server. */
@@ -79,29 +79,33 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
         return
       }
       const times = rule.times ?? 1
-      activeRules.push({ rule, skip: rule.skip ?? 0, remaining: times === 0 ? Number.POSITIVE_INFINITY : times })
+      activeRules.push({
+        rule,
+        remainingSkips: rule.skip ?? 0,
+        remainingTimes: times === 0 ? Number.POSITIVE_INFINITY : times,
+      })
     },
     clear: () => {
       activeRules = []
     },
-    take: (context) => {
-      const hits: FaultRule[] = []
+    consumeMatching: (context) => {
+      const triggeredRules: FaultRule[] = []
       for (const active of activeRules) {
-        if (!matches(active.rule, context)) continue
-        if (active.skip > 0) active.skip--
+        if (!matchesRequest(active.rule, context)) continue
+        if (active.remainingSkips > 0) active.remainingSkips--
         else {
-          active.remaining--
-          hits.push(active.rule)
+          active.remainingTimes--
+          triggeredRules.push(active.rule)
         }
       }
-      activeRules = activeRules.filter(({ remaining }) => remaining > 0)
-      return hits
+      activeRules = activeRules.filter(({ remainingTimes }) => remainingTimes > 0)
+      return triggeredRules
     },
     list: () => activeRules.map(({ rule }) => rule),
   }
 }
 
-function matches(rule: FaultRule, { verb, resource, name, userAgent }: FaultContext): boolean {
+function matchesRequest(rule: FaultRule, { verb, resource, name, userAgent }: FaultRequestAttributes): boolean {
   const isWatchFault = scopeOfFault(rule.kind) === 'watch'
   if (isWatchFault && verb !== 'watch') return false
   return (

@@ -8,7 +8,7 @@ import { decodeText } from '../request/decode-body.ts'
 import type { ApiRequest } from '../request/request.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
 import type { FaultRules } from './faults.ts'
-import { faultOf, parseFault } from './parse-fault.ts'
+import { parseFault, parseFaultObject } from './parse-fault.ts'
 
 export function isFaultPath(path: string): boolean {
   return path === '/__faults'
@@ -19,7 +19,7 @@ export async function handleFaultRequest(request: ApiRequest, faults: FaultRules
   if (!request.user.isAdmin)
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')
   if (request.method === 'POST') {
-    const parsed = parseBody(decodeText(await request.body()))
+    const parsed = parseBody(decodeText(await request.readBody()))
     // If any rule is invalid, none is added.
     const firstInvalid = parsed.find((result) => 'error' in result)
     if (firstInvalid && 'error' in firstInvalid) throw badRequest(firstInvalid.error)
@@ -44,5 +44,5 @@ function parseBody(text: string): ReturnType<typeof parseFault>[] {
     return [{ error: (error as Error).message }]
   }
   const list = Array.isArray(value) ? value : [value]
-  return list.map((item) => (isObject(item) ? faultOf(item) : { error: 'expected an object' }))
+  return list.map((item) => (isObject(item) ? parseFaultObject(item) : { error: 'expected an object' }))
 }

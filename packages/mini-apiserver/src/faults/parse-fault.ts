@@ -11,7 +11,11 @@ import type { FaultRule } from './faults.ts'
 const stringOptions = ['verb', 'resource', 'name', 'userAgent', 'body']
 const numberOptions = ['skip', 'times', 'frames', 'status', 'retryAfter', 'chunk']
 /** Maps each option that takes a Go duration, such as `5s`, to its `FaultRule` field, which is in milliseconds. */
-const durations: { readonly [key: string]: string } = { after: 'afterMs', every: 'everyMs', down: 'downMs' }
+const durationFieldsByOption: { readonly [key: string]: string } = {
+  after: 'afterMs',
+  every: 'everyMs',
+  down: 'downMs',
+}
 
 /** Parses a rule such as `stall,verb=watch,after=5s`. The error names one invalid part. */
 export function parseFault(text: string): { readonly rule: FaultRule } | { readonly error: string } {
@@ -22,12 +26,12 @@ export function parseFault(text: string): { readonly rule: FaultRule } | { reado
     if (at < 0) return { error: `expected key=value, got ${JSON.stringify(pair)}` }
     fields[pair.slice(0, at)] = pair.slice(at + 1)
   }
-  return faultOf({ kind, ...fields })
+  return parseFaultObject({ kind, ...fields })
 }
 
 /** Parses a rule from an object such as `{ kind: 'stall', after: '5s' }`. Option values are converted to text first. */
-export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { readonly error: string } {
-  const { kind, ...rest } = given
+export function parseFaultObject(fields: JsonObject): { readonly rule: FaultRule } | { readonly error: string } {
+  const { kind, ...rest } = fields
   if (typeof kind !== 'string' || !isFaultKind(kind)) return { error: `unknown fault ${JSON.stringify(kind)}` }
   const rule: { kind: FaultKind; [key: string]: string | number } = { kind }
   for (const [key, value] of Object.entries(rest)) {
@@ -49,7 +53,7 @@ function parseOption(
   // `clockSkew,by=5s`. Any key that ends in `Ms` takes plain milliseconds, so `afterMs=5000` equals `after=5s`.
   const isNumber = numberOptions.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
   if (isNumber) return /^[0-9]+$/.test(value) ? { field: key, value: Number(value) } : undefined
-  const field = key === 'by' ? 'by' : durations[key]
+  const field = key === 'by' ? 'by' : durationFieldsByOption[key]
   if (field === undefined) return undefined
   const ms = parseGoDuration(value)
   return ms === undefined ? undefined : { field, value: ms }

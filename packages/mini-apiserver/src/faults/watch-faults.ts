@@ -4,50 +4,50 @@
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
-import { tooLargeVersion } from '../verbs/list.ts'
+import { tooLargeVersionError } from '../verbs/list.ts'
 import type { WatchEvent } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'
 
 /** The operations that a fault can perform on the connection. */
-export interface FaultOutput {
-  frame(frame: WatchEvent): void
+export interface WatchStreamWriter {
+  sendFrame(sendFrame: WatchEvent): void
   /** Writes text without encoding it as a frame. */
-  raw(text: string): void
+  writeRaw(text: string): void
   /** Returns the line that would be sent for a frame. */
-  encode(frame: WatchEvent): string
+  encodeFrame(sendFrame: WatchEvent): string
   end(): void
   /** Resets the TCP connection. */
-  reset(): void
+  resetConnection(): void
   /** Splits all later output into writes of this many bytes. */
-  chunk(bytes: number): void
+  setChunkSize(bytes: number): void
 }
 
 /** Receives a frame and applies a fault to it. */
 export type FrameFilter = (frame: WatchEvent) => void
 
 /** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
-export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
+export function createFaultFilter(rule: FaultRule, next: WatchStreamWriter): FrameFilter {
   const { kind, frames = 0 } = rule
-  const applyFault = filterOf(rule, next)
-  if (streamEndingFaults.includes(kind)) return endingAfter(frames, next, applyFault)
+  const applyFault = createFilterForKind(rule, next)
+  if (streamEndingFaults.includes(kind)) return createStreamEndingFilter(frames, next, applyFault)
   let passedFrames = 0
   return (frame) => {
     if (passedFrames < frames) {
       passedFrames++
-      next.frame(frame)
+      next.sendFrame(frame)
     } else applyFault(frame)
   }
 }
 
 /** Returns a filter that passes `frames` frames on, and then calls `endStream` without waiting for another frame. */
-function endingAfter(frames: number, next: FaultOutput, endStream: FrameFilter): FrameFilter {
+function createStreamEndingFilter(frames: number, next: WatchStreamWriter, endStream: FrameFilter): FrameFilter {
   let passedFrames = 0
   let hasEnded = false
   return (frame) => {
     if (hasEnded) return
     if (passedFrames < frames) {
       passedFrames++
-      next.frame(frame)
+      next.sendFrame(frame)
     }
     if (passedFrames < frames) return
     // `endStream` ignores its argument, so the frame is not sent twice.
@@ -65,64 +65,64 @@ export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
 }
 
 /** Applies a fault for which `appliesAtStart` is true. */
-export function applyAtStart(rule: FaultRule, next: FaultOutput): void {
-  if (rule.kind === 'splitFrames') next.chunk(rule.chunk ?? 1)
+export function applyAtStart(rule: FaultRule, next: WatchStreamWriter): void {
+  if (rule.kind === 'splitFrames') next.setChunkSize(rule.chunk ?? 1)
   // The frame is a dummy, which a fault that ends the stream ignores.
-  else filterOf(rule, next)({ type: 'BOOKMARK', object: {} })
+  else createFilterForKind(rule, next)({ type: 'BOOKMARK', object: {} })
 }
 
-function filterOf(rule: FaultRule, next: FaultOutput): FrameFilter {
+function createFilterForKind(rule: FaultRule, next: WatchStreamWriter): FrameFilter {
   switch (rule.kind) {
     case 'dropWatch':
       return () => next.end()
     case 'reset':
-      return () => next.reset()
+      return () => next.resetConnection()
     case 'stall':
       return () => {}
     case 'halfFrame':
       return (frame) => {
-        const text = next.encode(frame)
-        next.raw(text.slice(0, Math.floor(text.length / 2)))
-        next.reset()
+        const text = next.encodeFrame(frame)
+        next.writeRaw(text.slice(0, Math.floor(text.length / 2)))
+        next.resetConnection()
       }
     // These two send an ERROR event: 410 for a resourceVersion that is too old, and 504 for one that the server has not
     // reached. The numbers in the errors are arbitrary resourceVersions.
     case 'gone':
-      return () => endWith(next, expired('too old resource version: 1 (1000)').status)
+      return () => endWithError(next, expired('too old resource version: 1 (1000)').status)
     case 'futureVersion':
-      return () => endWith(next, tooLargeVersion(999_999_999, 1000).status)
+      return () => endWithError(next, tooLargeVersionError(999_999_999, 1000).status)
     case 'bookmarkOnly':
       return (frame) => {
-        if (frame.type === 'BOOKMARK') next.frame(frame)
+        if (frame.type === 'BOOKMARK') next.sendFrame(frame)
       }
     case 'noEndBookmark':
       return (frame) => {
-        if (!endsInitialEvents(frame)) next.frame(frame)
+        if (!endsInitialEvents(frame)) next.sendFrame(frame)
       }
     case 'splitFrames':
       return (frame) => {
-        next.chunk(rule.chunk ?? 1)
-        next.frame(frame)
+        next.setChunkSize(rule.chunk ?? 1)
+        next.sendFrame(frame)
       }
     default:
-      return oneTimeFilter(rule, next)
+      return createOneTimeFilter(rule, next)
   }
 }
 
-function endWith(next: FaultOutput, status: JsonObject): void {
-  next.frame({ type: 'ERROR', object: status })
+function endWithError(next: WatchStreamWriter, status: JsonObject): void {
+  next.sendFrame({ type: 'ERROR', object: status })
   next.end()
 }
 
 // Returns a filter that applies a fault once, and then passes everything on. Bookmarks do not trigger the fault. The
 // exception is `earlyEndBookmark`: a real bookmark that comes first cancels it.
-function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
+function createOneTimeFilter(rule: FaultRule, next: WatchStreamWriter): FrameFilter {
   let isDone = false
   let previous: WatchEvent | undefined
   return (frame) => {
     const isUnaffectedBookmark = frame.type === 'BOOKMARK' && rule.kind !== 'earlyEndBookmark'
     if (isDone || isUnaffectedBookmark) {
-      next.frame(frame)
+      next.sendFrame(frame)
       return
     }
     isDone = applyOnce(rule, frame, previous, next)
@@ -134,49 +134,54 @@ function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
  * Applies a one-time fault to `frame`. Returns false if the fault needs another frame, and is then called again with
  * this one as `previous`. Until then, `joinFrames` and `reorder` hold the frame back.
  */
-function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | undefined, next: FaultOutput): boolean {
+function applyOnce(
+  rule: FaultRule,
+  frame: WatchEvent,
+  previous: WatchEvent | undefined,
+  next: WatchStreamWriter,
+): boolean {
   switch (rule.kind) {
     case 'missEvent':
       return true
     case 'duplicateEvent':
-      next.frame(frame)
-      next.frame(frame)
+      next.sendFrame(frame)
+      next.sendFrame(frame)
       return true
     case 'joinFrames':
       if (!previous) return false
-      next.raw(next.encode(previous) + next.encode(frame))
+      next.writeRaw(next.encodeFrame(previous) + next.encodeFrame(frame))
       return true
     case 'reorder':
       if (!previous) return false
       // Two events of the same object keep their order.
       if (objectKeyOf(previous) === objectKeyOf(frame)) {
-        next.frame(previous)
-        next.frame(frame)
+        next.sendFrame(previous)
+        next.sendFrame(frame)
       } else {
-        next.frame(frame)
-        next.frame(previous)
+        next.sendFrame(frame)
+        next.sendFrame(previous)
       }
       return true
     case 'staleEvent':
       // Wait for two consecutive events of one object, and then repeat the older one.
-      next.frame(frame)
+      next.sendFrame(frame)
       if (!previous || objectKeyOf(previous) !== objectKeyOf(frame)) return false
-      next.frame({ ...previous, type: 'MODIFIED' })
+      next.sendFrame({ ...previous, type: 'MODIFIED' })
       return true
     case 'earlyEndBookmark':
-      if (frame.type !== 'BOOKMARK') next.frame(earlyEnd(frame))
-      next.frame(frame)
+      if (frame.type !== 'BOOKMARK') next.sendFrame(initialEventsEndBookmark(frame))
+      next.sendFrame(frame)
       return true
     default:
       // All remaining faults insert one bad line.
-      next.raw(malformedLine(rule, frame, next))
-      next.frame(frame)
+      next.writeRaw(malformedLine(rule, frame, next))
+      next.sendFrame(frame)
       return true
   }
 }
 
 /** Returns the malformed line that a fault inserts before a frame. */
-function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultOutput): string {
+function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: WatchStreamWriter): string {
   const line = (frame: JsonObject) => `${JSON.stringify(frame)}\n`
   switch (kind) {
     case 'unknownType':
@@ -205,7 +210,7 @@ function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultO
       return line({ type: 'BOOKMARK', object: { ...object, filler: 'x'.repeat(20_000_000) } })
     default:
       // Every fault that inserts a line has a case above. This fallback is a well-formed bookmark.
-      return next.encode({ type: 'BOOKMARK', object })
+      return next.encodeFrame({ type: 'BOOKMARK', object })
   }
 }
 
@@ -213,7 +218,7 @@ function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultO
  * Returns a bookmark, at the resourceVersion of this event, that falsely tells a client that used `sendInitialEvents`
  * that it has received all existing objects.
  */
-function earlyEnd({ object }: WatchEvent): WatchEvent {
+function initialEventsEndBookmark({ object }: WatchEvent): WatchEvent {
   const { resourceVersion } = object['metadata'] as JsonObject
   const metadata = { resourceVersion, annotations: { 'k8s.io/initial-events-end': 'true' } }
   return { type: 'BOOKMARK', object: { kind: object['kind'], apiVersion: object['apiVersion'], metadata } }

@@ -2,7 +2,7 @@
 // it and writes the response.
 
 import { ApiStatusError, forbidden, resourceDetails } from '../api-status.ts'
-import { handlePlain } from '../discovery/handle-plain.ts'
+import { handleNonResourcePath } from '../discovery/handle-plain.ts'
 import type { ApiRequest } from '../request/request.ts'
 import { parseRoute, type ResourceRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
@@ -16,7 +16,7 @@ import { handleResource, verbOf } from './handle-resource.ts'
  */
 export async function handleRequest(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
   try {
-    return await route(state, request)
+    return await authorizeAndRoute(state, request)
   } catch (error) {
     if (error instanceof ApiStatusError) return statusResponse(error)
     throw error
@@ -33,15 +33,15 @@ export function unauthorized(): ApiStatusError {
   return new ApiStatusError({ code: 401, reason: 'Unauthorized', message: 'Unauthorized' })
 }
 
-async function route(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
+async function authorizeAndRoute(state: ServerState, request: ApiRequest): Promise<ApiResponse> {
   const parsedRoute = parseRoute(request.path)
   // A `plain` route is a non-resource path.
   if (parsedRoute.kind === 'plain') {
-    if (!mayReadPath(request.user, parsedRoute.path)) throw forbiddenPath(request)
-    return handlePlain(state, request, parsedRoute.path)
+    if (!mayReadPath(request.user, parsedRoute.path)) throw forbiddenPathError(request)
+    return handleNonResourcePath(state, request, parsedRoute.path)
   }
   const verb = verbOf(request.method, parsedRoute, request.query)
-  if (!mayUseResource(request.user, verb, parsedRoute.plural)) throw forbiddenResource(request, parsedRoute, verb)
+  if (!mayUseResource(request.user, verb, parsedRoute.plural)) throw forbiddenResourceError(request, parsedRoute, verb)
   // An unknown API group is answered like an unknown path, in plain text instead of with a `Status`.
   if (parsedRoute.group !== '' && !state.kinds.hasGroup(parsedRoute.group)) return pathNotFound()
   return handleResource(state, request, parsedRoute)
@@ -52,13 +52,13 @@ function pathNotFound(): ApiResponse {
   return { kind: 'text', status: 404, text: '404 page not found\n', headers: { 'x-content-type-options': 'nosniff' } }
 }
 
-function forbiddenPath({ user, method, path }: ApiRequest): ApiStatusError {
+function forbiddenPathError({ user, method, path }: ApiRequest): ApiStatusError {
   const verb = method === 'GET' ? 'get' : method.toLowerCase()
   const message = `forbidden: User ${JSON.stringify(user.name)} cannot ${verb} path ${JSON.stringify(path)}`
   return new ApiStatusError({ code: 403, reason: 'Forbidden', message, details: {} })
 }
 
-function forbiddenResource({ user }: ApiRequest, parsedRoute: ResourceRoute, verb: string): ApiStatusError {
+function forbiddenResourceError({ user }: ApiRequest, parsedRoute: ResourceRoute, verb: string): ApiStatusError {
   const { group, plural, name, namespace, subresource } = parsedRoute
   const resource = subresource === '' ? plural : `${plural}/${subresource}`
   const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`

@@ -9,7 +9,7 @@ import { decodeProtobufType } from '../request/protobuf.ts'
  * Returns the options in the body. An empty body, undecodable protobuf, and JSON that is not an object all yield `{}`.
  * Throws a 400 error if the JSON is malformed or has a `kind` other than `DeleteOptions`.
  */
-export function parseOptionsBody(body: Uint8Array, contentType: string): JsonObject {
+export function parseDeleteOptionsBody(body: Uint8Array, contentType: string): JsonObject {
   if (body.length === 0) return {}
   if (mediaTypeOf(contentType) === 'application/vnd.kubernetes.protobuf') {
     return decodeProtobufType(body, 'meta.DeleteOptions') ?? {}

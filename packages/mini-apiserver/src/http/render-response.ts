@@ -11,8 +11,8 @@ import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { ResponseFormat } from '../request/negotiate.ts'
 import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
 import { listDocument, type ObjectList } from '../verbs/list.ts'
-import { serialise, serialiseItem } from './serialise.ts'
-import { type IncludeObject, metadataOf, tableOf } from './table.ts'
+import { serializeCached, serializeListItem } from './serialise.ts'
+import { buildTable, type IncludeObject, toPartialObjectMetadata } from './table.ts'
 
 /** A response that is ready to send. */
 export interface RenderedResponse {
@@ -23,10 +23,10 @@ export interface RenderedResponse {
 
 /** The client's preferences for the response format. */
 export interface ResponseRenderOptions {
-  /** From the `Accept` header. Its `as` is `object` for the objects themselves, or a conversion such as `Table`. */
+  /** From the `Accept` header. Its `convertTo` is `object` for the objects themselves, or a conversion such as `Table`. */
   readonly format: ResponseFormat
   /** From the `includeObject` query parameter: how much of each object a Table row contains. */
-  readonly include: IncludeObject
+  readonly includeObject: IncludeObject
   readonly isPretty: boolean
   readonly acceptsGzip: boolean
   /** The current time, for the Age column of a Table. */
@@ -37,7 +37,7 @@ export interface ResponseRenderOptions {
 const gzipThresholdBytes: number = 128 * 1024
 
 /**
- * Renders any response other than a watch. An `object` (whose Kubernetes kind is `of`) or a `list` is converted if the
+ * Renders any response other than a watch. An `object` (whose Kubernetes kind is `apiKind`) or a `list` is converted if the
  * client requests that. A `document`, such as a `Status`, is never converted.
  */
 export function renderResponse(
@@ -58,7 +58,7 @@ export function renderResponse(
     case 'object':
       return renderDocument(
         response.status,
-        objectDocument(response.object, response.of, options),
+        objectInFormat(response.object, response.apiKind, options),
         response.headers ?? {},
         options,
       )
@@ -81,26 +81,26 @@ export function wantsPretty(pretty: string | null, userAgent: string): boolean {
   return /^(curl|Wget|Mozilla)/.test(userAgent)
 }
 
-function objectDocument(object: ApiObject, kind: ApiKind, options: ResponseRenderOptions): JsonObject {
-  const { as, version } = options.format
-  if (as === 'Table') {
+function objectInFormat(object: ApiObject, kind: ApiKind, options: ResponseRenderOptions): JsonObject {
+  const { convertTo, metaVersion } = options.format
+  if (convertTo === 'Table') {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
-    return tableOf(kind, [object], metadata, { ...options, version, hasColumns: true })
+    return buildTable(kind, [object], metadata, { ...options, version: metaVersion, sendsColumnDefinitions: true })
   }
-  if (as === 'PartialObjectMetadataList') throw wrongFormat('PartialObjectMetadataList', 'is not a list')
-  return as === 'PartialObjectMetadata' ? metadataOf(object, version) : object
+  if (convertTo === 'PartialObjectMetadataList') throw wrongFormatError('PartialObjectMetadataList', 'is not a list')
+  return convertTo === 'PartialObjectMetadata' ? toPartialObjectMetadata(object, metaVersion) : object
 }
 
 // Renders a list. For speed, unconverted and unindented JSON is assembled from the cached JSON of the items.
 function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedResponse {
   const { format, isPretty, acceptsGzip } = options
-  const canUseCachedJson = format.as === 'object' && format.mediaType === 'application/json' && !isPretty
+  const canUseCachedJson = format.convertTo === 'object' && format.mediaType === 'application/json' && !isPretty
   if (!canUseCachedJson) return renderDocument(200, listInFormat(list, options), {}, options)
-  const { kind, metadata, items } = list
+  const { apiKind, metadata, items } = list
   // Drop the closing brace, so that `items` can be appended.
-  const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
-  // In a Kubernetes list, only custom resources keep their `kind` and `apiVersion`. `serialiseItem` omits the two.
-  const texts = items.map(kind.isCustom ? serialise : serialiseItem)
+  const head = JSON.stringify({ kind: apiKind.listKind, apiVersion: apiVersionOf(apiKind), metadata }).slice(0, -1)
+  // In a Kubernetes list, only custom resources keep their `kind` and `apiVersion`. `serializeListItem` omits the two.
+  const texts = items.map(apiKind.isCustom ? serializeCached : serializeListItem)
   return encodeResponse(
     200,
     { 'content-type': 'application/json' },
@@ -110,22 +110,24 @@ function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedR
 }
 
 function listInFormat(list: ObjectList, options: ResponseRenderOptions): JsonObject {
-  const { as, version } = options.format
-  const { kind, items, metadata } = list
-  if (as === 'Table') return tableOf(kind, items, metadata, { ...options, version, hasColumns: true })
-  if (as === 'PartialObjectMetadata') throw wrongFormat('PartialObjectMetadata', `is a list (${kind.listKind})`)
-  if (as === 'PartialObjectMetadataList') {
+  const { convertTo, metaVersion } = options.format
+  const { apiKind, items, metadata } = list
+  if (convertTo === 'Table')
+    return buildTable(apiKind, items, metadata, { ...options, version: metaVersion, sendsColumnDefinitions: true })
+  if (convertTo === 'PartialObjectMetadata')
+    throw wrongFormatError('PartialObjectMetadata', `is a list (${apiKind.listKind})`)
+  if (convertTo === 'PartialObjectMetadataList') {
     return {
       kind: 'PartialObjectMetadataList',
-      apiVersion: `meta.k8s.io/${version}`,
+      apiVersion: `meta.k8s.io/${metaVersion}`,
       metadata,
-      items: items.map((item) => metadataOf(item, version)),
+      items: items.map((item) => toPartialObjectMetadata(item, metaVersion)),
     }
   }
   return listDocument(list)
 }
 
-function wrongFormat(requested: string, mismatch: string): Error {
+function wrongFormatError(requested: string, mismatch: string): Error {
   return notAcceptable(`you requested ${requested}, but the requested object ${mismatch}`)
 }
 

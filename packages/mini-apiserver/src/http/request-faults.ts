@@ -4,16 +4,16 @@
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
-import { tooLargeVersion } from '../verbs/list.ts'
+import { tooLargeVersionError } from '../verbs/list.ts'
 import { statusResponse, unauthorized } from './handle-request.ts'
 
 /** Returns the response to send instead of the real one, or `undefined` if this fault does not replace it. */
-export function faultyResponse(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
+export function injectedFaultResponse(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
   switch (rule.kind) {
     case 'throttle':
-      return throttled(rule.retryAfter ?? 1)
+      return throttledResponse(rule.retryAfter ?? 1)
     case 'serverError':
-      return serverError(rule)
+      return serverErrorResponse(rule)
     case 'unauthorized':
       return statusResponse(unauthorized())
     case 'forbidden':
@@ -27,7 +27,7 @@ export function faultyResponse(rule: FaultRule, query: URLSearchParams): ApiResp
       return query.has('continue') ? statusResponse(expired('The provided continue parameter is too old.')) : undefined
     case 'tooLargeVersion':
       // The requested and the current resourceVersion are made up. They appear only in the error message.
-      return statusResponse(tooLargeVersion(999_999_999, 1000))
+      return statusResponse(tooLargeVersionError(999_999_999, 1000))
     case 'garbage':
       return {
         kind: 'text',
@@ -41,7 +41,7 @@ export function faultyResponse(rule: FaultRule, query: URLSearchParams): ApiResp
 }
 
 /** Returns the query without the parameters that `ignoreLimit` and `ignoreSelector` faults make the server ignore. */
-export function faultyQuery(rules: readonly FaultRule[], query: URLSearchParams): URLSearchParams {
+export function withoutIgnoredParameters(rules: readonly FaultRule[], query: URLSearchParams): URLSearchParams {
   const changed = new URLSearchParams(query)
   for (const { kind } of rules) {
     if (kind === 'ignoreLimit') changed.delete('limit')
@@ -54,13 +54,13 @@ export function faultyQuery(rules: readonly FaultRule[], query: URLSearchParams)
 }
 
 // COMPAT: kube-apiserver's 429 response is plain text, not a `Status`.
-function throttled(retryAfter: number): ApiResponse {
+function throttledResponse(retryAfter: number): ApiResponse {
   const headers = { 'content-type': 'text/plain; charset=utf-8', ...retryHeader(retryAfter) }
   return { kind: 'text', status: 429, text: 'Too many requests, please try again later.\n', headers }
 }
 
 /** Returns an error response whose body is a `Status` (`json`), a proxy's error page (`html`) or `empty`. */
-function serverError({ status = 500, body = 'json', retryAfter = 0 }: FaultRule): ApiResponse {
+function serverErrorResponse({ status = 500, body = 'json', retryAfter = 0 }: FaultRule): ApiResponse {
   const headers = retryHeader(retryAfter)
   if (body === 'empty') return { kind: 'text', status, text: '', headers }
   if (body === 'html') {

@@ -5,28 +5,28 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ApiStatusError, badRequest } from '../api-status.ts'
 import type { FaultRule, FaultRules } from '../faults/faults.ts'
 import { handleFaultRequest, isFaultPath } from '../faults/handle-fault-request.ts'
-import { negotiate, type ResponseFormat } from '../request/negotiate.ts'
-import { apiRequest } from '../request/request.ts'
+import { negotiateResponseFormat, type ResponseFormat } from '../request/negotiate.ts'
+import { createApiRequest } from '../request/request.ts'
 import { parseRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
-import { userOf } from '../users.ts'
+import { authenticate } from '../users.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
 import { handleRequest, statusResponse, unauthorized } from './handle-request.ts'
 import { verbOf } from './handle-resource.ts'
 import { type RenderedResponse, type ResponseRenderOptions, renderResponse, wantsPretty } from './render-response.ts'
-import { faultyQuery, faultyResponse } from './request-faults.ts'
+import { injectedFaultResponse, withoutIgnoredParameters } from './request-faults.ts'
 import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
 
 /** Options of `serveRequest`. */
 export interface ServeRequestOptions {
   /** Treats a request without a token as the administrator's. */
-  readonly trustsAnonymous: boolean
+  readonly treatsAnonymousAsAdmin: boolean
   readonly faults: FaultRules
   /** Whether to serve `/__faults`, through which clients inject faults. */
-  readonly allowsFaults: boolean
+  readonly servesFaultEndpoint: boolean
   /** Called once a response has started. It is not called for a request that a fault leaves unanswered. */
-  readonly onRequest?: (seen: RecordedRequest) => void
+  readonly onRequest?: (request: RecordedRequest) => void
 }
 
 /** A summary of a request and its response status, for tests and logs. */
@@ -45,7 +45,7 @@ interface RequestContext {
   readonly response: ServerResponse
   readonly url: URL
   /** The injected faults that apply to this request. */
-  readonly rules: readonly FaultRule[]
+  readonly faultRules: readonly FaultRule[]
 }
 
 /** Serves one request. For a watch, it resolves once the stream has started. */
@@ -56,13 +56,22 @@ export async function serveRequest(
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
-  // `take` returns the fault rules that match this request, and counts the request against their limits.
-  const rules = url ? options.faults.take(faultContextOf(message, url)) : []
+  // `consumeMatching` returns the fault rules that match this request, and counts the request against their limits.
+  const faultRules = url ? options.faults.consumeMatching(faultAttributesOf(message, url)) : []
   // An invalid URL is replaced by a placeholder, so that its 400 error can be written like any other response.
-  const context: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
+  const context: RequestContext = {
+    state,
+    options,
+    message,
+    response,
+    url: url ?? new URL('http://server/'),
+    faultRules,
+  }
   const staysUnanswered = await applyConnectionFaults(context)
   if (staysUnanswered) return
-  const result = url ? await responseOf(context) : statusResponse(badRequest('the path of the request does not parse'))
+  const result = url
+    ? await authenticateAndHandle(context)
+    : statusResponse(badRequest('the path of the request does not parse'))
   const status = respond(context, result)
   options.onRequest?.({
     method: message.method ?? '',
@@ -74,7 +83,7 @@ export async function serveRequest(
 }
 
 /** Returns the attributes of a request that fault rules match on. */
-function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['take']>[0] {
+function faultAttributesOf(message: IncomingMessage, url: URL): Parameters<FaultRules['consumeMatching']>[0] {
   const userAgent = message.headers['user-agent'] ?? ''
   const method = message.method ?? 'GET'
   const route = parseRoute(url.pathname)
@@ -84,17 +93,17 @@ function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRul
 }
 
 /** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
-async function applyConnectionFaults({ rules, message, response, state }: RequestContext): Promise<boolean> {
-  const delayMs = Math.max(0, ...rules.filter(delaysRequest).map(({ afterMs = 0 }) => afterMs))
+async function applyConnectionFaults({ faultRules, message, response, state }: RequestContext): Promise<boolean> {
+  const delayMs = Math.max(0, ...faultRules.filter(delaysRequest).map(({ afterMs = 0 }) => afterMs))
   if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
-  if (rules.some(({ kind }) => kind === 'refuseConnection')) {
+  if (faultRules.some(({ kind }) => kind === 'refuseConnection')) {
     message.socket.resetAndDestroy()
     return true
   }
-  const skew = rules.find(({ kind }) => kind === 'clockSkew')
+  const skew = faultRules.find(({ kind }) => kind === 'clockSkew')
   // A `clockSkew` fault shifts the `Date` header by `skew.by` milliseconds, one hour by default.
   if (skew) response.setHeader('date', new Date(state.clock.nowMs() + (skew.by ?? 3_600_000)).toUTCString())
-  return rules.some(({ kind }) => kind === 'hang')
+  return faultRules.some(({ kind }) => kind === 'hang')
 }
 
 /**
@@ -107,16 +116,22 @@ function delaysRequest({ kind }: FaultRule): boolean {
   return kinds.includes(kind)
 }
 
-async function responseOf({ state, options, message, url, rules }: RequestContext): Promise<ApiResponse> {
-  for (const rule of rules) {
-    const result = faultyResponse(rule, url.searchParams)
+async function authenticateAndHandle({
+  state,
+  options,
+  message,
+  url,
+  faultRules,
+}: RequestContext): Promise<ApiResponse> {
+  for (const rule of faultRules) {
+    const result = injectedFaultResponse(rule, url.searchParams)
     if (result) return result
   }
-  const user = userOf(message.headers.authorization, state.tokens, options.trustsAnonymous)
+  const user = authenticate(message.headers.authorization, state.usersByToken, options.treatsAnonymousAsAdmin)
   if (!user) return statusResponse(unauthorized())
-  // `faultyQuery` removes `limit` or the selectors from the query, if a fault tells the server to ignore them.
-  const request = apiRequest(message, url, faultyQuery(rules, url.searchParams), user)
-  const isFaultApiRequest = options.allowsFaults && isFaultPath(url.pathname)
+  // `withoutIgnoredParameters` removes `limit` or the selectors from the query, if a fault tells the server to ignore them.
+  const request = createApiRequest(message, url, withoutIgnoredParameters(faultRules, url.searchParams), user)
+  const isFaultApiRequest = options.servesFaultEndpoint && isFaultPath(url.pathname)
   return isFaultApiRequest
     ? handleFaultRequest(request, options.faults).catch(failureResponse)
     : handleRequest(state, request)
@@ -129,50 +144,54 @@ function failureResponse(error: unknown): ApiResponse {
 
 /** Writes the response in the negotiated format, or starts the watch stream. Returns the HTTP status that was sent. */
 function respond(context: RequestContext, result: ApiResponse): number {
-  const { state, message, response, url, rules } = context
-  const include = includeOf(url.searchParams)
+  const { state, message, response, url, faultRules } = context
+  const includeObject = parseIncludeObject(url.searchParams)
   let format: ResponseFormat
   try {
     format = formatFor(result, message.headers.accept)
-    if (result.kind !== 'watch') return write(context, renderResponse(result, renderOptions(context, format, include)))
+    if (result.kind !== 'watch')
+      return writeResponse(context, renderResponse(result, renderOptions(context, format, includeObject)))
   } catch (error) {
     if (!(error instanceof ApiStatusError)) throw error
-    return write(context, renderResponse(statusResponse(error), renderOptions(context, plainFormat, include)))
+    return writeResponse(
+      context,
+      renderResponse(statusResponse(error), renderOptions(context, defaultJsonFormat, includeObject)),
+    )
   }
-  startWatchStream(response, result, { format, include, rules, clock: state.clock })
+  startWatchStream(response, result, { format, includeObject, faultRules, clock: state.clock })
   return 200
 }
 
 // Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
 function formatFor(result: ApiResponse, accept: string | undefined): ResponseFormat {
   const isNegotiated = result.kind === 'object' || result.kind === 'list' || result.kind === 'watch'
-  return isNegotiated ? negotiate(accept, result.kind === 'watch') : plainFormat
+  return isNegotiated ? negotiateResponseFormat(accept, result.kind === 'watch') : defaultJsonFormat
 }
 
 /** JSON, with no conversion to a Table or to PartialObjectMetadata. */
-const plainFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
+const defaultJsonFormat: ResponseFormat = { mediaType: 'application/json', convertTo: 'object', metaVersion: '' }
 
 function renderOptions(
   { state, message, url }: RequestContext,
   format: ResponseFormat,
-  include: IncludeObject,
+  includeObject: IncludeObject,
 ): ResponseRenderOptions {
   return {
     format,
-    include,
+    includeObject,
     isPretty: wantsPretty(url.searchParams.get('pretty'), message.headers['user-agent'] ?? ''),
     acceptsGzip: /\bgzip\b/.test(String(message.headers['accept-encoding'] ?? '')),
     nowMs: state.clock.nowMs(),
   }
 }
 
-function write(
-  { message, response, rules, state }: RequestContext,
+function writeResponse(
+  { message, response, faultRules, state }: RequestContext,
   { status, headers, body }: RenderedResponse,
 ): number {
   const omitsBody = message.method === 'HEAD' || status === 304
   response.writeHead(status, { ...headers, ...(status === 304 ? {} : { 'content-length': body.length }) })
-  const slow = rules.find(({ kind }) => kind === 'slowBody')
+  const slow = faultRules.find(({ kind }) => kind === 'slowBody')
   if (slow && !omitsBody) writeSlowly(response, body, slow, state)
   else response.end(omitsBody ? undefined : body)
   // Drain a request body that was never read, as after an early rejection, so that it does not block the connection.
@@ -199,7 +218,7 @@ function writeSlowly(
 }
 
 /** Reads `includeObject`, which selects how much of its object each row of a Table response contains. */
-function includeOf(query: URLSearchParams): IncludeObject {
+function parseIncludeObject(query: URLSearchParams): IncludeObject {
   const value = query.get('includeObject')
   return value === 'Object' || value === 'None' ? value : 'Metadata'
 }

@@ -10,26 +10,26 @@ export type IncludeObject = 'Metadata' | 'Object' | 'None'
  * Builds a `Table` with one row for each object.
  *
  * @param metadata - the table's own list metadata, such as its `resourceVersion`
- * @param options - `version` is the `meta.k8s.io` version that the client requested. `hasColumns` selects whether
+ * @param options - `version` is the `meta.k8s.io` version that the client requested. `sendsColumnDefinitions` selects whether
  *   `columnDefinitions` is filled in; a watch sends it only in its first event. `nowMs` is the time for computing ages.
  */
-export function tableOf(
+export function buildTable(
   kind: ApiKind,
   objects: readonly ApiObject[],
   metadata: JsonObject,
   options: {
     readonly version: string
-    readonly include: IncludeObject
-    readonly hasColumns: boolean
+    readonly includeObject: IncludeObject
+    readonly sendsColumnDefinitions: boolean
     readonly nowMs: number
   },
 ): JsonObject {
-  const { version, include, hasColumns, nowMs } = options
+  const { version, includeObject, sendsColumnDefinitions, nowMs } = options
   return {
     kind: 'Table',
     apiVersion: `meta.k8s.io/${version}`,
     metadata,
-    columnDefinitions: hasColumns
+    columnDefinitions: sendsColumnDefinitions
       ? kind.columns.map(({ name, type, format = '', priority = 0 }) => ({
           name,
           type,
@@ -40,17 +40,17 @@ export function tableOf(
       : null,
     rows: objects.map((object) => ({
       cells: kind.columns.map((column) => column.cell(object, nowMs)),
-      object: rowObject(object, include, version),
+      object: rowObject(object, includeObject, version),
     })),
   }
 }
 
-function rowObject(object: ApiObject, include: IncludeObject, version: string): JsonObject | null {
-  if (include === 'None') return null
-  return include === 'Object' ? object : metadataOf(object, version)
+function rowObject(object: ApiObject, includeObject: IncludeObject, version: string): JsonObject | null {
+  if (includeObject === 'None') return null
+  return includeObject === 'Object' ? object : toPartialObjectMetadata(object, version)
 }
 
 /** Returns the object as `PartialObjectMetadata`. `version` is that of the `meta.k8s.io` group, such as `v1`. */
-export function metadataOf(object: ApiObject, version: string): JsonObject {
+export function toPartialObjectMetadata(object: ApiObject, version: string): JsonObject {
   return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata }
 }

@@ -10,7 +10,7 @@ export const configMap: ApiKind = defineKind({
   kind: 'ConfigMap',
   plural: 'configmaps',
   shortNames: ['cm'],
-  type: 'core.ConfigMap',
+  goTypeName: 'core.ConfigMap',
   columns: [nameColumn, { name: 'Data', type: 'string', cell: countData }, ageColumn],
-  rules: { validate: validateConfigMap },
+  strategy: { validate: validateConfigMap },
 })

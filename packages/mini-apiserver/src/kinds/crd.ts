@@ -7,7 +7,7 @@ import {
   type JsonObject,
   objectAt,
   objectsAt,
-  printTime,
+  printApiTimestamp,
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
@@ -26,10 +26,10 @@ function setDefaults(crd: ApiObject): void {
 }
 
 /** Fills in the defaults and replaces the status with that of an Established CRD. Name conflicts are not checked. */
-function establish(crd: ApiObject, context: WriteContext): void {
+function markEstablished(crd: ApiObject, context: WriteContext): void {
   setDefaults(crd)
   const spec = objectAt(crd, 'spec')
-  const stamp = printTime(context.nowMs)
+  const stamp = printApiTimestamp(context.nowMs)
   const condition = (type: string, reason: string, message: string): JsonObject => ({
     type,
     status: 'True',
@@ -54,7 +54,7 @@ function establish(crd: ApiObject, context: WriteContext): void {
  */
 function refreshStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
   const status = objectAt(crd, 'status')
-  if (textsAt(status, 'storedVersions').length === 0) establish(crd, context)
+  if (textsAt(status, 'storedVersions').length === 0) markEstablished(crd, context)
   else status['acceptedNames'] = copyJson(objectAt(objectAt(crd, 'spec'), 'names'))
 }
 
@@ -73,9 +73,9 @@ export const customResourceDefinition: ApiKind = defineKind({
   categories: ['api-extensions'],
   isNamespaced: false,
   // The name of the Go type whose fields are used to decode a CRD.
-  type: 'apiext.CustomResourceDefinition',
-  hasStatus: true,
+  goTypeName: 'apiext.CustomResourceDefinition',
+  hasStatusSubresource: true,
   hasGeneration: true,
   columns: [nameColumn, createdColumn],
-  rules: { prepareCreate: establish, prepareUpdate: refreshStatus, setDefaults },
+  strategy: { prepareCreate: markEstablished, prepareUpdate: refreshStatus, setDefaults },
 })

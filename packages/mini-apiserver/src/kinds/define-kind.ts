@@ -4,8 +4,8 @@
 
 import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
-import { type DecodedObject, decodeJson } from '../schema/decode-json.ts'
-import type { Tokens, User } from '../users.ts'
+import { type DecodedObject, decodeAsGoType } from '../schema/decode-json.ts'
+import type { User, UsersByToken } from '../users.ts'
 import type { WriteContext } from './write-context.ts'
 
 /** A kind that the server serves, in one API version. */
@@ -22,12 +22,12 @@ export interface ApiKind {
   readonly verbs: readonly string[]
   readonly subresources: readonly Subresource[]
   /** The name of the storage collection. Kinds can share one, as the core and events.k8s.io Events do. */
-  readonly storage: string
+  readonly collectionName: string
   /**
    * The name of the kind's Go type, such as `core.Service`. The kube-model package has a table of fields for each such
    * name, which is used to decode objects. `undefined` for custom kinds.
    */
-  readonly typeName: string | undefined
+  readonly goTypeName: string | undefined
   /** Decodes raw JSON as this kind, and reports the unknown fields. */
   readonly decode: (raw: JsonObject) => DecodedObject
   /**
@@ -36,13 +36,13 @@ export interface ApiKind {
   readonly fromStorage: (object: ApiObject) => ApiObject
   readonly toStorage: (object: ApiObject) => ApiObject
   /** The fields that a field selector can use, besides `metadata.name` and `metadata.namespace`. */
-  readonly selectable: { readonly [field: string]: (object: ApiObject) => string }
+  readonly selectableFields: { readonly [field: string]: (object: ApiObject) => string }
   /**
    * Selects which of kube-apiserver's two error messages an unsupported field selector gets:
-   * - `own`: "field label not supported". For custom kinds, and built-in kinds with their own `selectable` fields.
+   * - `own`: "field label not supported". For custom kinds, and built-in kinds with their own `selectableFields` fields.
    * - `names`: "… is not a known field selector". For built-in kinds that are selected only by name and namespace.
    */
-  readonly selectorStyle: 'own' | 'names'
+  readonly selectorErrorStyle: 'own' | 'names'
   /** Whether a field selector can use `metadata.namespace`. */
   readonly isNamespaceSelectable: boolean
   readonly columns: readonly TableColumn[]
@@ -64,16 +64,16 @@ export interface ApiKind {
   readonly isCustom: boolean
   /** Schema of a custom kind. */
   readonly schema?: JsonObject
-  readonly rules: KindRules
+  readonly strategy: KindStrategy
   /** The kind that validation errors name, if not this one. For an events.k8s.io Event, they name the core Event. */
   readonly kindInErrors?: { readonly group: string; readonly kind: string }
   /** Set for review kinds, such as TokenReview. It computes the response to a create, and nothing is stored. */
-  readonly review?: (object: ApiObject, user: User, state: ReviewContext) => ApiObject
+  readonly answerReview?: (object: ApiObject, user: User, state: ReviewContext) => ApiObject
 }
 
 /** The server state that a review can read. */
 export interface ReviewContext {
-  readonly tokens: Tokens
+  readonly usersByToken: UsersByToken
 }
 
 /** A subresource, such as `status` or `scale`. */
@@ -87,7 +87,7 @@ export interface Subresource {
 }
 
 /** The kind-specific steps of a write. They receive a private copy of the object, which they may modify. */
-export interface KindRules {
+export interface KindStrategy {
   /** Clears the fields that clients cannot set and initializes a new object. Runs after `setDefaults`. */
   readonly prepareCreate?: (object: ApiObject, context: WriteContext) => void
   /**
@@ -96,9 +96,9 @@ export interface KindRules {
    */
   readonly prepareUpdate?: (object: ApiObject, old: ApiObject, context: WriteContext) => void
   /**
-   * Prepares a write to the status subresource, in place of `prepareUpdate`. `sent` is the object in the request body.
+   * Prepares a write to the status subresource, in place of `prepareUpdate`. `requestBody` is the object in the request body.
    */
-  readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, sent: ApiObject) => void
+  readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, requestBody: ApiObject) => void
   readonly setDefaults?: (object: ApiObject, context: WriteContext) => void
   /** Validates the defaulted object. `old` is set for an update. */
   readonly validate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly FieldError[]
@@ -106,7 +106,7 @@ export interface KindRules {
   /** Allocates cluster IPs and node ports. It runs last, and returns errors if the allocation fails. */
   readonly allocate?: (object: ApiObject, context: WriteContext, old?: ApiObject) => readonly FieldError[]
   /** Returns the `Warning` messages for a created or updated object. */
-  readonly warn?: (object: ApiObject) => readonly string[]
+  readonly warningsFor?: (object: ApiObject) => readonly string[]
   /** Returns an error message for an invalid name. By default a name must be a DNS subdomain. */
   readonly validateName?: (name: string) => string | undefined
 }
@@ -122,14 +122,14 @@ export interface TableColumn {
 }
 
 /** The argument of `defineKind`. Omitted fields get defaults. */
-export interface KindDefinition extends Partial<Omit<ApiKind, 'typeName' | 'decode' | 'rules'>> {
+export interface KindDefinition extends Partial<Omit<ApiKind, 'goTypeName' | 'decode' | 'strategy'>> {
   readonly kind: string
   readonly plural: string
-  /** Becomes `ApiKind.typeName`. */
-  readonly type: string
+  /** Becomes `ApiKind.goTypeName`. */
+  readonly goTypeName: string
   /** Whether the default `subresources` include `status`. */
-  readonly hasStatus?: boolean
-  readonly rules?: KindRules
+  readonly hasStatusSubresource?: boolean
+  readonly strategy?: KindStrategy
 }
 
 /** Every verb of an ordinary kind, as discovery lists them. */
@@ -149,37 +149,37 @@ export const statusSubresource: Subresource = { name: 'status', verbs: ['get', '
 
 /** Creates a built-in kind, filling in defaults. */
 export function defineKind(definition: KindDefinition): ApiKind {
-  const { type, hasStatus = false, rules = {}, ...given } = definition
-  const group = given.group ?? ''
-  const selectable = given.selectable ?? {}
-  const empty = decodeJson({}, type).object
+  const { goTypeName, hasStatusSubresource = false, strategy = {}, ...overrides } = definition
+  const group = overrides.group ?? ''
+  const selectableFields = overrides.selectableFields ?? {}
+  const emptyObject = decodeAsGoType({}, goTypeName).object
   return {
     group,
     version: 'v1',
-    listKind: `${given.kind}List`,
-    singular: given.kind.toLowerCase(),
+    listKind: `${overrides.kind}List`,
+    singular: overrides.kind.toLowerCase(),
     shortNames: [],
     categories: [],
     isNamespaced: true,
     verbs: allVerbs,
-    subresources: hasStatus ? [statusSubresource] : [],
-    storage: group === '' ? given.plural : `${given.plural}.${group}`,
-    typeName: type,
-    decode: (raw) => decodeJson(raw, type),
+    subresources: hasStatusSubresource ? [statusSubresource] : [],
+    collectionName: group === '' ? overrides.plural : `${overrides.plural}.${group}`,
+    goTypeName,
+    decode: (raw) => decodeAsGoType(raw, goTypeName),
     fromStorage: (object) => object,
     toStorage: (object) => object,
-    selectable,
-    selectorStyle: Object.keys(selectable).length === 0 ? 'names' : 'own',
+    selectableFields,
+    selectorErrorStyle: Object.keys(selectableFields).length === 0 ? 'names' : 'own',
     isNamespaceSelectable: true,
     columns: [nameColumn, ageColumn],
     isCreatedByPut: false,
     requiresResourceVersion: false,
     deleteReturnsObject: false,
     hasGeneration: false,
-    emptyBody: Object.fromEntries(Object.entries(empty).filter(([key]) => key !== 'metadata')),
+    emptyBody: Object.fromEntries(Object.entries(emptyObject).filter(([key]) => key !== 'metadata')),
     isCustom: false,
-    ...given,
-    rules,
+    ...overrides,
+    strategy,
   }
 }
 

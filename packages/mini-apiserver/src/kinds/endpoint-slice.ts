@@ -6,15 +6,15 @@ import {
   type ApiObject,
   invalidValue,
   type JsonObject,
-  notSupported,
   numberAt,
   objectsAt,
-  required,
-  setSliceDefaults,
+  requiredField,
+  setEndpointSliceDefaults,
   specialAddressProblem,
   textAt,
   textsAt,
-  validateSlice,
+  unsupportedValue,
+  validateEndpointSlice,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
@@ -39,7 +39,7 @@ export const endpointSlice: ApiKind = defineKind({
   kind: 'EndpointSlice',
   plural: 'endpointslices',
   // The name of the upstream Go type, which selects the fields that are decoded.
-  type: 'discovery.EndpointSlice',
+  goTypeName: 'discovery.EndpointSlice',
   // `metadata.generation` counts changes of the labels as well as changes outside `metadata`.
   hasGeneration: true,
   generationAlsoTracks: 'labels',
@@ -50,10 +50,11 @@ export const endpointSlice: ApiKind = defineKind({
     { name: 'Endpoints', type: 'string', cell: printEndpoints },
     ageColumn,
   ],
-  rules: {
-    setDefaults: setSliceDefaults,
-    validate: validateSlice,
-    warn: (slice) => (slice['addressType'] === 'FQDN' ? ['spec.addressType: FQDN endpoints are deprecated'] : []),
+  strategy: {
+    setDefaults: setEndpointSliceDefaults,
+    validate: validateEndpointSlice,
+    warningsFor: (slice) =>
+      slice['addressType'] === 'FQDN' ? ['spec.addressType: FQDN endpoints are deprecated'] : [],
   },
 })
 
@@ -64,17 +65,17 @@ export const endpoints: ApiKind = defineKind({
   singular: 'endpoints',
   listKind: 'EndpointsList',
   shortNames: ['ep'],
-  type: 'core.Endpoints',
+  goTypeName: 'core.Endpoints',
   isCreatedByPut: true,
   columns: [nameColumn, { name: 'Endpoints', type: 'string', cell: printSubsets }, ageColumn],
-  rules: {
+  strategy: {
     setDefaults: (object) => {
       for (const subset of objectsAt(object, 'subsets')) {
         for (const port of objectsAt(subset, 'ports')) port['protocol'] ??= 'TCP'
       }
     },
     validate: validateEndpoints,
-    warn: () => ['v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice'],
+    warningsFor: () => ['v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice'],
   },
 })
 
@@ -88,7 +89,7 @@ function validateEndpoints(object: ApiObject): FieldError[] {
 function validateAddresses(subset: JsonObject, path: string): FieldError[] {
   const keys = ['addresses', 'notReadyAddresses']
   if (keys.every((key) => objectsAt(subset, key).length === 0))
-    return [required(path, 'must specify `addresses` or `notReadyAddresses`')]
+    return [requiredField(path, 'must specify `addresses` or `notReadyAddresses`')]
   const causes: FieldError[] = []
   for (const key of keys) {
     for (const [i, address] of objectsAt(subset, key).entries()) {
@@ -109,22 +110,22 @@ function validatePorts(subset: JsonObject, path: string): FieldError[] {
   for (const [i, port] of ports.entries()) {
     const number = numberAt(port, 'port') ?? 0
     const field = `${path}.ports[${i}]`
-    if (ports.length > 1 && textAt(port, 'name') === '') causes.push(required(`${field}.name`))
+    if (ports.length > 1 && textAt(port, 'name') === '') causes.push(requiredField(`${field}.name`))
     if (number < 1 || number > 65535) {
       causes.push(invalidValue(`${field}.port`, number, 'must be between 1 and 65535, inclusive'))
     }
     const protocol = textAt(port, 'protocol')
     if (!['SCTP', 'TCP', 'UDP'].includes(protocol))
-      causes.push(notSupported(`${field}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
+      causes.push(unsupportedValue(`${field}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
   }
   return causes
 }
 
 function printSubsets(object: ApiObject): string {
-  const all = objectsAt(object, 'subsets').flatMap((subset) =>
+  const addressesWithPorts = objectsAt(object, 'subsets').flatMap((subset) =>
     objectsAt(subset, 'addresses').flatMap((address) =>
       objectsAt(subset, 'ports').map((port) => `${textAt(address, 'ip')}:${numberAt(port, 'port')}`),
     ),
   )
-  return all.length === 0 ? '<none>' : printFirstThree(all)
+  return addressesWithPorts.length === 0 ? '<none>' : printFirstThree(addressesWithPorts)
 }

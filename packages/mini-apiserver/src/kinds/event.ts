@@ -3,13 +3,13 @@
 
 import {
   type ApiObject,
+  deleteUndefinedKeys,
   invalidValue,
   type JsonObject,
   objectAt,
   qualifiedNameProblem,
-  required,
+  requiredField,
   textAt,
-  withoutUndefined,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
 import { type ApiKind, defineKind, printAge, type TableColumn } from './define-kind.ts'
@@ -29,16 +29,16 @@ const coreV1Names: ReadonlyMap<string, string> = new Map(
 )
 
 /** Caches the events.k8s.io/v1 form of each stored Event. */
-const eventsV1Forms = new WeakMap<ApiObject, ApiObject>()
+const eventsV1Cache = new WeakMap<ApiObject, ApiObject>()
 
 function toEventsV1(event: ApiObject): ApiObject {
-  const known = eventsV1Forms.get(event)
-  if (known) return known
+  const cached = eventsV1Cache.get(event)
+  if (cached) return cached
   const converted = renameFields({ ...event, apiVersion: 'events.k8s.io/v1' }, eventsV1Names)
   // These two fields are omitted when empty in events.k8s.io/v1, but are always written in core/v1.
   if (converted['reportingController'] === '') delete converted['reportingController']
   if (converted['reportingInstance'] === '') delete converted['reportingInstance']
-  eventsV1Forms.set(event, Object.freeze(converted))
+  eventsV1Cache.set(event, Object.freeze(converted))
   return converted
 }
 
@@ -51,7 +51,7 @@ function toCoreV1(event: ApiObject): ApiObject {
 
 function renameFields(event: ApiObject, names: ReadonlyMap<string, string>): ApiObject {
   const entries = Object.entries(event).map(([key, value]) => [names.get(key) ?? key, value])
-  return withoutUndefined(Object.fromEntries(entries)) as ApiObject
+  return deleteUndefinedKeys(Object.fromEntries(entries)) as ApiObject
 }
 
 /**
@@ -73,7 +73,7 @@ function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): F
 function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
   const causes = namespaceErrors(event, 'regarding')
-  if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
+  if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(requiredField('eventTime'))
   else causes.push(...reporterErrors(event))
   const type = textAt(event, 'type')
   if (type !== 'Normal' && type !== 'Warning') causes.push(invalidValue('type', '', `has invalid value: ${type}`))
@@ -84,12 +84,13 @@ function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject):
 function reporterErrors(event: ApiObject): FieldError[] {
   const causes: FieldError[] = []
   const controller = textAt(event, 'reportingController')
-  if (controller === '') causes.push(required('reportingController'))
+  if (controller === '') causes.push(requiredField('reportingController'))
   else {
     const problem = qualifiedNameProblem(controller)
     if (problem !== undefined) causes.push(invalidValue('reportingController', controller, problem))
   }
-  for (const key of ['reportingInstance', 'action', 'reason']) if (textAt(event, key) === '') causes.push(required(key))
+  for (const key of ['reportingInstance', 'action', 'reason'])
+    if (textAt(event, key) === '') causes.push(requiredField(key))
   return causes
 }
 
@@ -97,7 +98,9 @@ function reporterErrors(event: ApiObject): FieldError[] {
  * Returns the fields that a field selector can use, each with a function that reads it from an Event. `objectField`
  * also identifies the API: `involvedObject` for core/v1, and `regarding` for events.k8s.io/v1.
  */
-function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: string]: (event: ApiObject) => string } {
+function buildSelectableFields(objectField: 'involvedObject' | 'regarding'): {
+  [field: string]: (event: ApiObject) => string
+} {
   const fields = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath']
   const reporter = objectField === 'regarding' ? 'reportingController' : 'reportingComponent'
   const source = objectField === 'regarding' ? 'deprecatedSource' : 'source'
@@ -113,7 +116,7 @@ function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: st
 }
 
 /** Returns the `kubectl get` columns. `asCoreV1` converts an Event to the form that the cells read. */
-function columnsOf(asCoreV1: (event: ApiObject) => JsonObject): readonly TableColumn[] {
+function buildColumns(asCoreV1: (event: ApiObject) => JsonObject): readonly TableColumn[] {
   const lastSeen = (event: JsonObject) =>
     event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
   // A column with priority 1 is shown only with `-o wide`.
@@ -145,12 +148,12 @@ export const event: ApiKind = defineKind({
   kind: 'Event',
   plural: 'events',
   shortNames: ['ev'],
-  type: 'core.Event',
-  storage: 'events',
+  goTypeName: 'core.Event',
+  collectionName: 'events',
   isCreatedByPut: true,
-  selectable: selectableOf('involvedObject'),
-  columns: columnsOf((coreEvent) => coreEvent),
-  rules: { validate: validateCoreV1 },
+  selectableFields: buildSelectableFields('involvedObject'),
+  columns: buildColumns((coreEvent) => coreEvent),
+  strategy: { validate: validateCoreV1 },
 })
 
 /** Event (events.k8s.io/v1). */
@@ -159,14 +162,14 @@ export const eventsV1Event: ApiKind = defineKind({
   kind: 'Event',
   plural: 'events',
   shortNames: ['ev'],
-  type: 'events.Event',
-  storage: 'events',
+  goTypeName: 'events.Event',
+  collectionName: 'events',
   isCreatedByPut: true,
-  selectable: selectableOf('regarding'),
-  columns: columnsOf(toCoreV1),
+  selectableFields: buildSelectableFields('regarding'),
+  columns: buildColumns(toCoreV1),
   fromStorage: toEventsV1,
   toStorage: toCoreV1,
   // Validation errors name the core Event, without the events.k8s.io group.
   kindInErrors: { group: '', kind: 'Event' },
-  rules: { validate: validateEventsV1 },
+  strategy: { validate: validateEventsV1 },
 })

@@ -4,7 +4,7 @@
 import { compareText, parseIp } from '@kubewire/kube-model'
 import {
   type ApiObject,
-  classAnnotation,
+  ingressClassAnnotation,
   invalidValue,
   type JsonObject,
   objectAt,
@@ -18,19 +18,20 @@ import type { FieldError } from '../api-status.ts'
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 import type { WriteContext } from './write-context.ts'
 
-const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class'
+const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class'
 
 // Resets the status of a new Ingress. If it has neither `ingressClassName` nor the `kubernetes.io/ingress.class`
 // annotation, it gets the default IngressClass. Of several defaults, the newest wins, and then the first by name.
-function prepareIngress(ingress: ApiObject, context: WriteContext): void {
+function prepareIngressCreate(ingress: ApiObject, context: WriteContext): void {
   const spec = objectAt(ingress, 'spec')
   // `objectAt` returns an empty object for a missing field, so this adds `spec` if the Ingress lacks it.
   ingress['spec'] = spec
   ingress['status'] = { loadBalancer: {} }
-  if (spec['ingressClassName'] !== undefined || ingress.metadata.annotations?.[classAnnotation] !== undefined) return
+  if (spec['ingressClassName'] !== undefined || ingress.metadata.annotations?.[ingressClassAnnotation] !== undefined)
+    return
   const defaults = context
-    .list('ingressclasses.networking.k8s.io')
-    .filter(({ metadata }) => metadata.annotations?.[defaultAnnotation] === 'true')
+    .listStored('ingressclasses.networking.k8s.io')
+    .filter(({ metadata }) => metadata.annotations?.[defaultClassAnnotation] === 'true')
     .sort(
       (a, b) =>
         compareText(b.metadata.creationTimestamp ?? '', a.metadata.creationTimestamp ?? '') ||
@@ -59,11 +60,11 @@ function validateIngressStatus(ingress: ApiObject): FieldError[] {
 }
 
 function printHosts(ingress: ApiObject): string {
-  const all = objectsAt(objectAt(ingress, 'spec'), 'rules')
+  const hosts = objectsAt(objectAt(ingress, 'spec'), 'rules')
     .map((rule) => textAt(rule, 'host'))
     .filter((host) => host !== '')
-  if (all.length === 0) return '*'
-  return all.length > 3 ? `${all.slice(0, 3).join(',')} + ${all.length - 3} more...` : all.join(',')
+  if (hosts.length === 0) return '*'
+  return hosts.length > 3 ? `${hosts.slice(0, 3).join(',')} + ${hosts.length - 3} more...` : hosts.join(',')
 }
 
 function printAddresses(ingress: ApiObject): string {
@@ -78,8 +79,8 @@ export const ingress: ApiKind = defineKind({
   kind: 'Ingress',
   plural: 'ingresses',
   shortNames: ['ing'],
-  type: 'networking.Ingress',
-  hasStatus: true,
+  goTypeName: 'networking.Ingress',
+  hasStatusSubresource: true,
   hasGeneration: true,
   columns: [
     nameColumn,
@@ -88,7 +89,7 @@ export const ingress: ApiKind = defineKind({
       type: 'string',
       cell: (object) =>
         textAt(objectAt(object, 'spec'), 'ingressClassName') ||
-        object.metadata.annotations?.[classAnnotation] ||
+        object.metadata.annotations?.[ingressClassAnnotation] ||
         '<none>',
     },
     { name: 'Hosts', type: 'string', cell: printHosts },
@@ -100,14 +101,14 @@ export const ingress: ApiKind = defineKind({
     },
     ageColumn,
   ],
-  rules: {
-    prepareCreate: prepareIngress,
+  strategy: {
+    prepareCreate: prepareIngressCreate,
     validate: validateIngress,
     validateStatus: validateIngressStatus,
-    warn: ({ metadata }) =>
-      metadata.annotations?.[classAnnotation] === undefined
+    warningsFor: ({ metadata }) =>
+      metadata.annotations?.[ingressClassAnnotation] === undefined
         ? []
-        : [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`],
+        : [`annotation "${ingressClassAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`],
   },
 })
 
@@ -116,7 +117,7 @@ export const ingressClass: ApiKind = defineKind({
   group: 'networking.k8s.io',
   kind: 'IngressClass',
   plural: 'ingressclasses',
-  type: 'networking.IngressClass',
+  goTypeName: 'networking.IngressClass',
   isNamespaced: false,
   hasGeneration: true,
   columns: [
@@ -125,7 +126,7 @@ export const ingressClass: ApiKind = defineKind({
     { name: 'Parameters', type: 'string', cell: printParameters },
     ageColumn,
   ],
-  rules: {
+  strategy: {
     setDefaults: (object) => {
       const parameters = objectAt(object, 'spec')['parameters'] as JsonObject | undefined
       if (parameters) parameters['scope'] ??= 'Cluster'

@@ -7,13 +7,13 @@ export interface KindRegistry {
   /** Returns the built-in kinds in the order given to `createKindRegistry`, and then the custom ones. */
   all(): readonly ApiKind[]
   /** Finds the kind for a request path. */
-  find(group: string, version: string, plural: string): ApiKind | undefined
+  findByResource(group: string, version: string, plural: string): ApiKind | undefined
   /** Finds the kind for an object's `apiVersion` and `kind`. */
-  ofObject(apiVersion: string, kind: string): ApiKind | undefined
+  findByKind(apiVersion: string, kind: string): ApiKind | undefined
   hasGroup(group: string): boolean
   /** Replaces the kinds that the named CRD defines. An empty list removes them. */
-  setCustom(crdName: string, kinds: readonly ApiKind[]): void
-  /** Increases with each `setCustom` call, so that a cache of data derived from the kinds can tell that it is stale. */
+  setCustomKinds(crdName: string, kinds: readonly ApiKind[]): void
+  /** Increases with each `setCustomKinds` call, so that a cache of data derived from the kinds can tell that it is stale. */
   readonly revision: number
 }
 
@@ -32,10 +32,10 @@ export function createKindRegistry(builtIn: readonly ApiKind[]): KindRegistry {
   rebuildIndexes()
   return {
     all: () => allKinds,
-    find: (group, version, plural) => byPath.get(`${group}/${version}/${plural}`),
-    ofObject: (apiVersion, kind) => byKind.get(`${apiVersion}/${kind}`),
+    findByResource: (group, version, plural) => byPath.get(`${group}/${version}/${plural}`),
+    findByKind: (apiVersion, kind) => byKind.get(`${apiVersion}/${kind}`),
     hasGroup: (group) => allKinds.some((kind) => kind.group === group),
-    setCustom: (crdName, kinds) => {
+    setCustomKinds: (crdName, kinds) => {
       if (kinds.length === 0) custom.delete(crdName)
       else custom.set(crdName, kinds)
       rebuildIndexes()

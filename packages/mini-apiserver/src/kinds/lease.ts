@@ -22,7 +22,7 @@ export const lease: ApiKind = defineKind({
   group: 'coordination.k8s.io',
   kind: 'Lease',
   plural: 'leases',
-  type: 'coordination.Lease',
+  goTypeName: 'coordination.Lease',
   isCreatedByPut: true,
   requiresResourceVersion: true,
   columns: [
@@ -30,5 +30,5 @@ export const lease: ApiKind = defineKind({
     { name: 'Holder', type: 'string', cell: (object) => textAt(objectAt(object, 'spec'), 'holderIdentity') },
     ageColumn,
   ],
-  rules: { validate: validateLease },
+  strategy: { validate: validateLease },
 })

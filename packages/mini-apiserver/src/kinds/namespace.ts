@@ -20,15 +20,15 @@ export const namespace: ApiKind = defineKind({
   kind: 'Namespace',
   plural: 'namespaces',
   shortNames: ['ns'],
-  type: 'core.Namespace',
+  goTypeName: 'core.Namespace',
   isNamespaced: false,
   verbs: allVerbs.filter((verb) => verb !== 'deletecollection'),
   subresources: [{ name: 'finalize', verbs: ['update'] }, statusSubresource],
-  selectable: { 'status.phase': phase },
+  selectableFields: { 'status.phase': phase },
   // A field selector can use `status.phase` and `metadata.name`, but not `metadata.namespace`.
   isNamespaceSelectable: false,
   columns: [nameColumn, { name: 'Status', type: 'string', cell: phase }, ageColumn],
-  rules: {
+  strategy: {
     prepareCreate: (object) => {
       object['spec'] = { finalizers: ['kubernetes'] }
       object['status'] = { phase: 'Active' }

@@ -4,7 +4,7 @@
 import { type ApiObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, defineKind, nameColumn, statusSubresource, type TableColumn } from './define-kind.ts'
 
-const notReady = 'node.kubernetes.io/not-ready'
+const notReadyTaintKey = 'node.kubernetes.io/not-ready'
 
 // Adds the not-ready taint to a new Node. For a kind that has a `prepareCreate` rule, the create handler does not reset
 // the status, which is why a Node keeps it.
@@ -13,8 +13,8 @@ function prepareCreate(node: ApiObject): void {
   // `objectAt` returns a new `{}` if the field is missing, so attach the result to the Node.
   node['spec'] = spec
   const taints = objectsAt(spec, 'taints')
-  if (taints.some((taint) => taint['key'] === notReady)) return
-  spec['taints'] = [...taints, { key: notReady, effect: 'NoSchedule' }]
+  if (taints.some((taint) => taint['key'] === notReadyTaintKey)) return
+  spec['taints'] = [...taints, { key: notReadyTaintKey, effect: 'NoSchedule' }]
 }
 
 // Defaults `spec.podCIDRs` from `spec.podCIDR`.
@@ -60,11 +60,11 @@ export const node: ApiKind = defineKind({
   kind: 'Node',
   plural: 'nodes',
   shortNames: ['no'],
-  type: 'core.Node',
+  goTypeName: 'core.Node',
   isNamespaced: false,
   subresources: [statusSubresource],
   // Field selectors can use `metadata.name` and this field, but not `metadata.namespace`.
-  selectable: { 'spec.unschedulable': (object) => String(objectAt(object, 'spec')['unschedulable'] === true) },
+  selectableFields: { 'spec.unschedulable': (object) => String(objectAt(object, 'spec')['unschedulable'] === true) },
   isNamespaceSelectable: false,
   columns: [
     nameColumn,
@@ -78,5 +78,5 @@ export const node: ApiKind = defineKind({
     wideColumn('Kernel-Version', nodeInfoCell('kernelVersion')),
     wideColumn('Container-Runtime', nodeInfoCell('containerRuntimeVersion')),
   ],
-  rules: { prepareCreate, setDefaults: setNodeDefaults },
+  strategy: { prepareCreate, setDefaults: setNodeDefaults },
 })

@@ -1,50 +1,50 @@
 // Defines the kinds that are stored and served with little or no validation or behaviour. They exist so that the
 // manifests of a whole cluster load unchanged.
 
-import { pathSegmentProblem, validatePolicyPorts } from '@kubewire/kube-model/internal/api'
+import { pathSegmentProblem, validateNetworkPolicyPorts } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
 
 // RBAC names, such as `system:node`, need not be DNS subdomains. They only have to be valid as a URL path segment.
-const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
+const rbac = { group: 'rbac.authorization.k8s.io', strategy: { validateName: pathSegmentProblem } } as const
 
 /**
  * The kinds, in the order in which discovery lists them. By default a kind is namespaced, in the core group, and `v1`.
  *
- * - `type` names the kind's type in the Kubernetes Go API, which determines the fields that its objects can have.
- * - `hasStatus` adds the `status` subresource, and `hasGeneration` makes the server maintain `metadata.generation`.
+ * - `goTypeName` names the kind's type in the Kubernetes Go API, which determines the fields that its objects can have.
+ * - `hasStatusSubresource` adds the `status` subresource, and `hasGeneration` makes the server maintain `metadata.generation`.
  * - `deleteReturnsObject` makes a DELETE respond with the object instead of a `Status`.
  */
-export const plainKinds: readonly ApiKind[] = [
+export const storeOnlyKinds: readonly ApiKind[] = [
   defineKind({
     kind: 'ServiceAccount',
     plural: 'serviceaccounts',
     shortNames: ['sa'],
-    type: 'core.ServiceAccount',
+    goTypeName: 'core.ServiceAccount',
     deleteReturnsObject: true,
   }),
-  defineKind({ kind: 'LimitRange', plural: 'limitranges', shortNames: ['limits'], type: 'core.LimitRange' }),
+  defineKind({ kind: 'LimitRange', plural: 'limitranges', shortNames: ['limits'], goTypeName: 'core.LimitRange' }),
   defineKind({
     kind: 'ResourceQuota',
     plural: 'resourcequotas',
     shortNames: ['quota'],
-    type: 'core.ResourceQuota',
-    hasStatus: true,
+    goTypeName: 'core.ResourceQuota',
+    hasStatusSubresource: true,
   }),
   defineKind({
     kind: 'PersistentVolumeClaim',
     plural: 'persistentvolumeclaims',
     shortNames: ['pvc'],
-    type: 'core.PersistentVolumeClaim',
-    hasStatus: true,
+    goTypeName: 'core.PersistentVolumeClaim',
+    hasStatusSubresource: true,
   }),
-  defineKind({ kind: 'PodTemplate', plural: 'podtemplates', type: 'core.PodTemplate', hasGeneration: true }),
+  defineKind({ kind: 'PodTemplate', plural: 'podtemplates', goTypeName: 'core.PodTemplate', hasGeneration: true }),
   defineKind({
     kind: 'ReplicationController',
     plural: 'replicationcontrollers',
     shortNames: ['rc'],
     categories: ['all'],
-    type: 'core.ReplicationController',
-    hasStatus: true,
+    goTypeName: 'core.ReplicationController',
+    hasStatusSubresource: true,
     hasGeneration: true,
   }),
   defineKind({
@@ -52,8 +52,8 @@ export const plainKinds: readonly ApiKind[] = [
     kind: 'Job',
     plural: 'jobs',
     categories: ['all'],
-    type: 'batch.Job',
-    hasStatus: true,
+    goTypeName: 'batch.Job',
+    hasStatusSubresource: true,
     hasGeneration: true,
   }),
   defineKind({
@@ -62,8 +62,8 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'cronjobs',
     shortNames: ['cj'],
     categories: ['all'],
-    type: 'batch.CronJob',
-    hasStatus: true,
+    goTypeName: 'batch.CronJob',
+    hasStatusSubresource: true,
     hasGeneration: true,
   }),
   defineKind({
@@ -73,16 +73,16 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'horizontalpodautoscalers',
     shortNames: ['hpa'],
     categories: ['all'],
-    type: 'autoscaling2.HorizontalPodAutoscaler',
-    hasStatus: true,
+    goTypeName: 'autoscaling2.HorizontalPodAutoscaler',
+    hasStatusSubresource: true,
   }),
   defineKind({
     group: 'networking.k8s.io',
     kind: 'NetworkPolicy',
     plural: 'networkpolicies',
     shortNames: ['netpol'],
-    type: 'networking.NetworkPolicy',
-    rules: { validate: validatePolicyPorts },
+    goTypeName: 'networking.NetworkPolicy',
+    strategy: { validate: validateNetworkPolicyPorts },
     hasGeneration: true,
   }),
   defineKind({
@@ -90,8 +90,8 @@ export const plainKinds: readonly ApiKind[] = [
     kind: 'ServiceCIDR',
     plural: 'servicecidrs',
     isNamespaced: false,
-    type: 'networking.ServiceCIDR',
-    hasStatus: true,
+    goTypeName: 'networking.ServiceCIDR',
+    hasStatusSubresource: true,
   }),
   defineKind({
     group: 'networking.k8s.io',
@@ -99,26 +99,32 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'ipaddresses',
     shortNames: ['ip'],
     isNamespaced: false,
-    type: 'networking.IPAddress',
+    goTypeName: 'networking.IPAddress',
   }),
   defineKind({
     group: 'policy',
     kind: 'PodDisruptionBudget',
     plural: 'poddisruptionbudgets',
     shortNames: ['pdb'],
-    type: 'policy.PodDisruptionBudget',
-    hasStatus: true,
+    goTypeName: 'policy.PodDisruptionBudget',
+    hasStatusSubresource: true,
     hasGeneration: true,
   }),
-  defineKind({ ...rbac, kind: 'Role', plural: 'roles', type: 'rbac.Role' }),
-  defineKind({ ...rbac, kind: 'RoleBinding', plural: 'rolebindings', type: 'rbac.RoleBinding' }),
-  defineKind({ ...rbac, kind: 'ClusterRole', plural: 'clusterroles', isNamespaced: false, type: 'rbac.ClusterRole' }),
+  defineKind({ ...rbac, kind: 'Role', plural: 'roles', goTypeName: 'rbac.Role' }),
+  defineKind({ ...rbac, kind: 'RoleBinding', plural: 'rolebindings', goTypeName: 'rbac.RoleBinding' }),
+  defineKind({
+    ...rbac,
+    kind: 'ClusterRole',
+    plural: 'clusterroles',
+    isNamespaced: false,
+    goTypeName: 'rbac.ClusterRole',
+  }),
   defineKind({
     ...rbac,
     kind: 'ClusterRoleBinding',
     plural: 'clusterrolebindings',
     isNamespaced: false,
-    type: 'rbac.ClusterRoleBinding',
+    goTypeName: 'rbac.ClusterRoleBinding',
   }),
   defineKind({
     group: 'storage.k8s.io',
@@ -126,7 +132,7 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'storageclasses',
     shortNames: ['sc'],
     isNamespaced: false,
-    type: 'storage.StorageClass',
+    goTypeName: 'storage.StorageClass',
   }),
   defineKind({
     group: 'scheduling.k8s.io',
@@ -134,14 +140,14 @@ export const plainKinds: readonly ApiKind[] = [
     plural: 'priorityclasses',
     shortNames: ['pc'],
     isNamespaced: false,
-    type: 'scheduling.PriorityClass',
+    goTypeName: 'scheduling.PriorityClass',
   }),
   defineKind({
     group: 'admissionregistration.k8s.io',
     kind: 'ValidatingWebhookConfiguration',
     plural: 'validatingwebhookconfigurations',
     isNamespaced: false,
-    type: 'admission.ValidatingWebhookConfiguration',
+    goTypeName: 'admission.ValidatingWebhookConfiguration',
     hasGeneration: true,
   }),
   defineKind({
@@ -149,7 +155,7 @@ export const plainKinds: readonly ApiKind[] = [
     kind: 'MutatingWebhookConfiguration',
     plural: 'mutatingwebhookconfigurations',
     isNamespaced: false,
-    type: 'admission.MutatingWebhookConfiguration',
+    goTypeName: 'admission.MutatingWebhookConfiguration',
     hasGeneration: true,
   }),
 ]

@@ -6,7 +6,7 @@ import {
   type ApiObject,
   copyJson,
   dnsLabelProblem,
-  duplicate,
+  duplicateValue,
   forbiddenField,
   invalidValue,
   isObject,
@@ -15,7 +15,7 @@ import {
   numberAt,
   objectAt,
   objectsAt,
-  required,
+  requiredField,
   textAt,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
@@ -136,11 +136,11 @@ function setPodDefaults(pod: ApiObject): void {
 
 /** Makes `podIP` the first of `podIPs`. As in kube-apiserver, `podIP` takes precedence if the two differ. */
 function syncPodIps(podStatus: JsonObject): void {
-  const single = textAt(podStatus, 'podIP')
-  const first = textAt(objectsAt(podStatus, 'podIPs')[0], 'ip')
-  if (single === first) return
-  if (single === '') podStatus['podIP'] = first
-  else podStatus['podIPs'] = [{ ip: single }]
+  const podIp = textAt(podStatus, 'podIP')
+  const firstOfPodIps = textAt(objectsAt(podStatus, 'podIPs')[0], 'ip')
+  if (podIp === firstOfPodIps) return
+  if (podIp === '') podStatus['podIP'] = firstOfPodIps
+  else podStatus['podIPs'] = [{ ip: podIp }]
 }
 
 function qosClassOf(spec: JsonObject): string {
@@ -164,27 +164,27 @@ function qosClassOf(spec: JsonObject): string {
  */
 function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(pod, 'spec')
-  if (old) return changedSpecCauses(spec, objectAt(old, 'spec'))
+  if (old) return validateSpecUpdate(spec, objectAt(old, 'spec'))
   const containers = objectsAt(spec, 'containers')
-  if (containers.length === 0) return [required('spec.containers')]
+  if (containers.length === 0) return [requiredField('spec.containers')]
   return [
-    ...containerCauses(containers),
-    ...enumCauses(spec, 'restartPolicy', restartPolicies),
-    ...enumCauses(spec, 'dnsPolicy', dnsPolicies),
+    ...validateContainers(containers),
+    ...validateEnumField(spec, 'restartPolicy', restartPolicies),
+    ...validateEnumField(spec, 'dnsPolicy', dnsPolicies),
   ]
 }
 
-function containerCauses(containers: readonly JsonObject[]): FieldError[] {
+function validateContainers(containers: readonly JsonObject[]): FieldError[] {
   const names = containers.map((container) => textAt(container, 'name'))
   return containers.flatMap((container, i) => {
     const path = `spec.containers[${i}]`
     const name = names[i] ?? ''
     const causes: FieldError[] = []
     const problem = dnsLabelProblem(name)
-    if (name === '') causes.push(required(`${path}.name`))
+    if (name === '') causes.push(requiredField(`${path}.name`))
     else if (problem !== undefined) causes.push(invalidValue(`${path}.name`, name, problem))
-    else if (names.indexOf(name) < i) causes.push(duplicate(`${path}.name`, name))
-    if (textAt(container, 'image') === '') causes.push(required(`${path}.image`))
+    else if (names.indexOf(name) < i) causes.push(duplicateValue(`${path}.name`, name))
+    if (textAt(container, 'image') === '') causes.push(requiredField(`${path}.image`))
     return causes
   })
 }
@@ -193,11 +193,11 @@ const restartPolicies = ['Always', 'OnFailure', 'Never']
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
 
 // Checks that a field has one of the allowed values. COMPAT: kube-apiserver's message lists them unsorted.
-function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): FieldError[] {
-  const found = textAt(spec, key)
-  if (allowed.includes(found)) return []
+function validateEnumField(spec: JsonObject, key: string, allowed: readonly string[]): FieldError[] {
+  const value = textAt(spec, key)
+  if (allowed.includes(value)) return []
   const list = allowed.map((allowedValue) => JSON.stringify(allowedValue)).join(', ')
-  const message = `Unsupported value: ${JSON.stringify(found)}: supported values: ${list}`
+  const message = `Unsupported value: ${JSON.stringify(value)}: supported values: ${list}`
   return [{ reason: 'FieldValueNotSupported', message, field: `spec.${key}` }]
 }
 
@@ -208,7 +208,7 @@ const immutableSpecMessage =
  * Rejects an update that changes an immutable field of the spec. The mutable fields may change freely: the conditions
  * in parentheses in kube-apiserver's message above are not enforced.
  */
-function changedSpecCauses(spec: JsonObject, oldSpec: JsonObject): FieldError[] {
+function validateSpecUpdate(spec: JsonObject, oldSpec: JsonObject): FieldError[] {
   const before = withoutMutableFields(oldSpec)
   const after = withoutMutableFields(spec)
   if (deepEqual(before, after)) return []
@@ -288,7 +288,7 @@ export const pod: ApiKind = defineKind({
   plural: 'pods',
   shortNames: ['po'],
   categories: ['all'],
-  type: 'core.Pod',
+  goTypeName: 'core.Pod',
   hasGeneration: true,
   deleteReturnsObject: true,
   subresources: [
@@ -300,7 +300,7 @@ export const pod: ApiKind = defineKind({
     statusSubresource,
   ],
   // The fields that a field selector can use.
-  selectable: {
+  selectableFields: {
     'spec.nodeName': (object) => textAt(specOf(object), 'nodeName'),
     'spec.restartPolicy': (object) => textAt(specOf(object), 'restartPolicy'),
     'spec.schedulerName': (object) => textAt(specOf(object), 'schedulerName'),
@@ -312,7 +312,7 @@ export const pod: ApiKind = defineKind({
     'status.nominatedNodeName': (object) => textAt(statusOf(object), 'nominatedNodeName'),
   },
   columns,
-  rules: {
+  strategy: {
     prepareCreate,
     prepareUpdate,
     prepareStatus: (object, old) => {

@@ -10,7 +10,7 @@ import { ingress, ingressClass } from './ingress.ts'
 import { lease } from './lease.ts'
 import { namespace } from './namespace.ts'
 import { node } from './node.ts'
-import { plainKinds } from './plain-kinds.ts'
+import { storeOnlyKinds } from './plain-kinds.ts'
 import { pod } from './pod.ts'
 import { reviewKinds } from './reviews.ts'
 import { secret } from './secret.ts'
@@ -18,7 +18,7 @@ import { service } from './service.ts'
 import { daemonSet, deployment, replicaSet, statefulSet } from './workloads.ts'
 
 /**
- * Every kind that is served without a CRD. `plainKinds` are those with little or no validation or behaviour, such as
+ * Every kind that is served without a CRD. `storeOnlyKinds` are those with little or no validation or behaviour, such as
  * ServiceAccount. `reviewKinds` are TokenReview and the like.
  */
 export const builtInKinds: readonly ApiKind[] = [
@@ -30,7 +30,7 @@ export const builtInKinds: readonly ApiKind[] = [
   pod,
   secret,
   service,
-  ...plainKinds.filter(({ group }) => group === ''),
+  ...storeOnlyKinds.filter(({ group }) => group === ''),
   daemonSet,
   deployment,
   replicaSet,
@@ -40,7 +40,7 @@ export const builtInKinds: readonly ApiKind[] = [
   endpointSlice,
   ingress,
   ingressClass,
-  ...plainKinds.filter(({ group }) => group !== ''),
+  ...storeOnlyKinds.filter(({ group }) => group !== ''),
   ...reviewKinds,
   customResourceDefinition,
 ]

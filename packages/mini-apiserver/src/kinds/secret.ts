@@ -5,9 +5,9 @@ import { type ApiObject, objectAt, textAt, validateSecret } from '@kubewire/kube
 import { type ApiKind, ageColumn, defineKind, nameColumn } from './define-kind.ts'
 
 function setSecretDefaults(secret: ApiObject): void {
-  const plain = Object.entries(objectAt(secret, 'stringData'))
-  if (plain.length > 0) {
-    const encoded = plain.map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')])
+  const stringDataEntries = Object.entries(objectAt(secret, 'stringData'))
+  if (stringDataEntries.length > 0) {
+    const encoded = stringDataEntries.map(([key, value]) => [key, Buffer.from(String(value)).toString('base64')])
     secret['data'] = { ...objectAt(secret, 'data'), ...Object.fromEntries(encoded) }
   }
   delete secret['stringData']
@@ -25,18 +25,18 @@ function secretWarnings(secret: ApiObject): string[] {
 export const secret: ApiKind = defineKind({
   kind: 'Secret',
   plural: 'secrets',
-  type: 'core.Secret',
+  goTypeName: 'core.Secret',
   // Field selectors can use `type`, as in `type=kubernetes.io/tls`.
-  selectable: { type: (object) => textAt(object, 'type') },
+  selectableFields: { type: (object) => textAt(object, 'type') },
   columns: [
     nameColumn,
     { name: 'Type', type: 'string', cell: (object) => textAt(object, 'type') },
     { name: 'Data', type: 'string', cell: (object) => Object.keys(objectAt(object, 'data')).length },
     ageColumn,
   ],
-  rules: {
+  strategy: {
     setDefaults: setSecretDefaults,
     validate: validateSecret,
-    warn: secretWarnings,
+    warningsFor: secretWarnings,
   },
 })

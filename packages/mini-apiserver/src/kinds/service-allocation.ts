@@ -3,7 +3,7 @@
 // `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
 //
 // The functions modify the Service's `spec` in place. In their `WriteContext`, `pools` has the cluster's Service CIDRs
-// and node port range, and knows which values stored Services use. `trustsAddresses` allows addresses and ports outside
+// and node port range, and knows which values stored Services use. `allowsOutOfRange` allows addresses and ports outside
 // those ranges. It is set for objects loaded directly, such as manifests, which may come from another cluster.
 
 import { familyOf } from '@kubewire/kube-model'
@@ -14,7 +14,7 @@ import {
   numberAt,
   objectAt,
   objectsAt,
-  required,
+  requiredField,
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
@@ -87,15 +87,15 @@ function nodePortsOf(spec: JsonObject): Set<number> {
 
 // Gives each port without a node port the one that it had before the update, unless another port now uses that.
 function keepNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
-  const used = nodePortsOf(spec)
+  const usedNodePorts = nodePortsOf(spec)
   for (const port of objectsAt(spec, 'ports')) {
     if (numberAt(port, 'nodePort')) continue
     const oldPort = objectsAt(oldSpec, 'ports').find(
       (old) => old['port'] === port['port'] && (old['protocol'] ?? 'TCP') === (port['protocol'] ?? 'TCP'),
     )
     const nodePort = oldPort && numberAt(oldPort, 'nodePort')
-    if (!nodePort || used.has(nodePort)) continue
-    used.add(nodePort)
+    if (!nodePort || usedNodePorts.has(nodePort)) continue
+    usedNodePorts.add(nodePort)
     port['nodePort'] = nodePort
   }
 }
@@ -115,19 +115,19 @@ export function allocateService(service: ApiObject, context: WriteContext, old?:
   const spec = objectAt(service, 'spec')
   const oldSpec = old && objectAt(old, 'spec')
   if (textAt(spec, 'type') !== 'ExternalName') {
-    const familyErrors = setFamilies(spec, context.pools)
+    const familyErrors = setIpFamilies(spec, context.servicePools)
     if (familyErrors.length > 0) return familyErrors
-    const addressErrors = allocateAddresses(spec, context, oldSpec)
+    const addressErrors = allocateClusterIps(spec, context, oldSpec)
     if (addressErrors.length > 0) return addressErrors
   }
-  return allocatePorts(spec, context, oldSpec)
+  return allocateNodePorts(spec, context, oldSpec)
 }
 
 /**
  * Sets `ipFamilies` and `ipFamilyPolicy` from the requested values and the cluster's IP families. Returns errors if
  * they conflict.
  */
-function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
+function setIpFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const requestedIps = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
   // Such a Service has neither a cluster IP nor Pods, so it may use IP families that the cluster lacks.
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
@@ -137,7 +137,7 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const policy = requestedPolicy === '' ? defaultPolicy : requestedPolicy
   const isDualStack = families.length > 1 || requestedIps.length > 1
   // An explicit SingleStack with two families and two cluster IPs is taken as the downgrade of a dual-stack Service. It
-  // is allowed: the second family is dropped below, and `allocateAddresses` then drops the second cluster IP.
+  // is allowed: the second family is dropped below, and `allocateClusterIps` then drops the second cluster IP.
   const isDowngrade =
     requestedPolicy === 'SingleStack' && families.length > 1 && requestedIps.length === families.length
   if (policy === 'SingleStack' && isDualStack && !isDowngrade) {
@@ -193,9 +193,9 @@ function unsupportedFamilyErrors(families: readonly Family[], policy: string, po
  * Checks the requested cluster IPs, and picks a free one for each remaining family. They count as taken only once the
  * Service is stored.
  */
-function allocateAddresses(
+function allocateClusterIps(
   spec: JsonObject,
-  { pools, isDryRun, trustsAddresses }: WriteContext,
+  { servicePools, isDryRun, allowsOutOfRange }: WriteContext,
   oldSpec?: JsonObject,
 ): FieldError[] {
   if (spec['clusterIP'] === 'None') {
@@ -204,68 +204,73 @@ function allocateAddresses(
   }
   // `pools` tracks the addresses of all Services. This Service's own addresses count as taken there, but it may keep
   // them.
-  const owned = new Set(oldSpec ? textsAt(oldSpec, 'clusterIPs') : [])
-  const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
-  for (const address of requested) {
-    if (owned.has(address)) continue
-    const problem = addressProblem(address, pools, trustsAddresses)
+  const oldClusterIps = new Set(oldSpec ? textsAt(oldSpec, 'clusterIPs') : [])
+  const requestedIps = textsAt(spec, 'clusterIPs').filter((address) => address !== '')
+  for (const address of requestedIps) {
+    if (oldClusterIps.has(address)) continue
+    const problem = clusterIpProblem(address, servicePools, allowsOutOfRange)
     if (problem !== undefined) {
-      return [invalidValue('spec.clusterIPs', requested, `failed to allocate IP ${address}: ${problem}`)]
+      return [invalidValue('spec.clusterIPs', requestedIps, `failed to allocate IP ${address}: ${problem}`)]
     }
   }
   const addresses = textsAt(spec, 'ipFamilies').map((family, i) => {
     // COMPAT: a dry run returns the network address of the Service CIDR.
-    return requested[i] ?? (isDryRun ? pools.rangeAddress(family as Family) : pools.freeAddress(family as Family))
+    return (
+      requestedIps[i] ??
+      (isDryRun ? servicePools.networkAddress(family as Family) : servicePools.findFreeClusterIp(family as Family))
+    )
   })
   const assigned = addresses.filter((address) => address !== undefined)
   if (assigned.length < addresses.length)
-    return [required('spec.clusterIPs', 'failed to allocate a service IP: range is full')]
+    return [requiredField('spec.clusterIPs', 'failed to allocate a service IP: range is full')]
   spec['clusterIP'] = assigned[0]
   spec['clusterIPs'] = assigned
   return []
 }
 
 // Returns why a requested cluster IP cannot be allocated, or `undefined` if it can.
-function addressProblem(address: string, pools: ServicePools, trustsAddresses: boolean): string | undefined {
-  if (!trustsAddresses && !pools.isInRange(address)) return 'the provided network does not match the current range'
-  return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
+function clusterIpProblem(address: string, pools: ServicePools, allowsOutOfRange: boolean): string | undefined {
+  if (!allowsOutOfRange && !pools.isInServiceCidr(address))
+    return 'the provided network does not match the current range'
+  return pools.isClusterIpAllocated(address) ? 'provided IP is already allocated' : undefined
 }
 
 /**
  * Validates the node ports requested in `spec.ports`. Then allocates the missing ones, and the health check port if it
  * is needed and missing. Throws if no port is free.
  */
-function allocatePorts(spec: JsonObject, context: WriteContext, oldSpec?: JsonObject): FieldError[] {
-  const errors = requestedPortErrors(spec, context, oldSpec)
+function allocateNodePorts(spec: JsonObject, context: WriteContext, oldSpec?: JsonObject): FieldError[] {
+  const errors = requestedNodePortErrors(spec, context, oldSpec)
   if (errors.length > 0) return errors
-  const { pools } = context
+  const { servicePools } = context
   const type = textAt(spec, 'type')
   const ports = objectsAt(spec, 'ports')
-  const chosen = nodePortsOf(spec)
-  const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
-  if (wantsPorts) {
-    for (const port of ports) if (!numberAt(port, 'nodePort')) assignNodePort(port, ports, chosen, pools)
+  const usedNodePorts = nodePortsOf(spec)
+  const needsNodePorts =
+    type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
+  if (needsNodePorts) {
+    for (const port of ports) if (!numberAt(port, 'nodePort')) assignNodePort(port, ports, usedNodePorts, servicePools)
   }
   const needsHealthPort = type === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
   if (needsHealthPort && !numberAt(spec, 'healthCheckNodePort')) {
-    const free = pools.freePort(chosen)
-    if (free === undefined)
+    const freeNodePort = servicePools.findFreeNodePort(usedNodePorts)
+    if (freeNodePort === undefined)
       throw internalError('Internal error occurred: failed to allocate a HealthCheck NodePort 0: range is full')
-    spec['healthCheckNodePort'] = free
+    spec['healthCheckNodePort'] = freeNodePort
   }
   return []
 }
 
 /** Returns the error for the first requested node port that the Service cannot have, if there is one. */
-function requestedPortErrors(
+function requestedNodePortErrors(
   spec: JsonObject,
-  { pools, trustsAddresses }: WriteContext,
+  { servicePools, allowsOutOfRange }: WriteContext,
   oldSpec: JsonObject | undefined,
 ): FieldError[] {
   const type = textAt(spec, 'type')
   const ports = objectsAt(spec, 'ports')
   // This Service's own node ports count as taken in `pools`, but it may keep them.
-  const owned = new Set(oldSpec ? [...nodePortsOf(oldSpec), numberAt(oldSpec, 'healthCheckNodePort')] : [])
+  const oldNodePorts = new Set(oldSpec ? [...nodePortsOf(oldSpec), numberAt(oldSpec, 'healthCheckNodePort')] : [])
   for (const [i, port] of ports.entries()) {
     const requested = numberAt(port, 'nodePort')
     if (!requested) continue
@@ -277,32 +282,32 @@ function requestedPortErrors(
       .slice(0, i)
       .some((other) => other['nodePort'] === requested && other['protocol'] === port['protocol'])
     if (isDuplicate) return [invalidValue(`spec.ports[${i}].nodePort`, requested, 'provided port is already allocated')]
-    if (owned.has(requested)) continue
-    const problem = portProblem(requested, textAt(port, 'protocol'), pools, trustsAddresses)
+    if (oldNodePorts.has(requested)) continue
+    const problem = nodePortProblem(requested, textAt(port, 'protocol'), servicePools, allowsOutOfRange)
     if (problem !== undefined) return [invalidValue(`spec.ports[${i}].nodePort`, requested, problem)]
   }
   return []
 }
 
-function portProblem(
+function nodePortProblem(
   port: number,
   protocol: string,
   pools: ServicePools,
-  trustsAddresses: boolean,
+  allowsOutOfRange: boolean,
 ): string | undefined {
-  const { firstPort, lastPort } = pools
-  if (!trustsAddresses && (port < firstPort || port > lastPort)) {
-    return `provided port is not in the valid range. The range of valid ports is ${firstPort}-${lastPort}`
+  const { firstNodePort, lastNodePort } = pools
+  if (!allowsOutOfRange && (port < firstNodePort || port > lastNodePort)) {
+    return `provided port is not in the valid range. The range of valid ports is ${firstNodePort}-${lastNodePort}`
   }
-  return pools.isPortTaken(port, protocol) ? 'provided port is already allocated' : undefined
+  return pools.isNodePortAllocated(port, protocol) ? 'provided port is already allocated' : undefined
 }
 
-// Assigns a node port, avoiding those in `chosen`, which this Service already uses. Ports that differ only in protocol
+// Assigns a node port, avoiding those in `usedNodePorts`, which this Service already uses. Ports that differ only in protocol
 // share one, so a DNS Service gets the same node port for TCP and UDP.
 function assignNodePort(
   port: JsonObject,
   ports: readonly JsonObject[],
-  chosen: Set<number>,
+  usedNodePorts: Set<number>,
   pools: ServicePools,
 ): void {
   const sibling = ports.find(
@@ -313,12 +318,13 @@ function assignNodePort(
       other['nodePort'] !== undefined,
   )
   const siblingNodePort = sibling && numberAt(sibling, 'nodePort')
-  if (siblingNodePort && !pools.isPortTaken(siblingNodePort, textAt(port, 'protocol'))) {
+  if (siblingNodePort && !pools.isNodePortAllocated(siblingNodePort, textAt(port, 'protocol'))) {
     port['nodePort'] = siblingNodePort
     return
   }
-  const free = pools.freePort(chosen)
-  if (free === undefined) throw internalError('Internal error occurred: failed to allocate a nodePort: range is full')
-  chosen.add(free)
-  port['nodePort'] = free
+  const freeNodePort = pools.findFreeNodePort(usedNodePorts)
+  if (freeNodePort === undefined)
+    throw internalError('Internal error occurred: failed to allocate a nodePort: range is full')
+  usedNodePorts.add(freeNodePort)
+  port['nodePort'] = freeNodePort
 }

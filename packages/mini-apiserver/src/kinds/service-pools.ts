@@ -7,18 +7,18 @@ import type { Storage } from '../storage/storage.ts'
 import type { ServicePools } from './write-context.ts'
 
 /** The address and port ranges of a server. */
-export interface PoolOptions {
+export interface ServicePoolOptions {
   /** One or two CIDRs. The first determines the primary IP family. */
   readonly serviceCidrs: readonly string[]
-  /** The node port range is `firstPort` to `lastPort`, inclusive. */
-  readonly firstPort: number
-  readonly lastPort: number
+  /** The node port range is `firstNodePort` to `lastNodePort`, inclusive. */
+  readonly firstNodePort: number
+  readonly lastNodePort: number
   /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
 }
 
 /** Creates the pools and subscribes them to the stored Services. Throws if a CIDR is invalid. */
-export function createServicePools(storage: Storage, options: PoolOptions): ServicePools {
+export function createServicePools(storage: Storage, options: ServicePoolOptions): ServicePools {
   const ranges = options.serviceCidrs.map((text) => {
     const range = parseCidr(text)
     if (!range) throw new Error(`expected a service range in CIDR form, got ${JSON.stringify(text)}`)
@@ -26,8 +26,8 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   })
   // These count the Services that use each address and each `PROTOCOL/port`. A count can exceed 1, because the
   // server's `put` method stores a Service without validating it.
-  const addresses = new Map<string, number>()
-  const ports = new Map<string, number>()
+  const clusterIpUseCounts = new Map<string, number>()
+  const nodePortUseCounts = new Map<string, number>()
   const adjustCounts = (map: Map<string, number>, keys: readonly string[], delta: 1 | -1) => {
     for (const key of keys) {
       const next = (map.get(key) ?? 0) + delta
@@ -37,12 +37,12 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   }
   const trackService = (service: ApiObject | undefined, delta: 1 | -1) => {
     if (!service) return
-    adjustCounts(addresses, addressesOf(service), delta)
-    adjustCounts(ports, nodePortsOf(service), delta)
+    adjustCounts(clusterIpUseCounts, clusterIpsOf(service), delta)
+    adjustCounts(nodePortUseCounts, nodePortKeysOf(service), delta)
   }
   const recount = () => {
-    addresses.clear()
-    ports.clear()
+    clusterIpUseCounts.clear()
+    nodePortUseCounts.clear()
     for (const service of storage.collection('services').list()) trackService(service, 1)
   }
   recount()
@@ -55,27 +55,27 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   const portKeys = (port: number) => [`TCP/${port}`, `UDP/${port}`, `SCTP/${port}`]
   return {
     families: ranges.map(familyName),
-    firstPort: options.firstPort,
-    lastPort: options.lastPort,
-    isInRange: (address) => {
+    firstNodePort: options.firstNodePort,
+    lastNodePort: options.lastNodePort,
+    isInServiceCidr: (address) => {
       const ip = parseIp(address)
       return ip !== undefined && ranges.some((range) => contains(range, ip))
     },
-    isAddressTaken: (address) => addresses.has(address),
+    isClusterIpAllocated: (address) => clusterIpUseCounts.has(address),
     // The network address of the Service CIDR, which a dry run uses as the cluster IP.
-    rangeAddress: (family) => rangeOf(family)?.address.text ?? '',
-    freeAddress: (family) => {
+    networkAddress: (family) => rangeOf(family)?.address.text ?? '',
+    findFreeClusterIp: (family) => {
       const range = rangeOf(family)
-      return range && freeAddress(range, options.random, (text) => addresses.has(text))
+      return range && freeAddress(range, options.random, (text) => clusterIpUseCounts.has(text))
     },
-    isPortTaken: (port, protocol) => ports.has(`${protocol}/${port}`),
+    isNodePortAllocated: (port, protocol) => nodePortUseCounts.has(`${protocol}/${port}`),
     // Scans the range from a random port, wrapping around, for one that no Service uses with any protocol.
-    freePort: (exclude) => {
-      const size = options.lastPort - options.firstPort + 1
+    findFreeNodePort: (exclude) => {
+      const size = options.lastNodePort - options.firstNodePort + 1
       const start = Math.floor(options.random() * size)
       for (let i = 0; i < size; i++) {
-        const port = options.firstPort + ((start + i) % size)
-        if (!exclude.has(port) && !portKeys(port).some((key) => ports.has(key))) return port
+        const port = options.firstNodePort + ((start + i) % size)
+        if (!exclude.has(port) && !portKeys(port).some((key) => nodePortUseCounts.has(key))) return port
       }
       return undefined
     },
@@ -101,13 +101,13 @@ function familyName({ family }: Cidr): 'IPv4' | 'IPv6' {
   return family === 4 ? 'IPv4' : 'IPv6'
 }
 
-function addressesOf(service: ApiObject): string[] {
+function clusterIpsOf(service: ApiObject): string[] {
   const spec = objectAt(service, 'spec')
   return textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
 }
 
 /** Returns the node ports that a Service uses, such as `TCP/30080`, including its health check node port. */
-function nodePortsOf(service: ApiObject): string[] {
+function nodePortKeysOf(service: ApiObject): string[] {
   const spec = objectAt(service, 'spec')
   const ports = objectsAt(spec, 'ports').flatMap((port) => {
     const nodePort = numberAt(port, 'nodePort')

@@ -5,7 +5,7 @@ const path = '/api/v1/namespaces/default/services'
 const P = [{ port: 80 }]
 
 async function refusal(spec: object, name = 's'): Promise<readonly string[]> {
-  const { body } = await createTestServer().ask(`POST ${path}`, { metadata: { name }, spec })
+  const { body } = await createTestServer().sendRequest(`POST ${path}`, { metadata: { name }, spec })
   const causes = (body['details'] as { causes?: { field: string; message: string }[] } | undefined)?.causes ?? []
   return causes.map(({ field, message }) => `${field}: ${message}`)
 }
@@ -88,7 +88,7 @@ describe('what Services get and give back', () => {
       { name: 'u', port: 53, protocol: 'UDP' },
       { name: 't', port: 53 },
     ]
-    const { body } = await createTestServer().ask(`POST ${path}`, {
+    const { body } = await createTestServer().sendRequest(`POST ${path}`, {
       metadata: { name: 's' },
       spec: { type: 'NodePort', ports },
     })
@@ -100,17 +100,17 @@ describe('what Services get and give back', () => {
   it('a deleted Service frees its address and ports', async () => {
     const server = createTestServer()
     const spec = { type: 'NodePort', clusterIP: '10.96.9.9', ports: [{ port: 80, nodePort: 30009 }] }
-    expect((await server.ask(`POST ${path}`, { metadata: { name: 'a' }, spec })).status).toBe(201)
-    expect((await server.ask(`POST ${path}`, { metadata: { name: 'b' }, spec })).status).toBe(422)
-    await server.ask(`DELETE ${path}/a`)
-    expect((await server.ask(`POST ${path}`, { metadata: { name: 'b' }, spec })).status).toBe(201)
+    expect((await server.sendRequest(`POST ${path}`, { metadata: { name: 'a' }, spec })).status).toBe(201)
+    expect((await server.sendRequest(`POST ${path}`, { metadata: { name: 'b' }, spec })).status).toBe(422)
+    await server.sendRequest(`DELETE ${path}/a`)
+    expect((await server.sendRequest(`POST ${path}`, { metadata: { name: 'b' }, spec })).status).toBe(201)
   })
 
   it('one family is taken away and given by the policy alone', async () => {
     const server = createTestServer()
-    await server.ask(`POST ${path}`, { metadata: { name: 's' }, spec: { ports: P } })
+    await server.sendRequest(`POST ${path}`, { metadata: { name: 's' }, spec: { ports: P } })
     const merge = (ipFamilyPolicy: string) =>
-      server.ask(`PATCH ${path}/s`, { spec: { ipFamilyPolicy } }, 'application/merge-patch+json')
+      server.sendRequest(`PATCH ${path}/s`, { spec: { ipFamilyPolicy } }, 'application/merge-patch+json')
     expect((await merge('PreferDualStack')).body['spec']).toMatchObject({
       ipFamilies: ['IPv4', 'IPv6'],
       clusterIPs: [{}, {}].map(() => expect.any(String)),
@@ -123,7 +123,7 @@ describe('what Services get and give back', () => {
 
   it('returns 500 once all node ports are allocated', async () => {
     const server = createTestServer()
-    const create = (name: string, spec: object) => server.ask(`POST ${path}`, { metadata: { name }, spec })
+    const create = (name: string, spec: object) => server.sendRequest(`POST ${path}`, { metadata: { name }, spec })
     const ports = Array.from({ length: 2768 }, (_, i) => ({ name: `p${i}`, port: i + 1, nodePort: 30000 + i }))
     expect((await create('all', { type: 'NodePort', ports })).status).toBe(201)
     expect(await create('a', { type: 'NodePort', ports: P })).toMatchObject({
@@ -138,20 +138,20 @@ describe('what Services get and give back', () => {
     const server = createTestServer()
     const create = async (name: string, n: number) => {
       const spec = { type: 'NodePort', clusterIP: `10.96.5.${n}`, ports: [{ port: 80, nodePort: 30000 + n }] }
-      return (await server.ask(`POST ${path}`, { metadata: { name }, spec })).status
+      return (await server.sendRequest(`POST ${path}`, { metadata: { name }, spec })).status
     }
     await create('restored', 1)
-    const version = server.state.storage.version()
-    await server.ask(`DELETE ${path}/restored`)
+    const version = server.state.storage.currentVersion()
+    await server.sendRequest(`DELETE ${path}/restored`)
     await create('removed', 2)
     server.state.storage.rollBack(version)
     expect([await create('a', 1), await create('b', 2)]).toEqual([422, 201])
-    expect(server.state.pools.isPortTaken(30001, 'TCP')).toBe(true)
+    expect(server.state.servicePools.isNodePortAllocated(30001, 'TCP')).toBe(true)
   })
 
   it('a range that is full refuses', async () => {
     const server = createTestServer({ serviceCidrs: ['192.0.2.0/30'] })
-    const make = (name: string) => server.ask(`POST ${path}`, { metadata: { name }, spec: { ports: P } })
+    const make = (name: string) => server.sendRequest(`POST ${path}`, { metadata: { name }, spec: { ports: P } })
     expect((await make('a')).status).toBe(201)
     expect((await make('b')).body['message']).toMatch(/range is full/)
   })

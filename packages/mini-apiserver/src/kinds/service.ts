@@ -19,15 +19,15 @@ import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } fro
 import { allocateService, prepareServiceUpdate } from './service-allocation.ts'
 
 // On a status write to a LoadBalancer Service, defaults `ipMode` to `VIP` for each load balancer address with an IP.
-// COMPAT: kube-apiserver takes the Service type from the request body (`sent`), not from the stored object.
-function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, sent: ApiObject): void {
+// COMPAT: kube-apiserver takes the Service type from the request body (`requestBody`), not from the stored object.
+function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, requestBody: ApiObject): void {
   const balancer = objectAt(objectAt(service, 'status'), 'loadBalancer')
-  if (textAt(objectAt(sent, 'spec'), 'type') !== 'LoadBalancer') return
+  if (textAt(objectAt(requestBody, 'spec'), 'type') !== 'LoadBalancer') return
   for (const entry of objectsAt(balancer, 'ingress')) if (textAt(entry, 'ip') !== '') entry['ipMode'] ??= 'VIP'
 }
 
 /** Returns the `EXTERNAL-IP` column of `kubectl get`. */
-function externalAddress(service: ApiObject): string {
+function printExternalIps(service: ApiObject): string {
   const spec = objectAt(service, 'spec')
   const external = textsAt(spec, 'externalIPs')
   const balancer = objectsAt(objectAt(objectAt(service, 'status'), 'loadBalancer'), 'ingress')
@@ -57,7 +57,7 @@ const columns: readonly TableColumn[] = [
   nameColumn,
   { name: 'Type', type: 'string', cell: specText('type') },
   { name: 'Cluster-IP', type: 'string', cell: (object) => specText('clusterIP')(object) || '<none>' },
-  { name: 'External-IP', type: 'string', cell: externalAddress },
+  { name: 'External-IP', type: 'string', cell: printExternalIps },
   { name: 'Port(s)', type: 'string', cell: printPorts },
   ageColumn,
   { name: 'Selector', type: 'string', priority: 1, cell: printSelectorOf },
@@ -69,13 +69,13 @@ export const service: ApiKind = defineKind({
   plural: 'services',
   shortNames: ['svc'],
   categories: ['all'],
-  type: 'core.Service',
-  hasStatus: true,
+  goTypeName: 'core.Service',
+  hasStatusSubresource: true,
   isCreatedByPut: true,
   deleteReturnsObject: true,
-  selectable: { 'spec.clusterIP': specText('clusterIP'), 'spec.type': specText('type') },
+  selectableFields: { 'spec.clusterIP': specText('clusterIP'), 'spec.type': specText('type') },
   columns,
-  rules: {
+  strategy: {
     prepareCreate: (object) => {
       object['status'] = { loadBalancer: {} }
       const spec = objectAt(object, 'spec')
@@ -88,7 +88,7 @@ export const service: ApiKind = defineKind({
     validate: validateService,
     validateStatus: validateServiceStatus,
     allocate: allocateService,
-    warn: serviceWarnings,
+    warningsFor: serviceWarnings,
     // `dnsLabelProblem` checks the length too, but its message says "bytes" instead of "characters".
     validateName: (name) => (name.length > 63 ? 'must be no more than 63 characters' : dnsLabelProblem(name)),
   },

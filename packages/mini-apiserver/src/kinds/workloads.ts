@@ -8,7 +8,7 @@ import {
   numberAt,
   objectAt,
   objectsAt,
-  required,
+  requiredField,
   textAt,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
@@ -30,8 +30,8 @@ const scaleSubresource: Subresource = {
   responseKind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
 }
 
-const spec = (object: ApiObject) => objectAt(object, 'spec')
-const status = (object: ApiObject) => objectAt(object, 'status')
+const specOf = (object: ApiObject) => objectAt(object, 'spec')
+const statusOf = (object: ApiObject) => objectAt(object, 'status')
 const countColumn = (name: string, countOf: (object: ApiObject) => number | undefined): TableColumn => ({
   name,
   type: 'integer',
@@ -41,11 +41,11 @@ const countColumn = (name: string, countOf: (object: ApiObject) => number | unde
 const readyColumn: TableColumn = {
   name: 'Ready',
   type: 'string',
-  cell: (object) => `${numberAt(status(object), 'readyReplicas') ?? 0}/${numberAt(spec(object), 'replicas') ?? 0}`,
+  cell: (object) => `${numberAt(statusOf(object), 'readyReplicas') ?? 0}/${numberAt(specOf(object), 'replicas') ?? 0}`,
 }
 
 /** The container and image columns, shown with `-o wide`. */
-const podColumns: readonly TableColumn[] = [
+const containerColumns: readonly TableColumn[] = [
   { name: 'Containers', type: 'string', priority: 1, cell: (object) => printContainers(object, 'name') },
   { name: 'Images', type: 'string', priority: 1, cell: (object) => printContainers(object, 'image') },
 ]
@@ -54,32 +54,32 @@ const selectorColumn: TableColumn = {
   type: 'string',
   priority: 1,
   cell: (object) => {
-    const selector = selectorOf(objectAt(spec(object), 'selector') as LabelSelector)
+    const selector = selectorOf(objectAt(specOf(object), 'selector') as LabelSelector)
     return selector && selector.length > 0 ? printSelector(selector) : '<none>'
   },
 }
 
 function printContainers(object: ApiObject, field: 'name' | 'image'): string {
-  const template = objectAt(spec(object), 'template')
+  const template = objectAt(specOf(object), 'template')
   return objectsAt(objectAt(template, 'spec'), 'containers')
     .map((container) => textAt(container, field))
     .join(',')
 }
 
 function printNodeSelector(object: ApiObject): string {
-  const podSpec = objectAt(objectAt(spec(object), 'template'), 'spec')
+  const podSpec = objectAt(objectAt(specOf(object), 'template'), 'spec')
   const labels = Object.entries(objectAt(podSpec, 'nodeSelector')).sort(([a], [b]) => (a < b ? -1 : 1))
   return labels.map(([key, value]) => `${key}=${String(value)}`).join(',') || '<none>'
 }
 
 function setTemplateDefaults(object: ApiObject): void {
-  const template = objectAt(spec(object), 'template')
+  const template = objectAt(specOf(object), 'template')
   const podSpec = template['spec']
   if (isObject(podSpec)) setPodSpecDefaults(podSpec)
 }
 
 function setDeploymentDefaults(object: ApiObject): void {
-  const workloadSpec = spec(object)
+  const workloadSpec = specOf(object)
   object['spec'] = workloadSpec
   workloadSpec['replicas'] ??= 1
   const strategy = objectAt(workloadSpec, 'strategy')
@@ -98,13 +98,13 @@ function setDeploymentDefaults(object: ApiObject): void {
 }
 
 function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
-  const workloadSpec = spec(object)
+  const workloadSpec = specOf(object)
   const template = objectAt(workloadSpec, 'template')
   const labels = objectAt(template, 'metadata')['labels'] as { [key: string]: string } | undefined
   const hasSelector = isObject(workloadSpec['selector'])
   const selector = hasSelector ? selectorOf(objectAt(workloadSpec, 'selector') as LabelSelector) : undefined
   const causes: FieldError[] = []
-  if (!hasSelector) causes.push(required('spec.selector'))
+  if (!hasSelector) causes.push(requiredField('spec.selector'))
   // `selector` is a list of requirements. A missing, invalid or empty selector is also reported as a mismatch.
   if (!selector || selector.length === 0 || !matchesSelector(selector, labels)) {
     const detail = '`selector` does not match template `labels`'
@@ -112,25 +112,27 @@ function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
     causes.push({ reason: 'FieldValueInvalid', message, field: 'spec.template.metadata.labels' })
   }
   if (objectsAt(objectAt(template, 'spec'), 'containers').length === 0) {
-    causes.push(required('spec.template.spec.containers'))
+    causes.push(requiredField('spec.template.spec.containers'))
   }
   return causes
 }
 
-/** Defines an apps/v1 kind, which has the `scale` and `status` subresources unless `definition` lists its own. */
-function workload(definition: Partial<KindDefinition> & { readonly kind: string; readonly plural: string }): ApiKind {
+/** Defines an apps/v1 kind, which has the `scale` and `statusOf` subresources unless `definition` lists its own. */
+function defineWorkloadKind(
+  definition: Partial<KindDefinition> & { readonly kind: string; readonly plural: string },
+): ApiKind {
   return defineKind({
     group: 'apps',
     categories: ['all'],
     hasGeneration: true,
-    type: `apps.${definition.kind}`,
+    goTypeName: `apps.${definition.kind}`,
     subresources: [scaleSubresource, statusSubresource],
     ...definition,
   })
 }
 
 /** Deployment (apps/v1). */
-export const deployment: ApiKind = workload({
+export const deployment: ApiKind = defineWorkloadKind({
   kind: 'Deployment',
   plural: 'deployments',
   shortNames: ['deploy'],
@@ -139,32 +141,32 @@ export const deployment: ApiKind = workload({
   columns: [
     nameColumn,
     readyColumn,
-    countColumn('Up-to-date', (object) => numberAt(status(object), 'updatedReplicas')),
-    countColumn('Available', (object) => numberAt(status(object), 'availableReplicas')),
+    countColumn('Up-to-date', (object) => numberAt(statusOf(object), 'updatedReplicas')),
+    countColumn('Available', (object) => numberAt(statusOf(object), 'availableReplicas')),
     ageColumn,
-    ...podColumns,
+    ...containerColumns,
     selectorColumn,
   ],
-  rules: { setDefaults: setDeploymentDefaults, validate: validateSelectorAndTemplate },
+  strategy: { setDefaults: setDeploymentDefaults, validate: validateSelectorAndTemplate },
 })
 
 /** ReplicaSet (apps/v1). */
-export const replicaSet: ApiKind = workload({
+export const replicaSet: ApiKind = defineWorkloadKind({
   kind: 'ReplicaSet',
   plural: 'replicasets',
   shortNames: ['rs'],
   columns: [
     nameColumn,
-    countColumn('Desired', (object) => numberAt(spec(object), 'replicas')),
-    countColumn('Current', (object) => numberAt(status(object), 'replicas')),
-    countColumn('Ready', (object) => numberAt(status(object), 'readyReplicas')),
+    countColumn('Desired', (object) => numberAt(specOf(object), 'replicas')),
+    countColumn('Current', (object) => numberAt(statusOf(object), 'replicas')),
+    countColumn('Ready', (object) => numberAt(statusOf(object), 'readyReplicas')),
     ageColumn,
-    ...podColumns,
+    ...containerColumns,
     selectorColumn,
   ],
-  rules: {
+  strategy: {
     setDefaults: (object) => {
-      const workloadSpec = spec(object)
+      const workloadSpec = specOf(object)
       workloadSpec['replicas'] ??= 1
       setTemplateDefaults(object)
     },
@@ -173,14 +175,14 @@ export const replicaSet: ApiKind = workload({
 })
 
 /** StatefulSet (apps/v1). */
-export const statefulSet: ApiKind = workload({
+export const statefulSet: ApiKind = defineWorkloadKind({
   kind: 'StatefulSet',
   plural: 'statefulsets',
   shortNames: ['sts'],
-  columns: [nameColumn, readyColumn, ageColumn, ...podColumns],
-  rules: {
+  columns: [nameColumn, readyColumn, ageColumn, ...containerColumns],
+  strategy: {
     setDefaults: (object) => {
-      const workloadSpec = spec(object)
+      const workloadSpec = specOf(object)
       workloadSpec['replicas'] ??= 1
       workloadSpec['podManagementPolicy'] ??= 'OrderedReady'
       workloadSpec['revisionHistoryLimit'] ??= 10
@@ -195,26 +197,26 @@ export const statefulSet: ApiKind = workload({
 })
 
 /** DaemonSet (apps/v1). */
-export const daemonSet: ApiKind = workload({
+export const daemonSet: ApiKind = defineWorkloadKind({
   kind: 'DaemonSet',
   plural: 'daemonsets',
   shortNames: ['ds'],
   subresources: [statusSubresource],
   columns: [
     nameColumn,
-    countColumn('Desired', (object) => numberAt(status(object), 'desiredNumberScheduled')),
-    countColumn('Current', (object) => numberAt(status(object), 'currentNumberScheduled')),
-    countColumn('Ready', (object) => numberAt(status(object), 'numberReady')),
-    countColumn('Up-to-date', (object) => numberAt(status(object), 'updatedNumberScheduled')),
-    countColumn('Available', (object) => numberAt(status(object), 'numberAvailable')),
+    countColumn('Desired', (object) => numberAt(statusOf(object), 'desiredNumberScheduled')),
+    countColumn('Current', (object) => numberAt(statusOf(object), 'currentNumberScheduled')),
+    countColumn('Ready', (object) => numberAt(statusOf(object), 'numberReady')),
+    countColumn('Up-to-date', (object) => numberAt(statusOf(object), 'updatedNumberScheduled')),
+    countColumn('Available', (object) => numberAt(statusOf(object), 'numberAvailable')),
     { name: 'Node Selector', type: 'string', cell: printNodeSelector },
     ageColumn,
-    ...podColumns,
+    ...containerColumns,
     selectorColumn,
   ],
-  rules: {
+  strategy: {
     setDefaults: (object) => {
-      const workloadSpec = spec(object)
+      const workloadSpec = specOf(object)
       workloadSpec['revisionHistoryLimit'] ??= 10
       if (textAt(objectAt(workloadSpec, 'updateStrategy'), 'type') === '') {
         workloadSpec['updateStrategy'] = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } }

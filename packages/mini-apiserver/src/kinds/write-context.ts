@@ -8,23 +8,23 @@ export interface ServicePools {
   /** The IP families of the Service CIDRs, the primary one first. */
   readonly families: readonly ('IPv4' | 'IPv6')[]
   /** Reports whether the address is in one of the Service CIDRs. */
-  isInRange(address: string): boolean
+  isInServiceCidr(address: string): boolean
   /** Reports whether a stored Service uses the address. */
-  isAddressTaken(address: string): boolean
+  isClusterIpAllocated(address: string): boolean
   /** Returns an unused cluster IP, or `undefined` if there is none. It is reserved only once the Service is stored. */
-  freeAddress(family: 'IPv4' | 'IPv6'): string | undefined
+  findFreeClusterIp(family: 'IPv4' | 'IPv6'): string | undefined
   /** Returns the network address of the Service CIDR, which a dry run uses as the cluster IP. */
-  rangeAddress(family: 'IPv4' | 'IPv6'): string
-  /** Node ports range from `firstPort` to `lastPort`, inclusive. */
-  readonly firstPort: number
-  readonly lastPort: number
+  networkAddress(family: 'IPv4' | 'IPv6'): string
+  /** Node ports range from `firstNodePort` to `lastNodePort`, inclusive. */
+  readonly firstNodePort: number
+  readonly lastNodePort: number
   /** Reports whether a stored Service uses the node port with that protocol. */
-  isPortTaken(port: number, protocol: string): boolean
+  isNodePortAllocated(port: number, protocol: string): boolean
   /**
    * Returns a node port that no stored Service uses, or `undefined` if there is none. The port is not reserved, so pass
    * those already chosen for the same Service in `exclude`.
    */
-  freePort(exclude: ReadonlySet<number>): number | undefined
+  findFreeNodePort(exclude: ReadonlySet<number>): number | undefined
 }
 
 /** The context of one create or update. */
@@ -34,10 +34,10 @@ export interface WriteContext {
   readonly random: () => number
   readonly isDryRun: boolean
   /** Whether to accept cluster IPs and node ports outside the server's ranges, as in another cluster's manifests. */
-  readonly trustsAddresses: boolean
+  readonly allowsOutOfRange: boolean
   /** The name of the requesting user. */
   readonly user: string
   /** Returns all stored objects of a resource, such as `ingressclasses.networking.k8s.io`. */
-  readonly list: (resource: string) => readonly ApiObject[]
-  readonly pools: ServicePools
+  readonly listStored: (resource: string) => readonly ApiObject[]
+  readonly servicePools: ServicePools
 }

@@ -1,8 +1,8 @@
 import type { Problem } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { createTestServer } from '../testing/in-process.ts'
-import { createFileReader, createFollower } from './follow-directory.ts'
-import { readManifestFile } from './manifest-set.ts'
+import { createCachingParser, createManifestReconciler } from './follow-directory.ts'
+import { parseManifestFile } from './manifest-set.ts'
 
 const service = (name: string, port = 80) =>
   `apiVersion: v1\nkind: Service\nmetadata: {name: ${name}, namespace: shop}\nspec: {ports: [{port: ${port}}]}\n`
@@ -10,15 +10,15 @@ const service = (name: string, port = 80) =>
 function scene() {
   const server = createTestServer()
   const problems: Problem[] = []
-  const follower = createFollower(server.state, (problem) => problems.push(problem))
+  const follower = createManifestReconciler(server.state, (problem) => problems.push(problem))
   const update = (files: { [name: string]: string }) =>
     follower.update(
-      new Map(Object.entries(files).map(([name, text]) => [name, readManifestFile({ name, kind: 'text', text })])),
+      new Map(Object.entries(files).map(([name, text]) => [name, parseManifestFile({ name, kind: 'text', text })])),
     )
   const names = () =>
     server.state.storage
       .collection('services')
-      .listIn('shop')
+      .listInNamespace('shop')
       .map(({ metadata }) => metadata.name)
   const codes = () => problems.map(({ code, position }) => `${code} ${position?.file}:${position?.line}`)
   return { server, problems, update, names, codes, follower }
@@ -36,16 +36,16 @@ describe('following manifests', () => {
   it('an unchanged file leaves alone what was written over the API', async () => {
     const { server, update } = scene()
     update({ 'a.yaml': service('one') })
-    await server.ask(
+    await server.sendRequest(
       'PATCH /api/v1/namespaces/shop/services/one',
       { metadata: { labels: { x: 'y' } } },
       'application/merge-patch+json',
     )
-    const version = server.state.storage.version()
+    const version = server.state.storage.currentVersion()
     update({ 'a.yaml': service('one') })
-    expect(server.state.storage.version()).toBe(version)
+    expect(server.state.storage.currentVersion()).toBe(version)
     update({ 'a.yaml': service('one', 81) })
-    expect((await server.ask('GET /api/v1/namespaces/shop/services/one')).body['spec']).toMatchObject({
+    expect((await server.sendRequest('GET /api/v1/namespaces/shop/services/one')).body['spec']).toMatchObject({
       ports: [{ port: 81 }],
     })
   })
@@ -87,7 +87,7 @@ describe('following manifests', () => {
       'a.yaml':
         'apiVersion: v1\nkind: Service\nmetadata: {name: far, namespace: shop}\nspec: {clusterIP: 172.30.0.5, ports: [{port: 80}]}\n',
     })
-    expect((await server.ask('GET /api/v1/namespaces/shop/services/far')).body['spec']).toMatchObject({
+    expect((await server.sendRequest('GET /api/v1/namespaces/shop/services/far')).body['spec']).toMatchObject({
       clusterIP: '172.30.0.5',
     })
   })
@@ -95,12 +95,12 @@ describe('following manifests', () => {
 
 describe('reading the files of a folder again and again', () => {
   it('parses a text once, a changed one anew, and one that was away, too', () => {
-    const read = createFileReader()
+    const read = createCachingParser()
     const file = (name: string, text: string) => ({ name, kind: 'text', text }) as const
     const first = read([file('a.yaml', service('one')), file('b.yaml', service('two'))])
     const second = read([file('a.yaml', service('one')), file('b.yaml', service('three'))])
     expect(second.get('a.yaml')).toBe(first.get('a.yaml'))
-    expect(second.get('b.yaml')?.declared.map(({ object }) => object.metadata?.name)).toEqual(['three'])
+    expect(second.get('b.yaml')?.declarations.map(({ object }) => object.metadata?.name)).toEqual(['three'])
     expect([...read([]).keys()]).toEqual([])
     expect(read([file('a.yaml', service('one'))]).get('a.yaml')).toEqual(first.get('a.yaml'))
   })

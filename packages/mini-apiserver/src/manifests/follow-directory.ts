@@ -6,13 +6,19 @@ import { watch } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { deepEqual, type KubeObject, type Problem, refOf } from '@kubewire/kube-model'
-import { followDirectories } from '@kubewire/kube-model/internal'
+import { watchDirectories } from '@kubewire/kube-model/internal'
 import { storageKey } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError } from '../api-status.ts'
-import { applyDirectly, kindOfObject, storedNameOf, UnknownKindError } from '../direct-access.ts'
+import { applyDirectly, requireKindOfObject, storedNameOf, UnknownKindError } from '../direct-access.ts'
 import type { ServerState } from '../server-state.ts'
-import { removeObject } from '../verbs/delete.ts'
-import { type Declared, type FileContent, joinManifests, readManifestFile, type ScannedFile } from './manifest-set.ts'
+import { removeFromStorage } from '../verbs/delete.ts'
+import {
+  type ManifestContent,
+  type ManifestDeclaration,
+  mergeManifests,
+  parseManifestFile,
+  type ScannedFile,
+} from './manifest-set.ts'
 import { readManifestDirectory } from './read-directory.ts'
 
 /** Options for watching a directory of manifests. */
@@ -37,10 +43,10 @@ export async function followDirectory(
   options: FollowOptions,
 ): Promise<FollowedDirectory> {
   const { settleMs = 100, pollMs = 2000 } = options
-  const follower = createFollower(state, options.onProblem)
-  const readFiles = createFileReader()
+  const reconciler = createManifestReconciler(state, options.onProblem)
+  const parseFiles = createCachingParser()
   // Neither the watches nor the timer keep the process alive.
-  const { started, close } = followDirectories({
+  const { firstRead, close } = watchDirectories({
     pollMs,
     settleMs,
     watch: (watchedDirectory, onChange) => watch(watchedDirectory, { persistent: false }, onChange),
@@ -52,18 +58,18 @@ export async function followDirectory(
       value: await readManifestDirectory(directory),
       directories: await listDirectories(directory),
     }),
-    onRead: (files) => follower.update(readFiles(files)),
+    onRead: (files) => reconciler.update(parseFiles(files)),
   })
-  await started
+  await firstRead
   return { close }
 }
 
-type ParsedFile = ReturnType<typeof readManifestFile>
+type ParsedFile = ReturnType<typeof parseManifestFile>
 
 /**
  * Returns a function that parses the files of each scan. It reuses the previous result for files that have not changed.
  */
-export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyMap<string, ParsedFile> {
+export function createCachingParser(): (files: readonly ScannedFile[]) => ReadonlyMap<string, ParsedFile> {
   let cache = new Map<string, { readonly text: string; readonly parsed: ParsedFile }>()
   return (files) => {
     const previousCache = cache
@@ -72,7 +78,7 @@ export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyM
     for (const file of files) {
       const cached = previousCache.get(file.name)
       const isUnchanged = file.kind === 'text' && cached?.text === file.text
-      const parsed = isUnchanged ? cached.parsed : readManifestFile(file)
+      const parsed = isUnchanged ? cached.parsed : parseManifestFile(file)
       if (file.kind === 'text') cache.set(file.name, { text: file.text, parsed })
       parsedFiles.set(file.name, parsed)
     }
@@ -84,25 +90,25 @@ export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyM
  * Creates the part of `followDirectory` that does no file I/O. `update` takes the parsed files and applies the changes
  * since its last call.
  */
-export function createFollower(
+export function createManifestReconciler(
   state: ServerState,
   onProblem: (problem: Problem) => void,
 ): { update(files: ReadonlyMap<string, ParsedFile>): void } {
-  // The objects (`declared`) and problems of each file, by its name.
-  let contents = new Map<string, FileContent>()
-  // The objects of the previous update, including those that the server rejected. A `Declared` is an object with its
+  // The objects (`declarations`) and problems of each file, by its name.
+  let contents = new Map<string, ManifestContent>()
+  // The objects of the previous update, including those that the server rejected. A `ManifestDeclaration` is an object with its
   // position in a file, and a `key` made of its group, kind, namespace and name.
-  let previous = new Map<string, Declared>()
+  let previous = new Map<string, ManifestDeclaration>()
   // The problems of the previous update, as JSON, so that each is reported only once.
   let reportedProblems = new Set<string>()
   return {
     update: (files) => {
       contents = contentsAfterScan(files, contents)
       // This drops duplicates, and sorts the objects so that those that others need, such as Namespaces, come first.
-      const { declared, problems } = joinManifests([...contents.values()])
-      const wanted = new Map(declared.map((declaration) => [declaration.key, declaration]))
-      const allProblems = [...problems, ...writeDifference(state, previous, wanted)]
-      previous = wanted
+      const { declarations, problems } = mergeManifests([...contents.values()])
+      const desired = new Map(declarations.map((declaration) => [declaration.key, declaration]))
+      const allProblems = [...problems, ...reconcileObjects(state, previous, desired)]
+      previous = desired
       const currentProblems = new Set(allProblems.map((problem) => JSON.stringify(problem)))
       for (const problem of allProblems) if (!reportedProblems.has(JSON.stringify(problem))) onProblem(problem)
       reportedProblems = currentProblems
@@ -111,17 +117,18 @@ export function createFollower(
 }
 
 /**
- * Returns the objects and problems of each file. A file that fails to parse (`isWhole` is false) may be half-written,
+ * Returns the objects and problems of each file. A file that fails to parse (`isFullyParsed` is false) may be half-written,
  * so it keeps its previous objects. Its problems are still reported.
  */
 function contentsAfterScan(
   files: ReadonlyMap<string, ParsedFile>,
-  previousContents: ReadonlyMap<string, FileContent>,
-): Map<string, FileContent> {
-  const contents = new Map<string, FileContent>()
+  previousContents: ReadonlyMap<string, ManifestContent>,
+): Map<string, ManifestContent> {
+  const contents = new Map<string, ManifestContent>()
   for (const [name, file] of files) {
     const before = previousContents.get(name)
-    if (before && !file.isWhole) contents.set(name, { declared: before.declared, problems: file.problems })
+    if (before && !file.isFullyParsed)
+      contents.set(name, { declarations: before.declarations, problems: file.problems })
     else contents.set(name, file)
   }
   return contents
@@ -131,15 +138,15 @@ function contentsAfterScan(
  * Deletes the objects that are no longer declared, and applies the new and changed ones. Returns a problem for each
  * rejected object.
  */
-function writeDifference(
+function reconcileObjects(
   state: ServerState,
-  previous: ReadonlyMap<string, Declared>,
-  wanted: ReadonlyMap<string, Declared>,
+  previous: ReadonlyMap<string, ManifestDeclaration>,
+  desired: ReadonlyMap<string, ManifestDeclaration>,
 ): Problem[] {
   const problems: Problem[] = []
   // Delete in reverse order of creation, so that Namespaces and CRDs go last.
-  for (const [key, { object }] of [...previous].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
-  for (const [key, declaration] of wanted) {
+  for (const [key, { object }] of [...previous].reverse()) if (!desired.has(key)) removeIfStored(state, object)
+  for (const [key, declaration] of desired) {
     const before = previous.get(key)
     // An unchanged object is skipped, even if the server rejected it before. The exception is an object whose kind is
     // not served now, for example because its CRD is gone: it is applied again, so that the failure is reported.
@@ -156,23 +163,23 @@ function writeDifference(
 /** Reports whether the server serves the object's kind. It does not check that the object is stored. */
 function isKindServed(state: ServerState, object: KubeObject): boolean {
   try {
-    kindOfObject(state, object)
+    requireKindOfObject(state, object)
     return true
   } catch {
     return false
   }
 }
 
-function removeDeclared(state: ServerState, object: KubeObject): void {
-  const kind = state.kinds.ofObject(object.apiVersion ?? '', object.kind ?? '')
+function removeIfStored(state: ServerState, object: KubeObject): void {
+  const kind = state.kinds.findByKind(object.apiVersion ?? '', object.kind ?? '')
   if (!kind) return
   const { namespace, name } = storedNameOf(kind, object)
-  const stored = state.storage.collection(kind.storage).get(storageKey(namespace, name))
-  if (stored) removeObject(state, kind, kind.fromStorage(stored))
+  const stored = state.storage.collection(kind.collectionName).get(storageKey(namespace, name))
+  if (stored) removeFromStorage(state, kind, kind.fromStorage(stored))
 }
 
 /** Converts the server's rejection of an object to a problem. Rethrows any other error. */
-function rejectionProblem({ object, position }: Declared, error: unknown): Problem {
+function rejectionProblem({ object, position }: ManifestDeclaration, error: unknown): Problem {
   if (!(error instanceof ApiStatusError) && !(error instanceof UnknownKindError)) throw error
   const causes = error instanceof ApiStatusError ? causesOf(error) : []
   return {

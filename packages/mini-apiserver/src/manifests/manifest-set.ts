@@ -10,55 +10,55 @@ export type ScannedFile =
   | { readonly name: string; readonly kind: 'unreadable'; readonly reason: string }
 
 /** An object from a manifest, with its position in the file. `key` identifies it by group, kind, namespace and name. */
-export interface Declared {
+export interface ManifestDeclaration {
   readonly key: string
   readonly object: KubeObject
   readonly position: Position
 }
 
 /** The objects and problems found in one or more files. */
-export interface FileContent {
-  readonly declared: readonly Declared[]
+export interface ManifestContent {
+  readonly declarations: readonly ManifestDeclaration[]
   readonly problems: readonly Problem[]
 }
 
 /**
- * Parses one file. `isWhole` is false if the file is unreadable or has a YAML syntax error. Such a file may be
+ * Parses one file. `isFullyParsed` is false if the file is unreadable or has a YAML syntax error. Such a file may be
  * half-written, so the caller keeps the objects that it declared before.
  */
-export function readManifestFile(file: ScannedFile): FileContent & { readonly isWhole: boolean } {
+export function parseManifestFile(file: ScannedFile): ManifestContent & { readonly isFullyParsed: boolean } {
   if (file.kind === 'unreadable') {
-    return { declared: [], problems: [fileProblem(file.name, file.reason)], isWhole: false }
+    return { declarations: [], problems: [fileProblem(file.name, file.reason)], isFullyParsed: false }
   }
   const { placed, problems } = parseManifests(file.text, file.name)
-  const declared = placed.map(({ object, position }) => ({ key: keyOfDeclared(object), object, position }))
-  return { declared, problems, isWhole: isWholeManifest(problems) }
+  const declarations = placed.map(({ object, position }) => ({ key: declarationKey(object), object, position }))
+  return { declarations, problems, isFullyParsed: isWholeManifest(problems) }
 }
 
 /** Merges the objects of all files, in the order in which they must be applied, and reports duplicates as problems. */
-export function joinManifests(files: readonly FileContent[]): FileContent {
+export function mergeManifests(files: readonly ManifestContent[]): ManifestContent {
   const { byKey, repeated } = firstDeclarations(
-    files.map(({ declared }) => declared),
+    files.map(({ declarations }) => declarations),
     ({ key }) => key,
   )
   const problems = [
     ...files.flatMap((file) => file.problems),
     ...repeated.map(({ again, first }) => duplicateProblem(again, first)),
   ]
-  return { declared: [...byKey.values()].sort((a, b) => rank(a) - rank(b)), problems }
+  return { declarations: [...byKey.values()].sort((a, b) => applyOrderRank(a) - applyOrderRank(b)), problems }
 }
 
 /**
  * Returns a key made of the group, kind, namespace and name. It omits the version, because all versions of a kind refer
  * to the same object.
  */
-function keyOfDeclared({ apiVersion = '', kind = '', metadata }: KubeObject): string {
+function declarationKey({ apiVersion = '', kind = '', metadata }: KubeObject): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : ''
   return [group, kind, metadata?.namespace ?? '', metadata?.name ?? ''].join('\u0000')
 }
 
 // Returns the sort rank of an object. The kinds that others depend on, such as Namespaces and CRDs, come first.
-function rank({ object }: Declared): number {
+function applyOrderRank({ object }: ManifestDeclaration): number {
   const order = ['Namespace', 'CustomResourceDefinition', 'Node', 'IngressClass']
   const at = order.indexOf(object.kind ?? '')
   return at < 0 ? order.length : at
@@ -79,7 +79,7 @@ function fileProblem(name: string, message: string): Problem {
   }
 }
 
-function duplicateProblem({ object, position }: Declared, first: Declared): Problem {
+function duplicateProblem({ object, position }: ManifestDeclaration, first: ManifestDeclaration): Problem {
   const { namespace, name = '' } = object.metadata ?? {}
   return {
     code: 'API_MANIFEST_DUPLICATE',

@@ -22,8 +22,8 @@ export async function readManifestDirectory(directory: string): Promise<ScannedF
   }
   const paths = await listFiles(directory)
   const names = paths.map((path) => relative(directory, path).split(sep).join('/'))
-  const wanted = names.filter(isManifestName).sort()
-  return Promise.all(wanted.map((name) => readOne(directory, name)))
+  const manifestNames = names.filter(isManifestName).sort()
+  return Promise.all(manifestNames.map((name) => readManifestText(directory, name)))
 }
 
 async function listFiles(directory: string): Promise<string[]> {
@@ -43,7 +43,7 @@ async function listFiles(directory: string): Promise<string[]> {
   }
 }
 
-async function readOne(directory: string, name: string): Promise<ScannedFile> {
+async function readManifestText(directory: string, name: string): Promise<ScannedFile> {
   const path = join(directory, name)
   try {
     const { size } = await stat(path)

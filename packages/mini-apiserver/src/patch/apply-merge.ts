@@ -2,7 +2,7 @@
 // the fields that no manager owns any more.
 //
 // The schema of a value decides how it is merged. `type` describes the value itself, and `field` the struct field that
-// contains it, which has a list's `x-kubernetes-list-map-keys` as `listKeys`. A keyed list identifies its items by
+// contains it, which has a list's `x-kubernetes-list-map-keys` as `listMapKeys`. A keyed list identifies its items by
 // those keys, as a Service's `ports` does by `port` and `protocol`.
 
 import {
@@ -15,14 +15,14 @@ import {
   setKey,
 } from '@kubewire/kube-model/internal/api'
 import {
-  fieldOf,
-  isBelow,
-  keyElement,
+  fieldSchemaOf,
+  isDescendantPath,
+  listItemPathElement,
   type ManagedFieldPath,
-  ownership,
+  mergeGranularityOf,
   pathElements,
+  schemalessType,
   typeOfKey,
-  untyped,
 } from './field-paths.ts'
 
 /**
@@ -34,17 +34,17 @@ export function mergeConfiguration(live: JsonObject, config: JsonObject, type: F
   for (const [key, value] of Object.entries(config)) {
     if (value === undefined || value === null) continue
     const before = Object.hasOwn(result, key) ? result[key] : undefined
-    setKey(result, key, mergeValue(before, value, typeOfKey(type, key), fieldOf(type, key)))
+    setKey(result, key, mergeValue(before, value, typeOfKey(type, key), fieldSchemaOf(type, key)))
   }
   return result
 }
 
 function mergeValue(live: Json | undefined, value: Json, type: FieldType, field: FieldSchema | undefined): Json {
-  switch (ownership(value, type, field)) {
+  switch (mergeGranularityOf(value, type, field)) {
     case 'object':
       return mergeConfiguration(isObject(live) ? live : {}, value as JsonObject, type)
     case 'keyed':
-      return mergeKeyed(Array.isArray(live) ? live : [], value as Json[], type, field?.listKeys ?? [])
+      return mergeKeyedList(Array.isArray(live) ? live : [], value as Json[], type, field?.listMapKeys ?? [])
     case 'set': {
       const items = Array.isArray(live) ? live : []
       return [...items, ...(value as Json[]).filter((item) => !items.includes(item))]
@@ -55,13 +55,18 @@ function mergeValue(live: Json | undefined, value: Json, type: FieldType, field:
   }
 }
 
-function mergeKeyed(live: readonly Json[], config: readonly Json[], type: FieldType, keys: readonly string[]): Json[] {
-  const itemType = type.kind === 'list' ? type.of : untyped
+function mergeKeyedList(
+  live: readonly Json[],
+  config: readonly Json[],
+  type: FieldType,
+  keys: readonly string[],
+): Json[] {
+  const itemType = type.kind === 'list' ? type.elementType : schemalessType
   const result = [...live]
   for (const item of config.filter(isObject)) {
     // The item's keys as text, such as `k:{"port":80,"protocol":"TCP"}`.
-    const element = keyElement(item, keys)
-    const at = result.findIndex((known) => isObject(known) && keyElement(known, keys) === element)
+    const element = listItemPathElement(item, keys)
+    const at = result.findIndex((liveItem) => isObject(liveItem) && listItemPathElement(liveItem, keys) === element)
     if (at >= 0) result[at] = mergeConfiguration(result[at] as JsonObject, item, itemType)
     else result.push(mergeConfiguration({}, item, itemType))
   }
@@ -73,7 +78,7 @@ export function withoutPaths(object: JsonObject, paths: Iterable<ManagedFieldPat
   const result = copyJson(object)
   const all = [...paths].sort()
   // Remove only the outermost paths. If a list item's key field were removed first, the item could no longer be found.
-  const outermost = all.filter((path) => !all.some((other) => isBelow(path, other)))
+  const outermost = all.filter((path) => !all.some((other) => isDescendantPath(path, other)))
   for (const path of outermost.reverse()) removePath(result, pathElements(path), type, undefined)
   return result
 }
@@ -92,16 +97,16 @@ function removePath(
   if (element.startsWith('f:') && isObject(parent)) {
     const key = element.slice(2)
     if (rest.length === 0) delete parent[key]
-    else removePath(parent[key], rest, typeOfKey(type, key), fieldOf(type, key))
+    else removePath(parent[key], rest, typeOfKey(type, key), fieldSchemaOf(type, key))
     return
   }
   if (!Array.isArray(parent)) return
   const at = parent.findIndex((item) =>
     element.startsWith('k:')
-      ? isObject(item) && keyElement(item, field?.listKeys ?? []) === element
+      ? isObject(item) && listItemPathElement(item, field?.listMapKeys ?? []) === element
       : `v:${JSON.stringify(item)}` === element,
   )
   if (at < 0) return
   if (rest.length === 0) parent.splice(at, 1)
-  else removePath(parent[at], rest, type.kind === 'list' ? type.of : untyped, undefined)
+  else removePath(parent[at], rest, type.kind === 'list' ? type.elementType : schemalessType, undefined)
 }

@@ -13,7 +13,7 @@ import {
   isObject,
   type Json,
   type JsonObject,
-  messageOf,
+  schemaOf,
 } from '@kubewire/kube-model/internal/api'
 
 /** Path elements joined by NUL, which cannot occur in an element. */
@@ -23,7 +23,7 @@ export type ManagedFieldPath = string
  * Maps each path to the JSON of its value, so that two versions of an object can be compared path by path. The value is
  * `''` for `null`, for an empty object, and for an object or list whose contents have paths of their own.
  */
-export type FieldPaths = ReadonlyMap<ManagedFieldPath, string>
+export type FieldValuesByPath = ReadonlyMap<ManagedFieldPath, string>
 
 const separator = '\u0000'
 
@@ -31,17 +31,17 @@ const separator = '\u0000'
  * The type for objects without a field table, such as custom resources. Objects are treated as maps, and lists as
  * atomic values.
  */
-export const untyped: FieldType = { kind: 'map', of: { kind: 'Raw' } }
+export const schemalessType: FieldType = { kind: 'map', elementType: { kind: 'Raw' } }
 
 /**
  * Returns the paths of all fields that a manager can own.
  *
  * @param withContainers - also include the enclosing objects and lists, which an update owns but an apply does not
  */
-export function fieldPaths(object: JsonObject, type: FieldType, withContainers: boolean): FieldPaths {
+export function collectFieldPaths(object: JsonObject, type: FieldType, includesParents: boolean): FieldValuesByPath {
   const paths = new Map<ManagedFieldPath, string>()
   const { kind: _kind, apiVersion: _version, ...rest } = object
-  walkChildren(rest, type, '', { withContainers, paths })
+  walkChildren(rest, type, '', { includesParents, paths })
   for (const path of paths.keys()) if (isUnowned(path)) paths.delete(path)
   return paths
 }
@@ -57,19 +57,19 @@ export function childPath(path: ManagedFieldPath, element: string): ManagedField
 }
 
 /** Reports whether `path` is a descendant of `ancestor`. */
-export function isBelow(path: ManagedFieldPath, ancestor: ManagedFieldPath): boolean {
+export function isDescendantPath(path: ManagedFieldPath, ancestor: ManagedFieldPath): boolean {
   return path.startsWith(`${ancestor}${separator}`)
 }
 
 /** Returns the field table entry for a key, if `type` is a struct that has this field. */
-export function fieldOf(type: FieldType, key: string): FieldSchema | undefined {
-  return type.kind === 'message' ? messageOf(type.name).byName.get(key) : undefined
+export function fieldSchemaOf(type: FieldType, key: string): FieldSchema | undefined {
+  return type.kind === 'message' ? schemaOf(type.name).fieldsByName.get(key) : undefined
 }
 
 /** Returns the type of the value under a key of a struct or map. */
 export function typeOfKey(type: FieldType, key: string): FieldType {
-  if (type.kind === 'message') return fieldOf(type, key)?.type ?? untyped
-  return type.kind === 'map' ? type.of : untyped
+  if (type.kind === 'message') return fieldSchemaOf(type, key)?.type ?? schemalessType
+  return type.kind === 'map' ? type.elementType : schemalessType
 }
 
 // Types that are owned as a whole (`+structType=atomic`).
@@ -103,7 +103,7 @@ const atomicTypes: ReadonlySet<string> = new Set([
  * Returns how a value is owned: as a whole (`leaf`), by field (`object`), by list key (`keyed`) or by value (`set`).
  * An empty object is a leaf, because it has no fields to own.
  */
-export function ownership(
+export function mergeGranularityOf(
   value: Json,
   type: FieldType,
   field: FieldSchema | undefined,
@@ -113,12 +113,12 @@ export function ownership(
       field?.isAtomic === true || (type.kind === 'message' && atomicTypes.has(type.name)) || type.kind === 'Fields'
     return isAtomic || Object.keys(value).length === 0 ? 'leaf' : 'object'
   }
-  if (!Array.isArray(value) || field?.listKeys === undefined) return 'leaf'
-  return field.listKeys.length === 0 ? 'set' : 'keyed'
+  if (!Array.isArray(value) || field?.listMapKeys === undefined) return 'leaf'
+  return field.listMapKeys.length === 0 ? 'set' : 'keyed'
 }
 
 /** Returns the path element for an item of a keyed list, such as `k:{"port":80,"protocol":"TCP"}`. */
-export function keyElement(item: JsonObject, keys: readonly string[]): string {
+export function listItemPathElement(item: JsonObject, keys: readonly string[]): string {
   const pairs: [string, Json][] = []
   for (const key of [...keys].sort()) {
     // An omitted key takes its default from the schema. The only known case is the `protocol` of a port.
@@ -129,20 +129,20 @@ export function keyElement(item: JsonObject, keys: readonly string[]): string {
   return `k:${JSON.stringify(Object.fromEntries(pairs))}`
 }
 
-/** The option and the result of one call of `fieldPaths`. */
+/** The option and the result of one call of `collectFieldPaths`. */
 interface Collector {
-  readonly withContainers: boolean
+  readonly includesParents: boolean
   readonly paths: Map<ManagedFieldPath, string>
 }
 
 function walkChildren(object: JsonObject, type: FieldType, path: ManagedFieldPath, collector: Collector): void {
-  const { withContainers, paths } = collector
+  const { includesParents, paths } = collector
   for (const [key, value] of Object.entries(object)) {
     // kube-apiserver writes an unset list or timestamp as `null`. It is recorded as `''`, like a container, so that
     // adding the first item to a keyed list does not count as a change of the list's own path.
-    if (value === null && withContainers) paths.set(childPath(path, `f:${key}`), '')
+    if (value === null && includesParents) paths.set(childPath(path, `f:${key}`), '')
     if (value === undefined || value === null) continue
-    walk(value, typeOfKey(type, key), fieldOf(type, key), childPath(path, `f:${key}`), collector)
+    walk(value, typeOfKey(type, key), fieldSchemaOf(type, key), childPath(path, `f:${key}`), collector)
   }
 }
 
@@ -154,21 +154,21 @@ function walk(
   path: ManagedFieldPath,
   collector: Collector,
 ): void {
-  const { withContainers, paths } = collector
-  const owned = ownership(value, type, field)
-  if (owned === 'leaf') {
+  const { includesParents, paths } = collector
+  const granularity = mergeGranularityOf(value, type, field)
+  if (granularity === 'leaf') {
     // An empty object is recorded as `''`, like an object with fields. Adding its first field then changes only that
     // field's path.
     paths.set(path, isObject(value) && Object.keys(value).length === 0 ? '' : JSON.stringify(value))
     return
   }
-  if (withContainers) paths.set(path, '')
-  if (owned === 'object') walkChildren(value as JsonObject, type, path, collector)
-  else if (owned === 'keyed') walkKeyedItems(value as Json[], type, field?.listKeys ?? [], path, collector)
+  if (includesParents) paths.set(path, '')
+  if (granularity === 'object') walkChildren(value as JsonObject, type, path, collector)
+  else if (granularity === 'keyed') walkKeyedItems(value as Json[], type, field?.listMapKeys ?? [], path, collector)
   else for (const item of value as Json[]) paths.set(childPath(path, `v:${JSON.stringify(item)}`), JSON.stringify(item))
 }
 
-/** Records the items of a keyed list. Each item gets a path even without `withContainers`. */
+/** Records the items of a keyed list. Each item gets a path even without `includesParents`. */
 function walkKeyedItems(
   items: readonly Json[],
   listType: FieldType,
@@ -176,10 +176,10 @@ function walkKeyedItems(
   path: ManagedFieldPath,
   collector: Collector,
 ): void {
-  const itemType = listType.kind === 'list' ? listType.of : untyped
+  const itemType = listType.kind === 'list' ? listType.elementType : schemalessType
   for (const item of items.filter(isObject)) {
-    const itemPath = childPath(path, keyElement(item, listKeys))
-    const isLeaf = ownership(item, itemType, undefined) === 'leaf'
+    const itemPath = childPath(path, listItemPathElement(item, listKeys))
+    const isLeaf = mergeGranularityOf(item, itemType, undefined) === 'leaf'
     collector.paths.set(itemPath, isLeaf ? JSON.stringify(item) : '')
     if (!isLeaf) walkChildren(item, itemType, itemPath, collector)
   }

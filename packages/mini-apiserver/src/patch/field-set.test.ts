@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { fieldPaths, untyped } from './field-paths.ts'
+import { collectFieldPaths, schemalessType } from './field-paths.ts'
 import { parseFieldSet, printFieldSet } from './field-set.ts'
 
 const service = {
@@ -10,7 +10,7 @@ const service = {
 
 describe('fields as managed fields write them', () => {
   it('an apply owns leaves, list elements by their keys, and nobody owns the name', () => {
-    const paths = fieldPaths(service, { kind: 'message', name: 'core.Service' }, false)
+    const paths = collectFieldPaths(service, { kind: 'message', name: 'core.Service' }, false)
     expect(printFieldSet(paths.keys())).toEqual({
       'f:metadata': { 'f:labels': { 'f:a': {} } },
       'f:spec': {
@@ -22,7 +22,7 @@ describe('fields as managed fields write them', () => {
   })
 
   it('a plain write owns what holds them as well', () => {
-    const paths = fieldPaths({ data: { k: 'v' } }, { kind: 'message', name: 'core.ConfigMap' }, true)
+    const paths = collectFieldPaths({ data: { k: 'v' } }, { kind: 'message', name: 'core.ConfigMap' }, true)
     expect(printFieldSet(paths.keys())).toEqual({ 'f:data': { '.': {}, 'f:k': {} } })
   })
 
@@ -34,7 +34,7 @@ describe('fields as managed fields write them', () => {
     )
     fc.assert(
       fc.property(object, fc.boolean(), (value, withContainers) => {
-        const paths = new Set(fieldPaths(value, untyped, withContainers).keys())
+        const paths = new Set(collectFieldPaths(value, schemalessType, withContainers).keys())
         expect(parseFieldSet(printFieldSet(paths))).toEqual(paths)
       }),
     )

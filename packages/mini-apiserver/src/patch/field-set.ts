@@ -25,7 +25,7 @@ export function printFieldSet(paths: Iterable<ManagedFieldPath>): JsonObject {
       }
     }
   }
-  return simplify(root)
+  return collapseLeaves(root)
 }
 
 /** Returns the paths in a `fieldsV1` value. */
@@ -44,9 +44,9 @@ export function parseFieldSet(fields: JsonObject | undefined): Set<ManagedFieldP
 }
 
 // Writes a leaf as `{}` instead of `{".": {}}`.
-function simplify(node: JsonObject): JsonObject {
+function collapseLeaves(node: JsonObject): JsonObject {
   const keys = Object.keys(node)
   if (keys.length === 1 && keys[0] === '.') return {}
-  const entries = Object.entries(node).map(([key, child]) => [key, isObject(child) ? simplify(child) : child])
+  const entries = Object.entries(node).map(([key, child]) => [key, isObject(child) ? collapseLeaves(child) : child])
   return Object.fromEntries(entries) as JsonObject
 }

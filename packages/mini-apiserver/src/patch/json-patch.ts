@@ -9,7 +9,7 @@ export class JsonPatchError extends Error {
 }
 
 /** The maximum number of operations in one patch, as in kube-apiserver. The caller must enforce it. */
-export const maxOperations = 10_000
+export const maxJsonPatchOperations = 10_000
 
 /** Returns a copy of the document with the operations applied. Throws `JsonPatchError` at the first that fails. */
 export function applyJsonPatch(document: Json, operations: readonly Json[]): Json {

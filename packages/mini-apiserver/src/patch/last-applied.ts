@@ -4,7 +4,7 @@
 
 import { isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 
-const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
+const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /**
  * Returns the object with the annotation set to the JSON of `config`, the manifest that kubectl is applying. An object
@@ -13,23 +13,23 @@ const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 export function withLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
   const annotations = isObject(metadata['annotations']) ? metadata['annotations'] : {}
-  if (annotations[lastApplied] === undefined) return object
-  const text = `${JSON.stringify(inKeyOrder(withoutAnnotation(config)))}\n`
-  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [lastApplied]: text } } }
+  if (annotations[lastAppliedAnnotation] === undefined) return object
+  const text = `${JSON.stringify(withSortedKeys(withoutAnnotation(config)))}\n`
+  return { ...object, metadata: { ...metadata, annotations: { ...annotations, [lastAppliedAnnotation]: text } } }
 }
 
 // Removes the annotation from the manifest, so that the new value does not contain an earlier one.
 function withoutAnnotation(config: JsonObject): JsonObject {
   const { annotations, ...metadata } = isObject(config['metadata']) ? config['metadata'] : {}
-  const { [lastApplied]: _, ...rest } = isObject(annotations) ? annotations : {}
+  const { [lastAppliedAnnotation]: _, ...rest } = isObject(annotations) ? annotations : {}
   const kept = Object.keys(rest).length === 0 ? {} : { annotations: rest }
   return { ...config, metadata: { ...metadata, ...kept } }
 }
 
 // Sorts the keys of all nested objects, so that the JSON does not depend on the order of the manifest's fields.
-function inKeyOrder(value: Json): Json {
-  if (Array.isArray(value)) return value.map(inKeyOrder)
+function withSortedKeys(value: Json): Json {
+  if (Array.isArray(value)) return value.map(withSortedKeys)
   if (!isObject(value)) return value
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([key, item]) => [key, inKeyOrder(item ?? null)]))
+  return Object.fromEntries(entries.map(([key, item]) => [key, withSortedKeys(item ?? null)]))
 }

@@ -21,7 +21,7 @@ import {
   isObject,
   type Json,
   type JsonObject,
-  messageOf,
+  schemaOf,
   setKey,
 } from '@kubewire/kube-model/internal/api'
 
@@ -46,7 +46,7 @@ function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | un
   if (directive === 'delete') return {}
   const result: JsonObject = { ...target }
   retainKeys(result, patch['$retainKeys'])
-  for (const { name, items } of listDirectives(patch, '$deleteFromPrimitiveList/')) {
+  for (const { name, items } of directivesWithPrefix(patch, '$deleteFromPrimitiveList/')) {
     result[name] = asList(result[name]).filter((item) => !items.some((deleted) => deepEqual(deleted, item)))
   }
   for (const [key, value] of Object.entries(patch)) {
@@ -54,15 +54,16 @@ function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | un
     if (value === null) delete result[key]
     else setKey(result, key, mergeField(Object.hasOwn(result, key) ? result[key] : undefined, value, patch, key, type))
   }
-  for (const { name, items } of listDirectives(patch, '$setElementOrder/')) {
+  for (const { name, items } of directivesWithPrefix(patch, '$setElementOrder/')) {
     const list = result[name]
-    if (Array.isArray(list)) result[name] = setOrder(list, items, fieldOf(type, name)?.mergeKey ?? '', target[name])
+    if (Array.isArray(list))
+      result[name] = applyElementOrder(list, items, fieldSchemaOf(type, name)?.mergeKey ?? '', target[name])
   }
   return result
 }
 
 /** Returns the directives whose key is `prefix` followed by the `name` of a list, each with the `items` it gives. */
-function listDirectives(patch: JsonObject, prefix: string): { readonly name: string; readonly items: Json[] }[] {
+function directivesWithPrefix(patch: JsonObject, prefix: string): { readonly name: string; readonly items: Json[] }[] {
   return Object.entries(patch)
     .filter(([key]) => key.startsWith(prefix))
     .map(([key, value]) => ({ name: key.slice(prefix.length), items: asList(value) }))
@@ -76,23 +77,29 @@ function mergeField(
   key: string,
   type: FieldType | undefined,
 ): Json {
-  const field = fieldOf(type, key)
-  const valueType = field?.type ?? (type?.kind === 'map' ? type.of : undefined)
+  const field = fieldSchemaOf(type, key)
+  const valueType = field?.type ?? (type?.kind === 'map' ? type.elementType : undefined)
   if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType)
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
   const list = asList(old)
   if (field.mergeKey === '') return mergeSet(list, value)
   const hasOrder = patch[`$setElementOrder/${key}`] !== undefined
-  return mergeKeyed(list, value, field.mergeKey, field.type.kind === 'list' ? field.type.of : undefined, hasOrder)
+  return mergeKeyedList(
+    list,
+    value,
+    field.mergeKey,
+    field.type.kind === 'list' ? field.type.elementType : undefined,
+    hasOrder,
+  )
 }
 
 function mergeSet(old: readonly Json[], added: readonly Json[]): Json[] {
-  return [...old, ...added.filter((item) => !old.some((known) => deepEqual(known, item)))]
+  return [...old, ...added.filter((item) => !old.some((oldItem) => deepEqual(oldItem, item)))]
 }
 
 // Merges a list by its merge key. COMPAT: kube-apiserver puts new elements before the existing ones, unless the patch
 // has a `$setElementOrder` (`hasOrder`).
-function mergeKeyed(
+function mergeKeyedList(
   old: readonly Json[],
   patches: readonly Json[],
   mergeKey: string,
@@ -121,10 +128,15 @@ function mergeKeyed(
 
 // Applies `$setElementOrder`. The elements that it names are put in that order, and the others keep their position
 // relative to `old`, the list before the patch.
-function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: string, old: Json | undefined): Json[] {
+function applyElementOrder(
+  list: readonly Json[],
+  order: readonly Json[],
+  mergeKey: string,
+  old: Json | undefined,
+): Json[] {
   const keyOf = (item: Json): Json | undefined => (mergeKey === '' || !isObject(item) ? item : item[mergeKey])
   const wantedIndex = (item: Json) => order.findIndex((wanted) => deepEqual(keyOf(wanted), keyOf(item)))
-  const oldIndex = (item: Json) => asList(old).findIndex((known) => deepEqual(keyOf(known), keyOf(item)))
+  const oldIndex = (item: Json) => asList(old).findIndex((oldItem) => deepEqual(keyOf(oldItem), keyOf(item)))
   const ordered = list.filter((item) => wantedIndex(item) >= 0).sort((a, b) => wantedIndex(a) - wantedIndex(b))
   const others = list.filter((item) => wantedIndex(item) < 0)
   // Interleave the two lists: before each ordered element go the others that preceded it in the old list.
@@ -148,8 +160,8 @@ function withoutDirectives(patch: JsonObject): JsonObject {
   )
 }
 
-function fieldOf(type: FieldType | undefined, name: string): FieldSchema | undefined {
-  return type?.kind === 'message' ? messageOf(type.name).byName.get(name) : undefined
+function fieldSchemaOf(type: FieldType | undefined, name: string): FieldSchema | undefined {
+  return type?.kind === 'message' ? schemaOf(type.name).fieldsByName.get(name) : undefined
 }
 
 function asList(value: Json | undefined): Json[] {

@@ -7,7 +7,7 @@ import { parseYaml } from '@kubewire/kube-model/manifest'
 import { type ApiStatusError, badRequest, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { type DecodedObject, DecodeError } from '../schema/decode-json.ts'
-import { duplicateFields } from '../schema/duplicate-fields.ts'
+import { findDuplicateFields } from '../schema/duplicate-fields.ts'
 import { decodeProtobuf } from './protobuf.ts'
 
 /** A decoded object and its warnings. */
@@ -20,7 +20,7 @@ export interface DecodedBody {
 /** The maximum size of a request body. */
 export const maxBodyBytes: number = 3 * 1024 * 1024
 
-const bodyTypes = 'application/json, application/yaml, application/vnd.kubernetes.protobuf'
+const acceptedMediaTypes = 'application/json, application/yaml, application/vnd.kubernetes.protobuf'
 
 /**
  * Decodes the body of a create or update.
@@ -36,19 +36,19 @@ export function decodeBody(
 ): DecodedBody {
   const mediaType = mediaTypeOf(contentType)
   if (mediaType === 'application/vnd.kubernetes.protobuf') {
-    return decodeRaw(decodeProtobufBody(body, kind), [], kind, validation)
+    return decodeParsedObject(decodeProtobufBody(body, kind), [], kind, validation)
   }
   const text = decodeText(body)
-  if (mediaType === 'application/yaml') return decodeRaw(parseYamlBody(text, kind), [], kind, validation)
+  if (mediaType === 'application/yaml') return decodeParsedObject(parseYamlBody(text, kind), [], kind, validation)
   if (mediaType !== 'application/json' && mediaType !== '') {
     throw unsupportedMediaType(
-      `the body of the request was in an unknown format - accepted media types include: ${bodyTypes}`,
+      `the body of the request was in an unknown format - accepted media types include: ${acceptedMediaTypes}`,
     )
   }
   // Parse first: the search for duplicate fields assumes valid JSON.
   const raw = parseJsonBody(text, kind)
   const duplicates = validation === 'Ignore' ? [] : duplicatesOf(text)
-  return decodeRaw(raw, duplicates, kind, validation)
+  return decodeParsedObject(raw, duplicates, kind, validation)
 }
 
 /**
@@ -56,7 +56,7 @@ export function decodeBody(
  *
  * @param duplicates - the paths of the fields that appeared twice in the request, which parsing has since collapsed
  */
-export function decodeRaw(
+export function decodeParsedObject(
   raw: JsonObject,
   duplicates: readonly string[],
   kind: ApiKind,
@@ -68,7 +68,7 @@ export function decodeRaw(
     decoded = kind.decode(raw)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    throw cannotHandle(kind, error.message)
+    throw cannotHandleError(kind, error.message)
   }
   const messages = [
     ...decoded.unknownFields.map((path) => `unknown field "${path}"`),
@@ -76,14 +76,14 @@ export function decodeRaw(
   ]
   if (validation === 'Strict' && messages.length > 0) {
     const message = `strict decoding error: ${messages.join(', ')}`
-    throw kind.isCustom ? badRequest(message) : cannotHandle(kind, message)
+    throw kind.isCustom ? badRequest(message) : cannotHandleError(kind, message)
   }
   const { group, version } = kind
   const apiVersion = group === '' ? version : `${group}/${version}`
   // COMPAT: the key order follows kube-apiserver, which puts `apiVersion` first in custom objects and `kind` first in
   // built-in ones.
-  const identity = kind.isCustom ? { apiVersion, kind: kind.kind } : { kind: kind.kind, apiVersion }
-  const object = { ...identity, ...decoded.object }
+  const typeMeta = kind.isCustom ? { apiVersion, kind: kind.kind } : { kind: kind.kind, apiVersion }
+  const object = { ...typeMeta, ...decoded.object }
   return { object, warnings: validation === 'Warn' ? messages : [] }
 }
 
@@ -103,35 +103,35 @@ export function decodeText(body: Uint8Array): string {
 
 /** Throws if the body's `kind` or `apiVersion` is not the expected one. Only a built-in object may omit them. */
 function checkKind(raw: JsonObject, kind: ApiKind): void {
-  const foundKind = textAt(raw, 'kind')
-  const foundApiVersion = textAt(raw, 'apiVersion')
+  const declaredKind = textAt(raw, 'kind')
+  const declaredApiVersion = textAt(raw, 'apiVersion')
   const apiVersion = kind.group === '' ? kind.version : `${kind.group}/${kind.version}`
   if (kind.isCustom) {
     const json = JSON.stringify(raw)
-    if (foundKind === '') throw badRequest(`Object 'Kind' is missing in '${json}'`)
-    if (foundApiVersion === '') throw badRequest(`Object 'apiVersion' is missing in '${json}'`)
+    if (declaredKind === '') throw badRequest(`Object 'Kind' is missing in '${json}'`)
+    if (declaredApiVersion === '') throw badRequest(`Object 'apiVersion' is missing in '${json}'`)
   }
-  const isKindRight = foundKind === '' || foundKind === kind.kind
-  const isVersionRight = foundApiVersion === '' || foundApiVersion === apiVersion
+  const isKindRight = declaredKind === '' || declaredKind === kind.kind
+  const isVersionRight = declaredApiVersion === '' || declaredApiVersion === apiVersion
   if (isKindRight && isVersionRight) return
-  const found = { kind: foundKind || kind.kind, apiVersion: foundApiVersion || apiVersion }
-  const reason = `no kind "${found.kind}" is registered for version "${found.apiVersion}" in scheme "mini-apiserver"`
-  throw cannotHandle(kind, reason, found)
+  const declaredType = { kind: declaredKind || kind.kind, apiVersion: declaredApiVersion || apiVersion }
+  const reason = `no kind "${declaredType.kind}" is registered for version "${declaredType.apiVersion}" in scheme "mini-apiserver"`
+  throw cannotHandleError(kind, reason, declaredType)
 }
 
-/** Creates the 400 error for a body that cannot be decoded. `found` is the kind and version that the body declares. */
-function cannotHandle(
+/** Creates the 400 error for a body that cannot be decoded. `declaredType` is the kind and version that the body declares. */
+function cannotHandleError(
   kind: ApiKind,
   reason: string,
-  found = { kind: kind.kind, apiVersion: kind.version },
+  declaredType = { kind: kind.kind, apiVersion: kind.version },
 ): ApiStatusError {
   // The message omits the group: `apps/v1` becomes `v1`.
-  const version = found.apiVersion.slice(found.apiVersion.indexOf('/') + 1)
-  return badRequest(`${found.kind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
+  const version = declaredType.apiVersion.slice(declaredType.apiVersion.indexOf('/') + 1)
+  return badRequest(`${declaredType.kind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
 }
 
 function duplicatesOf(text: string): readonly string[] {
-  return text.length > maxBodyBytes ? [] : duplicateFields(text)
+  return text.length > maxBodyBytes ? [] : findDuplicateFields(text)
 }
 
 function parseJsonBody(text: string, kind: ApiKind): JsonObject {
@@ -140,17 +140,17 @@ function parseJsonBody(text: string, kind: ApiKind): JsonObject {
     value = JSON.parse(text)
   } catch (error) {
     // For a truncated body, Go's message is the same as Node's, but starts in lower case.
-    throw unrecognized(kind, (error as Error).message.replace(/^Unexpected end/, 'unexpected end'), text)
+    throw unparsableBodyError(kind, (error as Error).message.replace(/^Unexpected end/, 'unexpected end'), text)
   }
   if (value === null) return {}
-  if (!isObject(value)) throw unrecognized(kind, 'expected an object', text)
+  if (!isObject(value)) throw unparsableBodyError(kind, 'expected an object', text)
   return value
 }
 
 function parseYamlBody(text: string, kind: ApiKind): JsonObject {
   const parsed = parseYaml(text)
-  if ('error' in parsed) throw unrecognized(kind, parsed.error, text)
-  if (!isObject(parsed.value)) throw unrecognized(kind, 'expected an object', text)
+  if ('error' in parsed) throw unparsableBodyError(kind, parsed.error, text)
+  if (!isObject(parsed.value)) throw unparsableBodyError(kind, 'expected an object', text)
   return parsed.value
 }
 
@@ -163,7 +163,7 @@ function decodeProtobufBody(body: Uint8Array, kind: ApiKind): JsonObject {
 }
 
 /** Creates the 400 error for a body that does not parse as an object. The message says "json" for YAML too. */
-function unrecognized(kind: ApiKind, errorText: string, text: string): ApiStatusError {
+function unparsableBodyError(kind: ApiKind, errorText: string, text: string): ApiStatusError {
   // Like kube-apiserver's, the message ends with the start of the body in hexadecimal.
   const hex = text === '' ? '<empty>' : `${Buffer.from(text.slice(0, 60)).toString('hex')} ...`
   return badRequest(

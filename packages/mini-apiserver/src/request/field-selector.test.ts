@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ingress } from '../kinds/ingress.ts'
 import { node } from '../kinds/node.ts'
 import { service } from '../kinds/service.ts'
-import { matchesFields, parseFieldSelector } from './field-selector.ts'
+import { matchesFieldSelector, parseFieldSelector } from './field-selector.ts'
 
 const tea = {
   kind: 'Service',
@@ -21,7 +21,7 @@ describe('field selectors', () => {
     ['metadata.name=', false],
     ['metadata.name=te\\,a', false],
   ])('%s', (text, wanted) => {
-    expect(matchesFields(parseFieldSelector(text, service), tea, service)).toBe(wanted)
+    expect(matchesFieldSelector(parseFieldSelector(text, service), tea, service)).toBe(wanted)
   })
 
   it.each([

@@ -20,9 +20,9 @@ export function parseFieldSelector(text: string, kind: ApiKind): FieldRequiremen
   const requirements: FieldRequirement[] = []
   for (const part of splitUnescaped(text)) {
     if (part === '') continue
-    const found = /^(.*?)(!=|==|=)(.*)$/s.exec(part)
-    if (!found) throw badRequest(`invalid selector: '${text}'; can't understand '${part}'`)
-    const [, field = '', operator, value = ''] = found
+    const match = /^(.*?)(!=|==|=)(.*)$/s.exec(part)
+    if (!match) throw badRequest(`invalid selector: '${text}'; can't understand '${part}'`)
+    const [, field = '', operator, value = ''] = match
     checkField(field, kind)
     requirements.push({ field, isEqual: operator !== '!=', value: unescapeValue(value) })
   }
@@ -30,7 +30,11 @@ export function parseFieldSelector(text: string, kind: ApiKind): FieldRequiremen
 }
 
 /** Reports whether an object matches all requirements. */
-export function matchesFields(requirements: readonly FieldRequirement[], object: ApiObject, kind: ApiKind): boolean {
+export function matchesFieldSelector(
+  requirements: readonly FieldRequirement[],
+  object: ApiObject,
+  kind: ApiKind,
+): boolean {
   return requirements.every(({ field, isEqual, value }) => {
     const actual = readField(field, object, kind)
     return isEqual ? actual === value : actual !== value
@@ -40,16 +44,16 @@ export function matchesFields(requirements: readonly FieldRequirement[], object:
 function readField(field: string, object: ApiObject, kind: ApiKind): string {
   if (field === 'metadata.name') return object.metadata.name ?? ''
   if (field === 'metadata.namespace') return object.metadata.namespace ?? ''
-  return kind.selectable[field]?.(object) ?? ''
+  return kind.selectableFields[field]?.(object) ?? ''
 }
 
 function checkField(field: string, kind: ApiKind): void {
   if (field === 'metadata.name' || (field === 'metadata.namespace' && kind.isNamespaceSelectable)) return
-  if (Object.hasOwn(kind.selectable, field)) return
+  if (Object.hasOwn(kind.selectableFields, field)) return
   // kube-apiserver has two messages for an unsupported field. The style `own` marks custom resources and the built-in
   // kinds with selectable fields of their own, such as Pods with `spec.nodeName`.
   throw badRequest(
-    kind.selectorStyle === 'own'
+    kind.selectorErrorStyle === 'own'
       ? `field label not supported: ${field}`
       : `"${field}" is not a known field selector: only "metadata.name", "metadata.namespace"`,
   )

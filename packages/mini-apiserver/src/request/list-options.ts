@@ -1,11 +1,11 @@
 // Parses and validates the query parameters of list and watch requests, by the rules of apimachinery's ListOptions.
 // Error messages imitate those of kube-apiserver, which is why some name Go's `strconv` functions.
 
-import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
-import { badRequest, type FieldError, internalError, invalid } from '../api-status.ts'
+import { forbiddenField, unsupportedValue } from '@kubewire/kube-model/internal/api'
+import { badRequest, type FieldError, internalError, invalidObject } from '../api-status.ts'
 
 /** The parsed parameters of a list or watch request. */
-export interface ListQuery {
+export interface ParsedListOptions {
   readonly labelSelector: string
   readonly fieldSelector: string
   /** 0 means no limit. */
@@ -26,25 +26,27 @@ export interface ListQuery {
  *
  * @param isLegacyWatch - true for the deprecated form of a watch, with `/watch/` in the path
  */
-export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListQuery {
+export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ParsedListOptions {
   const initialEventsParameter = query.get('sendInitialEvents')
   const timeout = query.get('timeoutSeconds')
-  const options: ListQuery = {
+  const options: ParsedListOptions = {
     labelSelector: query.get('labelSelector') ?? '',
     fieldSelector: query.get('fieldSelector') ?? '',
     limit: Math.max(0, parseInteger(query.get('limit'))),
     continueToken: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     resourceVersionMatch: query.get('resourceVersionMatch') ?? '',
-    isWatch: isLegacyWatch || isTrue(query.get('watch')),
-    allowsBookmarks: isTrue(query.get('allowWatchBookmarks')),
+    isWatch: isLegacyWatch || parseBooleanParameter(query.get('watch')),
+    allowsBookmarks: parseBooleanParameter(query.get('allowWatchBookmarks')),
     sendsInitialEvents:
-      initialEventsParameter === null || initialEventsParameter === '' ? undefined : isTrue(initialEventsParameter),
+      initialEventsParameter === null || initialEventsParameter === ''
+        ? undefined
+        : parseBooleanParameter(initialEventsParameter),
     timeoutSeconds: timeout === null ? undefined : parseInteger(timeout),
   }
   const causes = options.isWatch ? watchOptionErrors(options) : listOptionErrors(options)
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, /* name */ '', causes)
-  checkVersion(options)
+  if (causes.length > 0) throw invalidObject({ group: 'meta.k8s.io', kind: 'ListOptions' }, /* name */ '', causes)
+  checkResourceVersion(options)
   return options
 }
 
@@ -52,7 +54,7 @@ export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean)
  * Parses a boolean query parameter. An absent one is false. Any value other than `false` and `0` is true, even an empty
  * one (Source: apimachinery `runtime.Convert_Slice_string_To_bool`).
  */
-export function isTrue(value: string | null): boolean {
+export function parseBooleanParameter(value: string | null): boolean {
   return value !== null && value !== 'false' && value !== '0'
 }
 
@@ -71,7 +73,7 @@ function listOptionErrors({
   resourceVersionMatch,
   continueToken,
   sendsInitialEvents,
-}: ListQuery): FieldError[] {
+}: ParsedListOptions): FieldError[] {
   const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     causes.push(forbiddenField('sendInitialEvents', 'sendInitialEvents is forbidden for list'))
@@ -83,7 +85,7 @@ function listOptionErrors({
     causes.push(forbiddenField(matchParameter, `${matchParameter} is forbidden unless resourceVersion is provided`))
   }
   if (resourceVersionMatch !== 'Exact' && resourceVersionMatch !== 'NotOlderThan') {
-    causes.push(notSupported(matchParameter, resourceVersionMatch, ['Exact', 'NotOlderThan', '']))
+    causes.push(unsupportedValue(matchParameter, resourceVersionMatch, ['Exact', 'NotOlderThan', '']))
   }
   if (resourceVersionMatch === 'Exact' && resourceVersion === '0') {
     causes.push(forbiddenField(matchParameter, `${matchParameter} "Exact" is forbidden for resourceVersion "0"`))
@@ -91,7 +93,11 @@ function listOptionErrors({
   return causes
 }
 
-function watchOptionErrors({ resourceVersionMatch, continueToken, sendsInitialEvents }: ListQuery): FieldError[] {
+function watchOptionErrors({
+  resourceVersionMatch,
+  continueToken,
+  sendsInitialEvents,
+}: ParsedListOptions): FieldError[] {
   const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     if (resourceVersionMatch === '') {
@@ -99,7 +105,7 @@ function watchOptionErrors({ resourceVersionMatch, continueToken, sendsInitialEv
         forbiddenField(matchParameter, `sendInitialEvents requires setting ${matchParameter} to NotOlderThan`),
       )
     } else if (resourceVersionMatch !== 'NotOlderThan') {
-      causes.push(notSupported(matchParameter, resourceVersionMatch, ['NotOlderThan']))
+      causes.push(unsupportedValue(matchParameter, resourceVersionMatch, ['NotOlderThan']))
     }
   } else if (resourceVersionMatch !== '') {
     causes.push(
@@ -110,7 +116,7 @@ function watchOptionErrors({ resourceVersionMatch, continueToken, sendsInitialEv
   return causes
 }
 
-function checkVersion({ resourceVersion, continueToken, isWatch }: ListQuery): void {
+function checkResourceVersion({ resourceVersion, continueToken, isWatch }: ParsedListOptions): void {
   if (continueToken !== '' && resourceVersion !== '' && resourceVersion !== '0') {
     throw badRequest('specifying resource version is not allowed when using continue')
   }

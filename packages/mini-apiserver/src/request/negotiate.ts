@@ -7,9 +7,9 @@ import { notAcceptable } from '../api-status.ts'
 /** The format of a response: its media type, and whether objects are converted to a Table or to metadata. */
 export interface ResponseFormat {
   readonly mediaType: 'application/json' | 'application/yaml'
-  readonly as: 'object' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
-  /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. Empty if `as` is `object`. */
-  readonly version: string
+  readonly convertTo: 'object' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
+  /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. Empty if `convertTo` is `object`. */
+  readonly metaVersion: string
 }
 
 interface AcceptClause {
@@ -17,7 +17,7 @@ interface AcceptClause {
   readonly parameters: ReadonlyMap<string, string>
 }
 
-const defaultFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
+const defaultFormat: ResponseFormat = { mediaType: 'application/json', convertTo: 'object', metaVersion: '' }
 
 // The list in kube-apiserver's 406 messages. It includes protobuf, although this server never responds in protobuf.
 const advertisedMediaTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
@@ -28,9 +28,9 @@ const advertisedMediaTypes = ['application/json', 'application/yaml', 'applicati
  * @param isWatch - excludes YAML, which watches do not support
  * @throws ApiStatusError 406 if no format is supported. The message depends on whether a conversion was requested.
  */
-export function negotiate(accept: string | undefined, isWatch: boolean): ResponseFormat {
+export function negotiateResponseFormat(accept: string | undefined, isWatch: boolean): ResponseFormat {
   if (accept === undefined || accept.trim() === '') return defaultFormat
-  const clauses = accept.split(',').map(parseClause)
+  const clauses = accept.split(',').map(parseAcceptClause)
   for (const clause of clauses) {
     const format = formatOf(clause, isWatch)
     if (format) return format
@@ -42,7 +42,7 @@ export function negotiate(accept: string | undefined, isWatch: boolean): Respons
 }
 
 /** Parses one clause of an `Accept` header into its media type and parameters. */
-export function parseClause(text: string): AcceptClause {
+export function parseAcceptClause(text: string): AcceptClause {
   const [type = '', ...rest] = text.split(';').map((part) => part.trim())
   const parameters = new Map(
     rest.map((part) => {
@@ -56,13 +56,14 @@ export function parseClause(text: string): AcceptClause {
 function formatOf({ type, parameters }: AcceptClause, isWatch: boolean): ResponseFormat | undefined {
   const mediaType = mediaTypeFor(type)
   if (mediaType === undefined || (mediaType === 'application/yaml' && isWatch)) return undefined
-  const as = parameters.get('as')
-  if (as === undefined) return { ...defaultFormat, mediaType }
-  const version = parameters.get('v') ?? ''
-  const isKnown = parameters.get('g') === 'meta.k8s.io' && (version === 'v1' || version === 'v1beta1')
-  if (!isKnown) return undefined
-  if (as === 'Table' || as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList') {
-    return { mediaType, as, version }
+  const convertTo = parameters.get('as')
+  if (convertTo === undefined) return { ...defaultFormat, mediaType }
+  const metaVersion = parameters.get('v') ?? ''
+  const isSupportedGroupVersion =
+    parameters.get('g') === 'meta.k8s.io' && (metaVersion === 'v1' || metaVersion === 'v1beta1')
+  if (!isSupportedGroupVersion) return undefined
+  if (convertTo === 'Table' || convertTo === 'PartialObjectMetadata' || convertTo === 'PartialObjectMetadataList') {
+    return { mediaType, convertTo, metaVersion }
   }
   return undefined
 }

@@ -1,7 +1,7 @@
 // Decodes the protobuf request bodies that client-go sends: four magic bytes, then a `runtime.Unknown` envelope that
 // contains the object. Responses are never encoded as protobuf.
 //
-// No .proto files are used. For a built-in type such as `core.Service`, `messageOf` returns the name, type and protobuf
+// No .proto files are used. For a built-in type such as `core.Service`, `schemaOf` returns the name, type and protobuf
 // number of each field. Custom kinds have no such description.
 
 import {
@@ -11,7 +11,7 @@ import {
   type Json,
   type JsonObject,
   type MessageSchema,
-  messageOf,
+  schemaOf,
 } from '@kubewire/kube-model/internal/api'
 import protobuf from 'protobufjs/minimal.js'
 import type { ApiKind } from '../kinds/define-kind.ts'
@@ -26,7 +26,7 @@ const wireType = (tag: number): number => tag & 7
 
 /** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind is a custom one. */
 export function decodeProtobuf(body: Uint8Array, kind: ApiKind): JsonObject | undefined {
-  return kind.typeName === undefined ? undefined : decodeProtobufType(body, kind.typeName)
+  return kind.goTypeName === undefined ? undefined : decodeProtobufType(body, kind.goTypeName)
 }
 
 /** Like `decodeProtobuf`, for a type name such as `meta.DeleteOptions`. */
@@ -51,7 +51,7 @@ function decodeEnvelope(bytes: Uint8Array, typeName: string): JsonObject {
     else if (fieldNumber(tag) === 2) raw = envelope.bytes()
     else envelope.skipType(wireType(tag))
   }
-  return { ...typeMeta, ...readMessage(protobuf.Reader.create(raw), messageOf(typeName)) }
+  return { ...typeMeta, ...readMessage(protobuf.Reader.create(raw), schemaOf(typeName)) }
 }
 
 function readTypeMeta(reader: Reader, typeMeta: JsonObject): void {
@@ -68,11 +68,11 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
     const field = message.fields.find(
-      (candidate) => candidate.inlineNumber === undefined && candidate.number === fieldNumber(tag),
+      (candidate) => candidate.inlineProtobufNumber === undefined && candidate.protobufNumber === fieldNumber(tag),
     )
     // The fields of a Go struct tagged `json:",inline"` belong to the parent in JSON, but form a nested message in
-    // protobuf. `message.fields` lists them with the parent's fields, with that message's number as `inlineNumber`.
-    const inlined = message.fields.filter((candidate) => candidate.inlineNumber === fieldNumber(tag))
+    // protobuf. `message.fields` lists them with the parent's fields, with that message's number as `inlineProtobufNumber`.
+    const inlined = message.fields.filter((candidate) => candidate.inlineProtobufNumber === fieldNumber(tag))
     if (field) readField(reader, field, result)
     else if (inlined.length > 0) Object.assign(result, readInlined(reader, inlined, message))
     else reader.skipType(wireType(tag))
@@ -80,21 +80,21 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   return result
 }
 
-/** Reads the nested message of an inlined struct. Inside it the fields are ordinary, so `inlineNumber` is removed. */
+/** Reads the nested message of an inlined struct. Inside it the fields are ordinary, so `inlineProtobufNumber` is removed. */
 function readInlined(reader: Reader, fields: readonly FieldSchema[], message: MessageSchema): JsonObject {
-  const plain = fields.map(({ inlineNumber: _, ...field }) => field)
-  return readMessage(protobuf.Reader.create(reader.bytes()), { ...message, fields: plain })
+  const nestedFields = fields.map(({ inlineProtobufNumber: _, ...field }) => field)
+  return readMessage(protobuf.Reader.create(reader.bytes()), { ...message, fields: nestedFields })
 }
 
 /** Reads one occurrence of a field. A list or map field occurs once per element, so the element is added to `into`. */
 function readField(reader: Reader, { name, type }: FieldSchema, into: JsonObject): void {
   if (type.kind === 'list') {
     const list = into[name]
-    const item = readValue(reader, type.of)
+    const item = readValue(reader, type.elementType)
     into[name] = Array.isArray(list) ? [...list, item] : [item]
   } else if (type.kind === 'map') {
     const map = into[name]
-    into[name] = { ...(isObject(map) ? map : {}), ...readMapEntry(reader, type.of) }
+    into[name] = { ...(isObject(map) ? map : {}), ...readMapEntry(reader, type.elementType) }
   } else {
     into[name] = readValue(reader, type)
   }
@@ -110,7 +110,7 @@ function readMapEntry(parent: Reader, type: FieldType): JsonObject {
     if (fieldNumber(tag) === 1) key = reader.string()
     // A map of lists (`map[string][]string`) wraps each list in a message with field 1.
     else if (fieldNumber(tag) === 2)
-      value = type.kind === 'list' ? readWrappedList(reader, type.of) : readValue(reader, type)
+      value = type.kind === 'list' ? readWrappedList(reader, type.elementType) : readValue(reader, type)
     else reader.skipType(wireType(tag))
   }
   return { [key]: value }
@@ -143,13 +143,13 @@ function readValue(reader: Reader, type: FieldType): Json {
     case 'bytes':
       return Buffer.from(reader.bytes()).toString('base64')
     case 'message':
-      return readMessage(protobuf.Reader.create(reader.bytes()), messageOf(type.name))
+      return readMessage(protobuf.Reader.create(reader.bytes()), schemaOf(type.name))
     case 'Time':
     case 'MicroTime':
       return readTime(protobuf.Reader.create(reader.bytes()), type.kind)
     case 'Quantity':
       // A Quantity is a message whose field 1 is its text.
-      return String(readNumbered(reader, (inner) => inner.string())[1] ?? '0')
+      return String(readFieldsByNumber(reader, (inner) => inner.string())[1] ?? '0')
     case 'IntOrString':
       return readIntOrString(protobuf.Reader.create(reader.bytes()))
     case 'Raw':
@@ -161,11 +161,11 @@ function readValue(reader: Reader, type: FieldType): Json {
 }
 
 /** Reads a nested message whose fields all have the same type, and returns the values by field number. */
-function readNumbered(parent: Reader, read: (reader: Reader) => Json): { [number: number]: Json } {
+function readFieldsByNumber(parent: Reader, read: (reader: Reader) => Json): { [number: number]: Json } {
   const reader = protobuf.Reader.create(parent.bytes())
-  const found: { [number: number]: Json } = {}
-  while (reader.pos < reader.len) found[fieldNumber(reader.uint32())] = read(reader)
-  return found
+  const valuesByNumber: { [number: number]: Json } = {}
+  while (reader.pos < reader.len) valuesByNumber[fieldNumber(reader.uint32())] = read(reader)
+  return valuesByNumber
 }
 
 /** Reads a timestamp, whose fields are 1 (seconds) and 2 (nanoseconds). An empty message is an unset time. */

@@ -16,11 +16,11 @@ export interface ApiRequest {
   readonly accept: string | undefined
   readonly headers: { readonly [name: string]: string | readonly string[] | undefined }
   /** Reads the whole body. Rejects with a 413 error if it is too large. */
-  body(): Promise<Uint8Array>
+  readBody(): Promise<Uint8Array>
 }
 
 /** Creates an `ApiRequest` from Node's request. The body is read only on demand. */
-export function apiRequest(message: IncomingMessage, url: URL, query: URLSearchParams, user: User): ApiRequest {
+export function createApiRequest(message: IncomingMessage, url: URL, query: URLSearchParams, user: User): ApiRequest {
   const { headers } = message
   return {
     method: message.method ?? 'GET',
@@ -31,11 +31,11 @@ export function apiRequest(message: IncomingMessage, url: URL, query: URLSearchP
     contentType: headers['content-type'] ?? '',
     accept: headers.accept,
     headers,
-    body: () => readBody(message),
+    readBody: () => readLimitedBody(message),
   }
 }
 
-async function readBody(message: IncomingMessage): Promise<Uint8Array> {
+async function readLimitedBody(message: IncomingMessage): Promise<Uint8Array> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of message as AsyncIterable<Buffer>) {

@@ -16,26 +16,26 @@ export interface ResourceRoute {
 }
 
 /** A non-resource request, such as discovery, health or OpenAPI. `path` has no trailing slash. */
-export interface PlainRoute {
+export interface NonResourceRoute {
   readonly kind: 'plain'
   readonly path: string
 }
 
 /** Parses a URL path. Each segment is percent-decoded once, or kept as it is if its encoding is invalid. */
-export function parseRoute(pathname: string): ResourceRoute | PlainRoute {
+export function parseRoute(pathname: string): ResourceRoute | NonResourceRoute {
   const segments = pathname
     .split('/')
     .filter((segment) => segment !== '')
     .map(decodeSegment)
-  const plain: PlainRoute = { kind: 'plain', path: `/${segments.join('/')}` }
+  const nonResourceRoute: NonResourceRoute = { kind: 'plain', path: `/${segments.join('/')}` }
   // The core group is served under `/api/VERSION`, and the other groups under `/apis/GROUP/VERSION`.
   const isCore = segments[0] === 'api'
-  if (!isCore && segments[0] !== 'apis') return plain
+  if (!isCore && segments[0] !== 'apis') return nonResourceRoute
   const group = isCore ? '' : (segments[1] ?? '')
   const version = segments[isCore ? 1 : 2] ?? ''
   let rest = segments.slice(isCore ? 2 : 3)
   // A path that ends before the resource, such as `/apis/apps/v1`, is a discovery request.
-  if (rest.length === 0 || version === '') return plain
+  if (rest.length === 0 || version === '') return nonResourceRoute
   const isLegacyWatch = rest[0] === 'watch' && rest.length > 1
   if (isLegacyWatch) rest = rest.slice(1)
   let namespace = ''

@@ -1,14 +1,14 @@
 // Parses the options of create, update, patch and delete requests from the query and, for a delete, from the body.
 
-import { forbiddenField, type JsonObject, notSupported, required } from '@kubewire/kube-model/internal/api'
-import { badRequest, type FieldError, invalid } from '../api-status.ts'
-import { isTrue } from './list-options.ts'
+import { forbiddenField, type JsonObject, requiredField, unsupportedValue } from '@kubewire/kube-model/internal/api'
+import { badRequest, type FieldError, invalidObject } from '../api-status.ts'
+import { parseBooleanParameter } from './list-options.ts'
 
 /** The options of a create, update or patch. */
 export interface WriteOptions {
   readonly isDryRun: boolean
   /** The field manager: the `fieldManager` parameter, or else the user agent up to its first slash, or `unknown`. */
-  readonly manager: string
+  readonly fieldManager: string
   readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
   /** The `force` parameter: whether a server-side apply takes over fields that other managers own. */
   readonly isForced: boolean
@@ -28,25 +28,25 @@ export function parseWriteOptions(
   const causes: FieldError[] = []
   const dryRun = query.getAll('dryRun')
   if (dryRun.some((value) => value !== 'All')) {
-    causes.push(notSupported('dryRun', dryRun.length === 1 ? dryRun[0] : [...dryRun], ['All']))
+    causes.push(unsupportedValue('dryRun', dryRun.length === 1 ? dryRun[0] : [...dryRun], ['All']))
   }
   const fieldManager = query.get('fieldManager') ?? ''
   const force = query.get('force')
-  if (isApply && fieldManager === '') causes.push(required('fieldManager', 'is required for apply patch'))
+  if (isApply && fieldManager === '') causes.push(requiredField('fieldManager', 'is required for apply patch'))
   if (kind === 'PatchOptions' && !isApply && force !== null) {
     causes.push(forbiddenField('force', 'may not be specified for non-apply patch'))
   }
   const validation = query.get('fieldValidation') ?? ''
   const allowed = ['', 'Ignore', 'Strict', 'Warn']
   if (kind !== 'DeleteOptions' && !allowed.includes(validation)) {
-    causes.push(notSupported('fieldValidation', validation, allowed))
+    causes.push(unsupportedValue('fieldValidation', validation, allowed))
   }
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind }, /* name */ '', causes)
+  if (causes.length > 0) throw invalidObject({ group: 'meta.k8s.io', kind }, /* name */ '', causes)
   return {
     isDryRun: dryRun.length > 0,
-    manager: fieldManager === '' ? managerOf(userAgent) : fieldManager,
+    fieldManager: fieldManager === '' ? managerOf(userAgent) : fieldManager,
     fieldValidation: validation === '' ? 'Warn' : (validation as 'Ignore' | 'Warn' | 'Strict'),
-    isForced: isTrue(force),
+    isForced: parseBooleanParameter(force),
   }
 }
 
@@ -76,10 +76,10 @@ export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): De
   const dryRun = [...query.getAll('dryRun'), ...bodyDryRun]
   const causes: FieldError[] = []
   if (policy !== undefined && !['Background', 'Foreground', 'Orphan'].includes(String(policy))) {
-    causes.push(notSupported('propagationPolicy', String(policy), ['Background', 'Foreground', 'Orphan']))
+    causes.push(unsupportedValue('propagationPolicy', String(policy), ['Background', 'Foreground', 'Orphan']))
   }
-  if (dryRun.some((value) => value !== 'All')) causes.push(notSupported('dryRun', String(dryRun[0]), ['All']))
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, /* name */ '', causes)
+  if (dryRun.some((value) => value !== 'All')) causes.push(unsupportedValue('dryRun', String(dryRun[0]), ['All']))
+  if (causes.length > 0) throw invalidObject({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, /* name */ '', causes)
   const textOf = (key: string) => (typeof preconditions[key] === 'string' ? preconditions[key] : undefined)
   return {
     isDryRun: dryRun.length > 0,

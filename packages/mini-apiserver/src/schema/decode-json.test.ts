@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { decodeJson } from './decode-json.ts'
+import { decodeAsGoType } from './decode-json.ts'
 
 describe('decoding JSON by a type', () => {
   it.each([
@@ -41,12 +41,12 @@ describe('decoding JSON by a type', () => {
       { port: 1, targetPort: 'web' },
     ],
   ])('%s', (_name, type, value, wanted) => {
-    expect(decodeJson(value as never, type).object).toMatchObject(wanted)
-    expect(decodeJson(value as never, type).unknownFields).toEqual([])
+    expect(decodeAsGoType(value as never, type).object).toMatchObject(wanted)
+    expect(decodeAsGoType(value as never, type).unknownFields).toEqual([])
   })
 
   it('names unknown fields at any depth, the deeper ones first', () => {
-    const { unknownFields } = decodeJson({ foo: 1, spec: { ports: [{ prt: 1 }] } }, 'core.Service')
+    const { unknownFields } = decodeAsGoType({ foo: 1, spec: { ports: [{ prt: 1 }] } }, 'core.Service')
     expect(unknownFields).toEqual(['spec.ports[0].prt', 'foo'])
   })
 
@@ -74,6 +74,6 @@ describe('decoding JSON by a type', () => {
     ['an array for a number', 'core.ServicePort', { port: [] }, 'cannot unmarshal array into'],
     ['a number beyond 32 bits', 'core.ServicePort', { port: 2 ** 31 }, 'cannot unmarshal number 2147483648'],
   ])('refuses %s', (_name, type, value, message) => {
-    expect(() => decodeJson(value as never, type)).toThrow(message)
+    expect(() => decodeAsGoType(value as never, type)).toThrow(message)
   })
 })

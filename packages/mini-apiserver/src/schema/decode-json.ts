@@ -12,7 +12,7 @@ import {
   type Json,
   type JsonObject,
   type MessageSchema,
-  messageOf,
+  schemaOf,
   setKey,
 } from '@kubewire/kube-model/internal/api'
 
@@ -21,7 +21,7 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
 
-/** The result of `decodeJson`. */
+/** The result of `decodeAsGoType`. */
 export interface DecodedObject {
   readonly object: JsonObject
   /**
@@ -37,22 +37,22 @@ export interface DecodedObject {
  * @param typeName - the type's name in the field tables, such as `core.Service`
  * @throws DecodeError when a value does not fit the type of its field
  */
-export function decodeJson(value: JsonObject, typeName: string): DecodedObject {
+export function decodeAsGoType(value: JsonObject, typeName: string): DecodedObject {
   const unknownFields: string[] = []
-  const root = typeName.slice(typeName.indexOf('.') + 1)
-  const object = decodeMessage(value, messageOf(typeName), { root, path: '', unknownFields })
+  const rootTypeName = typeName.slice(typeName.indexOf('.') + 1)
+  const object = decodeStruct(value, schemaOf(typeName), { rootTypeName, path: '', unknownFields })
   return { object, unknownFields }
 }
 
-/** The position of a value, for error messages: `root` is the object's Go type name, and `path` is the field path. */
+/** The position of a value, for error messages: `rootTypeName` is the object's Go type name, and `path` is the field path. */
 interface DecodeContext {
-  readonly root: string
+  readonly rootTypeName: string
   readonly path: string
   readonly unknownFields: string[]
 }
 
 /** Decodes a Go struct. The field tables call it a message, as protobuf does. */
-function decodeMessage(value: JsonObject, message: MessageSchema, context: DecodeContext): JsonObject {
+function decodeStruct(value: JsonObject, message: MessageSchema, context: DecodeContext): JsonObject {
   const isTop = context.path === ''
   const result: JsonObject = {}
   for (const field of message.fields) {
@@ -62,7 +62,7 @@ function decodeMessage(value: JsonObject, message: MessageSchema, context: Decod
   }
   for (const key of Object.keys(value)) {
     const isTypeMeta = isTop && (key === 'kind' || key === 'apiVersion')
-    if (message.byName.has(key) || isTypeMeta) continue
+    if (message.fieldsByName.has(key) || isTypeMeta) continue
     context.unknownFields.push(isTop ? key : `${context.path}.${key}`)
   }
   return result
@@ -75,30 +75,30 @@ function decodeMessage(value: JsonObject, message: MessageSchema, context: Decod
 function decodeField(value: Json | undefined, field: FieldSchema, context: DecodeContext): Json | undefined {
   if (value === undefined || value === null) {
     if (!field.isAlwaysWritten) return undefined
-    return field.isPointer ? null : zeroOf(field.type, context)
+    return field.isPointer ? null : zeroValueOf(field.type, context)
   }
   const decoded = decodeValue(value, field.type, context)
   if (field.isPointer) return decoded
   if (!isEmpty(decoded, field.type)) return decoded
-  return field.isAlwaysWritten ? zeroOf(field.type, context) : undefined
+  return field.isAlwaysWritten ? zeroValueOf(field.type, context) : undefined
 }
 
 function decodeValue(value: Json, type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'list':
-      if (!Array.isArray(value)) throw wrongType(value, context, type)
-      return value.map((item, i) => decodeItem(item, type.of, { ...context, path: `${context.path}[${i}]` }))
+      if (!Array.isArray(value)) throw wrongTypeError(value, context, type)
+      return value.map((item, i) => decodeItem(item, type.elementType, { ...context, path: `${context.path}[${i}]` }))
     case 'map': {
-      if (!isObject(value)) throw wrongType(value, context, type)
+      if (!isObject(value)) throw wrongTypeError(value, context, type)
       const result: JsonObject = {}
       for (const [key, item] of Object.entries(value)) {
-        if (item !== undefined) setKey(result, key, decodeItem(item, type.of, context))
+        if (item !== undefined) setKey(result, key, decodeItem(item, type.elementType, context))
       }
       return result
     }
     case 'message':
-      if (!isObject(value)) throw wrongType(value, context, type)
-      return decodeMessage(value, messageOf(type.name), context)
+      if (!isObject(value)) throw wrongTypeError(value, context, type)
+      return decodeStruct(value, schemaOf(type.name), context)
     default:
       return decodeScalar(value, type, context)
   }
@@ -106,36 +106,36 @@ function decodeValue(value: Json, type: FieldType, context: DecodeContext): Json
 
 /** Decodes a list element or a map value. `null` becomes the zero value. */
 function decodeItem(value: Json, type: FieldType, context: DecodeContext): Json {
-  return value === null ? zeroOf(type, context) : decodeValue(value, type, context)
+  return value === null ? zeroValueOf(type, context) : decodeValue(value, type, context)
 }
 
 function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'string':
     case 'Duration':
-      if (typeof value !== 'string') throw wrongType(value, context, type)
+      if (typeof value !== 'string') throw wrongTypeError(value, context, type)
       return value
     case 'bool':
-      if (typeof value !== 'boolean') throw wrongType(value, context, type)
+      if (typeof value !== 'boolean') throw wrongTypeError(value, context, type)
       return value
     case 'int':
     case 'long':
       return decodeInteger(value, type, context)
     case 'double':
-      if (typeof value !== 'number') throw wrongType(value, context, type)
+      if (typeof value !== 'number') throw wrongTypeError(value, context, type)
       return value
     case 'bytes':
-      if (typeof value !== 'string') throw wrongType(value, context, type)
+      if (typeof value !== 'string') throw wrongTypeError(value, context, type)
       return normalizeBase64(value)
     case 'Time':
     case 'MicroTime':
-      if (typeof value !== 'string') throw wrongType(value, context, type)
+      if (typeof value !== 'string') throw wrongTypeError(value, context, type)
       return type.kind === 'Time' ? decodeTime(value) : decodeMicroTime(value)
     case 'Quantity':
-      if (typeof value !== 'string' && typeof value !== 'number') throw wrongType(value, context, type)
+      if (typeof value !== 'string' && typeof value !== 'number') throw wrongTypeError(value, context, type)
       return String(value)
     case 'IntOrString':
-      if (typeof value !== 'string' && !Number.isInteger(value)) throw wrongType(value, context, type)
+      if (typeof value !== 'string' && !Number.isInteger(value)) throw wrongTypeError(value, context, type)
       return value
     default:
       return value
@@ -143,7 +143,7 @@ function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Jso
 }
 
 function decodeInteger(value: Json, type: FieldType, context: DecodeContext): number {
-  if (typeof value !== 'number') throw wrongType(value, context, type)
+  if (typeof value !== 'number') throw wrongTypeError(value, context, type)
   const limit = type.kind === 'int' ? 2 ** 31 : 2 ** 63
   if (!Number.isInteger(value) || value >= limit || value < -limit) {
     throw new DecodeError(
@@ -191,10 +191,10 @@ function decodeMicroTime(text: string): string {
 }
 
 /** Returns the JSON of a type's zero value in Go. */
-function zeroOf(type: FieldType, context: DecodeContext): Json {
+function zeroValueOf(type: FieldType, context: DecodeContext): Json {
   switch (type.kind) {
     case 'message':
-      return decodeMessage({}, messageOf(type.name), context)
+      return decodeStruct({}, schemaOf(type.name), context)
     case 'string':
     case 'Duration':
     case 'bytes':
@@ -226,27 +226,27 @@ function jsonTypeName(value: Json): string {
   return typeof value === 'boolean' ? 'bool' : typeof value
 }
 
-function wrongType(value: Json, context: DecodeContext, type: FieldType): DecodeError {
-  const found = jsonTypeName(value)
+function wrongTypeError(value: Json, context: DecodeContext, type: FieldType): DecodeError {
+  const actualType = jsonTypeName(value)
   return new DecodeError(
-    `json: cannot unmarshal ${found} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
+    `json: cannot unmarshal ${actualType} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
   )
 }
 
 /**
  * Returns the field as these errors name it: the type and the path without list indexes, as in `Service.spec.ports`.
  */
-function fieldName({ root, path }: DecodeContext): string {
-  return `${root}.${path.replaceAll(/\[\d+\]/g, '')}`
+function fieldName({ rootTypeName, path }: DecodeContext): string {
+  return `${rootTypeName}.${path.replaceAll(/\[\d+\]/g, '')}`
 }
 
 /** Returns a type's name for error messages, such as `[]v1.ServicePort`. */
 function goType(type: FieldType): string {
   switch (type.kind) {
     case 'list':
-      return `[]${goType(type.of)}`
+      return `[]${goType(type.elementType)}`
     case 'map':
-      return `map[string]${goType(type.of)}`
+      return `map[string]${goType(type.elementType)}`
     case 'message': {
       const [group = '', name = ''] = type.name.split('.')
       return `${group === 'core' || group === 'meta' ? 'v1' : group}.${name}`

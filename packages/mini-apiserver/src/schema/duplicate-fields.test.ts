@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { duplicateFields } from './duplicate-fields.ts'
+import { findDuplicateFields } from './duplicate-fields.ts'
 
 describe('repeated keys in a JSON text', () => {
   it.each([
@@ -11,6 +11,6 @@ describe('repeated keys in a JSON text', () => {
     ['a key written with an escape', '{"a":1,"\\u0061":2}', ['a']],
     ['text with braces and quotes', '{"a":"{\\"a\\":1","b":"}"}', []],
   ])('%s', (_name, text, wanted) => {
-    expect(duplicateFields(text)).toEqual(wanted)
+    expect(findDuplicateFields(text)).toEqual(wanted)
   })
 })

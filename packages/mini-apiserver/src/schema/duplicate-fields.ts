@@ -2,53 +2,53 @@
 // (`fieldValidation`). It scans the text, because `JSON.parse` silently keeps the last of the duplicates.
 
 /** Matches one JSON token: a quoted string, a punctuation character, or a bare value such as `12` or `true`. */
-const token = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
+const tokenPattern = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
 
 /**
- * An object or array whose end has not been reached yet. For an object, `keys` has the keys so far and `key` is the
- * current one. For an array, `keys` is `undefined` and `index` is the current position.
+ * An object or array whose end has not been reached yet. For an object, `seenKeys` has the keys so far and `currentKey` is the
+ * current one. For an array, `seenKeys` is `undefined` and `currentIndex` is the current position.
  */
-interface Level {
+interface OpenContainer {
   readonly path: string
-  readonly keys: Set<string> | undefined
-  index: number
-  key: string
+  readonly seenKeys: Set<string> | undefined
+  currentIndex: number
+  currentKey: string
 }
 
 /** Returns the paths of the duplicate keys, such as `spec.ports[1].name`. `text` must be valid JSON. */
-export function duplicateFields(text: string): string[] {
-  const found: string[] = []
-  const levels: Level[] = []
+export function findDuplicateFields(text: string): string[] {
+  const duplicatePaths: string[] = []
+  const levels: OpenContainer[] = []
   let expectsKey = false
-  for (const [lexeme] of text.matchAll(token)) {
+  for (const [lexeme] of text.matchAll(tokenPattern)) {
     const level = levels.at(-1)
     if (lexeme === '{' || lexeme === '[') {
       levels.push({
         path: level ? childPath(level) : '',
-        keys: lexeme === '{' ? new Set() : undefined,
-        index: 0,
-        key: '',
+        seenKeys: lexeme === '{' ? new Set() : undefined,
+        currentIndex: 0,
+        currentKey: '',
       })
       expectsKey = lexeme === '{'
     } else if (lexeme === '}' || lexeme === ']') {
       levels.pop()
       expectsKey = false
     } else if (lexeme === ',') {
-      if (level) level.index++
-      expectsKey = level?.keys !== undefined
+      if (level) level.currentIndex++
+      expectsKey = level?.seenKeys !== undefined
     } else if (lexeme === ':') {
       expectsKey = false
-    } else if (expectsKey && level?.keys) {
-      level.key = JSON.parse(lexeme) as string
-      if (level.keys.has(level.key)) found.push(childPath(level))
-      level.keys.add(level.key)
+    } else if (expectsKey && level?.seenKeys) {
+      level.currentKey = JSON.parse(lexeme) as string
+      if (level.seenKeys.has(level.currentKey)) duplicatePaths.push(childPath(level))
+      level.seenKeys.add(level.currentKey)
     }
   }
-  return [...new Set(found)]
+  return [...new Set(duplicatePaths)]
 }
 
 /** Returns the path of the level's current key or array element. */
-function childPath({ path, keys, index, key }: Level): string {
-  if (keys === undefined) return `${path}[${index}]`
-  return path === '' ? key : `${path}.${key}`
+function childPath({ path, seenKeys, currentIndex, currentKey }: OpenContainer): string {
+  if (seenKeys === undefined) return `${path}[${currentIndex}]`
+  return path === '' ? currentKey : `${path}.${currentKey}`
 }

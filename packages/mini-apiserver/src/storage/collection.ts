@@ -5,7 +5,7 @@
 // All collections share one version counter, so the versions within one collection can have gaps.
 
 import { compareText } from '@kubewire/kube-model'
-import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, freezeJson, storageKeyOf } from '@kubewire/kube-model/internal/api'
 import { createSortedObjects } from './sorted-objects.ts'
 
 /** One change. `after` is absent for a deletion, `before` for a creation. */
@@ -22,18 +22,18 @@ export interface Collection {
    * The oldest version that can be listed or watched from. Older versions have expired. It starts at the creation of
    * the collection, advances when old changes are discarded, and is set again by `reset`.
    */
-  readonly oldest: number
+  readonly oldestVersion: number
   readonly size: number
   get(key: string): ApiObject | undefined
   /** Returns all objects in key order. The array is the collection's own, so copy it to keep it across a write. */
   list(): readonly ApiObject[]
   /** Returns a new array with the objects of one namespace, in key order. */
-  listIn(namespace: string): readonly ApiObject[]
+  listInNamespace(namespace: string): readonly ApiObject[]
   /**
    * Returns the objects at a past version in key order, or `undefined` if that version has expired. If nothing has
    * changed since then, the array is that of `list`.
    */
-  listAt(version: number): readonly ApiObject[] | undefined
+  listAtVersion(version: number): readonly ApiObject[] | undefined
   /** Returns the changes after a version, oldest first, or `undefined` if that version has expired. */
   changesAfter(version: number): readonly StorageChange[] | undefined
   /** Calls `listener` for each later change, in order. Returns a function that unsubscribes. */
@@ -65,10 +65,10 @@ export function createCollection(startVersion: number, historySize: number): Wri
   const sorted = createSortedObjects()
 
   const changesAfter = (version: number): readonly StorageChange[] | undefined =>
-    version < oldest ? undefined : history.slice(firstAfter(history, version))
+    version < oldest ? undefined : history.slice(firstIndexAfter(history, version))
 
   return {
-    get oldest() {
+    get oldestVersion() {
       return oldest
     },
     get size() {
@@ -76,10 +76,10 @@ export function createCollection(startVersion: number, historySize: number): Wri
     },
     get: (key) => objects.get(key),
     list: sorted.all,
-    listIn: (namespace) => sorted.startingWith(`${namespace}/`),
-    listAt: (version) => {
+    listInNamespace: (namespace) => sorted.startingWith(`${namespace}/`),
+    listAtVersion: (version) => {
       const changes = changesAfter(version)
-      return changes && (changes.length === 0 ? sorted.all() : sortByKey(undo(objects, changes)))
+      return changes && (changes.length === 0 ? sorted.all() : sortByKey(objectsBeforeChanges(objects, changes)))
     },
     changesAfter,
     subscribe: (listener) => {
@@ -113,8 +113,8 @@ export function createCollection(startVersion: number, historySize: number): Wri
       objects.clear()
       sorted.clear()
       for (const object of kept) {
-        objects.set(keyOfObject(object), freezeJson(object))
-        sorted.set(keyOfObject(object), object)
+        objects.set(storageKeyOf(object), freezeJson(object))
+        sorted.set(storageKeyOf(object), object)
       }
       history = []
       oldest = version
@@ -123,7 +123,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
 }
 
 /** Returns the index of the first change that is newer than `version`. */
-function firstAfter(history: readonly StorageChange[], version: number): number {
+function firstIndexAfter(history: readonly StorageChange[], version: number): number {
   let low = 0
   let high = history.length
   while (low < high) {
@@ -135,7 +135,10 @@ function firstAfter(history: readonly StorageChange[], version: number): number 
 }
 
 /** Returns the objects as they were before `changes`. */
-function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly StorageChange[]): Map<string, ApiObject> {
+function objectsBeforeChanges(
+  objects: ReadonlyMap<string, ApiObject>,
+  changes: readonly StorageChange[],
+): Map<string, ApiObject> {
   const earlier = new Map(objects)
   for (const { key, before } of [...changes].reverse()) {
     if (before) earlier.set(key, before)
@@ -145,6 +148,6 @@ function undo(objects: ReadonlyMap<string, ApiObject>, changes: readonly Storage
 }
 
 function sortByKey(objects: ReadonlyMap<string, ApiObject>): readonly ApiObject[] {
-  const keyed = [...objects.values()].map((object) => [keyOfObject(object), object] as const)
+  const keyed = [...objects.values()].map((object) => [storageKeyOf(object), object] as const)
   return keyed.sort(([a], [b]) => compareText(a, b)).map(([, object]) => object)
 }

@@ -27,12 +27,12 @@ describe('storage', () => {
     storage.remove('configmaps', 'n/b')
     const collection = storage.collection('configmaps')
     expect(names(collection.list())).toEqual(['a'])
-    expect(names(collection.listAt(first + 1))).toEqual(['a', 'b'])
-    expect(names(collection.listAt(first))).toEqual(['b'])
+    expect(names(collection.listAtVersion(first + 1))).toEqual(['a', 'b'])
+    expect(names(collection.listAtVersion(first))).toEqual(['b'])
     storage.compact()
-    expect(collection.listAt(first)).toBeUndefined()
+    expect(collection.listAtVersion(first)).toBeUndefined()
     expect(collection.changesAfter(first)).toBeUndefined()
-    expect(collection.changesAfter(storage.version())).toEqual([])
+    expect(collection.changesAfter(storage.currentVersion())).toEqual([])
   })
 
   it('forgets the oldest changes when the history is full', () => {
@@ -40,7 +40,7 @@ describe('storage', () => {
     const first = Number(storage.put('configmaps', object('a')).metadata.resourceVersion)
     for (let i = 0; i < 20; i++) storage.put('configmaps', object('a', String(i)))
     expect(storage.collection('configmaps').changesAfter(first)).toBeUndefined()
-    expect(storage.collection('configmaps').changesAfter(storage.version() - 3)).toHaveLength(3)
+    expect(storage.collection('configmaps').changesAfter(storage.currentVersion() - 3)).toHaveLength(3)
   })
 
   it('a young resource has no history before its birth', () => {
@@ -55,7 +55,7 @@ describe('storage', () => {
     const first = Number(storage.put('configmaps', object('a')).metadata.resourceVersion)
     storage.put('configmaps', object('b'))
     storage.rollBack(first)
-    expect(storage.version()).toBe(first)
+    expect(storage.currentVersion()).toBe(first)
     expect(names(storage.collection('configmaps').list())).toEqual(['a'])
   })
 
@@ -94,8 +94,8 @@ describe('storage', () => {
           else kept.add(name)
         }
         expect(names(storage.collection('configmaps').list())).toEqual([...kept].sort())
-        expect(names(storage.collection('configmaps').listIn('n'))).toEqual([...kept].sort())
-        expect(storage.collection('configmaps').listIn('m')).toEqual([])
+        expect(names(storage.collection('configmaps').listInNamespace('n'))).toEqual([...kept].sort())
+        expect(storage.collection('configmaps').listInNamespace('m')).toEqual([])
       }),
     )
   })

@@ -1,13 +1,13 @@
 // The in-memory replacement for etcd: one collection per resource, and a single resourceVersion counter. It does not
 // validate objects; the handlers in verbs/ do that before they write.
 
-import { type ApiObject, keyOfObject } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, storageKeyOf } from '@kubewire/kube-model/internal/api'
 import { type Collection, createCollection, type StorageChange, type WritableCollection } from './collection.ts'
 
 /** The server's objects. resourceVersions are numbers here, and decimal strings in the API. */
 export interface Storage {
   /** Returns the latest resourceVersion. */
-  version(): number
+  currentVersion(): number
   /**
    * Returns the collection of a resource, such as `services` or `ingresses.networking.k8s.io`, creating it on first
    * use.
@@ -18,14 +18,14 @@ export interface Storage {
   /** Removes an object and returns it with the version of the deletion, or `undefined` if it did not exist. */
   remove(resource: string, key: string): ApiObject | undefined
   /** Deletes all objects of a resource, and then its collection. */
-  drop(resource: string): void
+  dropCollection(resource: string): void
   /** Discards the history of changes, so that a watch or list at a version before the current one gets 410 Gone. */
   compact(): void
   /**
    * Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. A
    * collection whose history does not reach back that far keeps its current objects. Subscribers see no changes.
    */
-  rollBack(version: number): void
+  rollBack(currentVersion: number): void
   /** Calls `listener` for each later change of any resource. Returns a function that unsubscribes. */
   subscribe(listener: (resource: string, change: StorageChange) => void): () => void
   /** Calls `listener` after each `rollBack`, so that it can rebuild state derived from the objects. */
@@ -34,7 +34,7 @@ export interface Storage {
    * Increments the counter without changing any object, to simulate unrelated writes such as kube-apiserver's own Lease
    * renewals.
    */
-  tick(): void
+  incrementVersion(): void
 }
 
 /** Options of `createStorage`. */
@@ -63,14 +63,14 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
     return created
   }
   return {
-    version: () => version,
+    currentVersion: () => version,
     collection,
     put: (resource, object) => {
-      const key = keyOfObject(object)
+      const key = storageKeyOf(object)
       const target = collection(resource)
       const before = target.get(key)
       version++
-      const after = atVersion(object, version)
+      const after = withResourceVersion(object, version)
       target.commit({ version, key, ...(before ? { before } : {}), after })
       return after
     },
@@ -80,13 +80,13 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       if (!before) return undefined
       version++
       target.commit({ version, key, before })
-      return atVersion(before, version)
+      return withResourceVersion(before, version)
     },
-    drop: (resource) => {
+    dropCollection: (resource) => {
       const target = collections.get(resource)
       for (const object of [...(target?.list() ?? [])]) {
         version++
-        target?.commit({ version, key: keyOfObject(object), before: object })
+        target?.commit({ version, key: storageKeyOf(object), before: object })
       }
       collections.delete(resource)
     },
@@ -94,9 +94,9 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       for (const target of collections.values()) target.compact(version)
     },
     rollBack: (targetVersion) => {
-      // `listAt` returns `undefined` if the history does not reach back that far.
+      // `listAtVersion` returns `undefined` if the history does not reach back that far.
       for (const target of collections.values())
-        target.reset(target.listAt(targetVersion) ?? target.list(), targetVersion)
+        target.reset(target.listAtVersion(targetVersion) ?? target.list(), targetVersion)
       version = targetVersion
       for (const listener of [...rollBackListeners]) listener()
     },
@@ -108,7 +108,7 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       rollBackListeners.add(listener)
       return () => rollBackListeners.delete(listener)
     },
-    tick: () => {
+    incrementVersion: () => {
       version++
     },
   }
@@ -118,16 +118,16 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
  * Returns a copy of the object with the given resourceVersion. If the object had none, the new key is placed after
  * `name`, `namespace` and `uid`, where kube-apiserver prints it, instead of at the end of `metadata`.
  */
-export function atVersion(object: ApiObject, version: number): ApiObject {
+export function withResourceVersion(object: ApiObject, version: number): ApiObject {
   const { metadata } = object
   const result: ApiObject = { ...object, metadata: { ...metadata, resourceVersion: String(version) } }
-  if (metadata.resourceVersion === undefined) result.metadata = inMetaOrder(result.metadata)
+  if (metadata.resourceVersion === undefined) result.metadata = withOrderedMetadataKeys(result.metadata)
   return result
 }
 
-const metaOrder = ['name', 'generateName', 'namespace', 'selfLink', 'uid', 'resourceVersion']
+const metadataKeyOrder = ['name', 'generateName', 'namespace', 'selfLink', 'uid', 'resourceVersion']
 
-function inMetaOrder(metadata: ApiObject['metadata']): ApiObject['metadata'] {
-  const first = metaOrder.filter((key) => metadata[key] !== undefined).map((key) => [key, metadata[key]])
+function withOrderedMetadataKeys(metadata: ApiObject['metadata']): ApiObject['metadata'] {
+  const first = metadataKeyOrder.filter((key) => metadata[key] !== undefined).map((key) => [key, metadata[key]])
   return { ...Object.fromEntries(first), ...metadata }
 }

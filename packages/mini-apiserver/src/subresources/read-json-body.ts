@@ -11,8 +11,8 @@ import type { ApiRequest } from '../request/request.ts'
  * Returns the body as a JSON object, which is empty for an empty body. If the Content-Type is protobuf, the body is
  * decoded as `typeName`, such as `autoscaling.Scale`. Throws a 415 error for bad protobuf, and a 400 for bad JSON.
  */
-export async function readJsonBody(request: ApiRequest, typeName: string): Promise<JsonObject> {
-  const body = await request.body()
+export async function readSubresourceBody(request: ApiRequest, typeName: string): Promise<JsonObject> {
+  const body = await request.readBody()
   if (body.length === 0) return {}
   if (mediaTypeOf(request.contentType) === 'application/vnd.kubernetes.protobuf') {
     const decoded = decodeProtobufType(body, typeName)

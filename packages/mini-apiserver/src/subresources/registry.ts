@@ -19,6 +19,6 @@ const handlers: { readonly [key: string]: SubresourceHandler } = {
 /**
  * Returns the handler of a subresource, or `undefined` for one such as `status` that is handled like the object itself.
  */
-export function findSubresource(kind: ApiKind, name: string): SubresourceHandler | undefined {
-  return handlers[`${kind.storage}/${name}`] ?? handlers[`*/${name}`]
+export function findSubresourceHandler(kind: ApiKind, name: string): SubresourceHandler | undefined {
+  return handlers[`${kind.collectionName}/${name}`] ?? handlers[`*/${name}`]
 }

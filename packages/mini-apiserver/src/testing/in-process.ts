@@ -18,7 +18,7 @@ export interface TestServer {
    * Sends a request such as `GET /api/v1/pods` as the administrator. A string body is sent unchanged, and any other as
    * JSON.
    */
-  ask(
+  sendRequest(
     request: string,
     body?: unknown,
     contentType?: string,
@@ -50,16 +50,16 @@ export function createTestServer(options: StateOptions = {}): TestServer {
       contentType,
       accept: undefined,
       headers: {},
-      body: async () => Buffer.from(text),
+      readBody: async () => Buffer.from(text),
     })
   }
   return {
     state,
     clock,
-    ask: async (request, body, contentType) => bodyOf(await dispatch(request, body, contentType)),
+    sendRequest: async (request, body, contentType) => statusAndBodyOf(await dispatch(request, body, contentType)),
     watch: async (path) => {
       const response = await dispatch(`GET ${path}`)
-      if (response.kind !== 'watch') throw new Error(`no watch: ${JSON.stringify(bodyOf(response))}`)
+      if (response.kind !== 'watch') throw new Error(`no watch: ${JSON.stringify(statusAndBodyOf(response))}`)
       const frames: (WatchEvent | null)[] = []
       const stop = response.start({ send: (frame) => frames.push(frame), end: () => frames.push(null) })
       return { frames, stop }
@@ -67,7 +67,7 @@ export function createTestServer(options: StateOptions = {}): TestServer {
   }
 }
 
-function bodyOf(response: ApiResponse): { status: number; body: JsonObject } {
+function statusAndBodyOf(response: ApiResponse): { status: number; body: JsonObject } {
   switch (response.kind) {
     case 'object':
       return { status: response.status, body: response.object }

@@ -11,7 +11,7 @@ export interface ResponseHeaders {
 }
 
 /**
- * A handler's result. `kind` is the form of the response, `of` the Kubernetes kind, and `status` the HTTP status code.
+ * A handler's result. `kind` is the form of the response, `apiKind` the Kubernetes kind, and `status` the HTTP status code.
  *
  * The client can ask for an `object`, `list` or `watch` in another representation, such as a Table. A `document`, such
  * as a `Status`, is sent as it is, in JSON or YAML. For a `watch`, `start` begins sending events to `sink` and returns
@@ -21,7 +21,7 @@ export type ApiResponse =
   | {
       readonly kind: 'object'
       readonly status: number
-      readonly of: ApiKind
+      readonly apiKind: ApiKind
       readonly object: ApiObject
       readonly headers?: ResponseHeaders
     }
@@ -34,7 +34,7 @@ export type ApiResponse =
     }
   | { readonly kind: 'text'; readonly status: number; readonly text: string; readonly headers?: ResponseHeaders }
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: ResponseHeaders }
-  | { readonly kind: 'watch'; readonly of: ApiKind; readonly start: (sink: WatchSink) => () => void }
+  | { readonly kind: 'watch'; readonly apiKind: ApiKind; readonly start: (sink: WatchSink) => () => void }
 
 /** Returns a `Warning` header for each message, with code 299 (miscellaneous) and `-` for no agent (RFC 7234, 5.5). */
 export function warningHeaders(warnings: readonly string[]): ResponseHeaders {

@@ -11,8 +11,8 @@ const portsOf = (body: unknown) =>
 describe('server-side apply', () => {
   it('another port under the same name replaces the old one', async () => {
     const server = createTestServer()
-    await server.ask(`PATCH ${path}?fieldManager=one`, config({ name: 'http', port: 80 }), type)
-    const { status, body } = await server.ask(
+    await server.sendRequest(`PATCH ${path}?fieldManager=one`, config({ name: 'http', port: 80 }), type)
+    const { status, body } = await server.sendRequest(
       `PATCH ${path}?fieldManager=one`,
       config({ name: 'http', port: 81 }),
       type,
@@ -26,21 +26,21 @@ describe('server-side apply', () => {
       { name: 'a', port: 80 },
       { name: 'b', port: 81 },
     ]
-    await server.ask(`PATCH ${path}?fieldManager=one`, config(a, b), type)
-    await server.ask(`PATCH ${path}?fieldManager=two`, config(a, b), type)
-    const { body } = await server.ask(`PATCH ${path}?fieldManager=one`, config(a), type)
+    await server.sendRequest(`PATCH ${path}?fieldManager=one`, config(a, b), type)
+    await server.sendRequest(`PATCH ${path}?fieldManager=two`, config(a, b), type)
+    const { body } = await server.sendRequest(`PATCH ${path}?fieldManager=one`, config(a), type)
     expect(portsOf(body)).toEqual(['a 80', 'b 81'])
   })
 
   it('two conflicts are listed below their owner', async () => {
     const server = createTestServer()
-    await server.ask(
+    await server.sendRequest(
       `PATCH ${path}?fieldManager=one`,
       { ...config({ name: 'a', port: 80 }), metadata: { name: 's', labels: { x: '1' } } },
       type,
     )
     const other = { ...config({ name: 'b', port: 80 }), metadata: { name: 's', labels: { x: '2' } } }
-    const { status, body } = await server.ask(`PATCH ${path}?fieldManager=two`, other, type)
+    const { status, body } = await server.sendRequest(`PATCH ${path}?fieldManager=two`, other, type)
     expect(status).toBe(409)
     expect(body['message']).toBe(
       'Apply failed with 2 conflicts: conflicts with "one":\n- .metadata.labels.x\n- .spec.ports[port=80,protocol="TCP"].name',

@@ -2,14 +2,14 @@
 // object. Fields that the manager applied before but now omits are removed, unless another manager owns them. Changing
 // a field that another manager owns is a conflict, unless the apply is forced.
 //
-// A `FieldOwner` is one entry of `metadata.managedFields`. Its paths consist of the elements of `fieldsV1`: `f:name`
+// A `ManagedFieldsEntry` is one entry of `metadata.managedFields`. Its paths consist of the elements of `fieldsV1`: `f:name`
 // for a field, `k:{…}` for an item of a keyed list, and `v:…` for a value in a set.
 
 import {
   type ApiObject,
   isObject,
   type JsonObject,
-  printTime,
+  printApiTimestamp,
   storageKey,
   textAt,
 } from '@kubewire/kube-model/internal/api'
@@ -17,27 +17,27 @@ import { ApiStatusError, badRequest, internalError } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { mergeConfiguration, withoutPaths } from '../patch/apply-merge.ts'
-import { fieldPaths, isBelow, type ManagedFieldPath, pathElements } from '../patch/field-paths.ts'
+import { collectFieldPaths, isDescendantPath, type ManagedFieldPath, pathElements } from '../patch/field-paths.ts'
 import { withLastApplied } from '../patch/last-applied.ts'
 import {
-  type FieldOwner,
-  fieldDifference,
-  ownedType,
-  parseOwners,
-  printOwners,
-  sameSet,
-  without,
+  areSamePaths,
+  diffFields,
+  type ManagedFieldsEntry,
+  mergeSchemaOf,
+  parseManagedFields,
+  printManagedFields,
+  withoutOwnedPaths,
 } from '../patch/managed-fields.ts'
-import { decodeRaw } from '../request/decode-body.ts'
+import { decodeParsedObject } from '../request/decode-body.ts'
 import type { WriteOptions } from '../request/write-options.ts'
 import { DecodeError } from '../schema/decode-json.ts'
 import type { ServerState } from '../server-state.ts'
-import { createObject, requireName, type WriteRequest } from './create.ts'
+import { checkNameMatchesUrl, createObject, type WriteRequest } from './create.ts'
 import { parseApplyBody } from './patch.ts'
 import { updateObject } from './update.ts'
 
 /** The outcome of an apply. */
-export interface Applied {
+export interface ServerSideApplyResult {
   readonly object: ApiObject
   readonly isCreated: boolean
   readonly warnings: readonly string[]
@@ -50,51 +50,63 @@ export function applyObject(
   body: Uint8Array,
   request: WriteRequest,
   options: WriteOptions & { readonly subresource: string },
-): Applied {
+): ServerSideApplyResult {
   const config = parseApplyBody(body)
   checkConfiguration(kind, config, request)
-  const stored = state.storage.collection(kind.storage).get(storageKey(request.namespace, request.name))
+  const stored = state.storage.collection(kind.collectionName).get(storageKey(request.namespace, request.name))
   const live = stored && kind.fromStorage(stored)
   // The schema of the kind, which determines how each list and map is merged and owned.
-  const type = ownedType(kind)
+  const mergeSchema = mergeSchemaOf(kind)
   // An apply owns the fields that it sets, but not the objects and lists that enclose them.
-  const withContainers = false
-  const appliedFields = new Set(fieldPaths(config, type, withContainers).keys())
-  const owners = parseOwners(live?.metadata.managedFields)
-  const isApplierEntry = (owner: FieldOwner) =>
-    owner.manager === options.manager && owner.operation === 'Apply' && owner.subresource === options.subresource
+  const includesParents = false
+  const appliedFields = new Set(collectFieldPaths(config, mergeSchema, includesParents).keys())
+  const owners = parseManagedFields(live?.metadata.managedFields)
+  const isApplierEntry = (owner: ManagedFieldsEntry) =>
+    owner.manager === options.fieldManager && owner.operation === 'Apply' && owner.subresource === options.subresource
   const previousEntry = owners.find(isApplierEntry)
   const otherEntries = owners.filter((owner) => !isApplierEntry(owner))
   const pruned = live
-    ? prune(mergeConfiguration(live, config, type), kind, previousEntry, otherEntries, appliedFields)
+    ? pruneUnownedFields(
+        mergeConfiguration(live, config, mergeSchema),
+        kind,
+        previousEntry,
+        otherEntries,
+        appliedFields,
+      )
     : config
   // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
-  const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
+  const merged = options.fieldManager === 'kubectl' ? withLastApplied(pruned, config) : pruned
   // Decode the result as this kind. It is already parsed, so it has no duplicate keys to report.
   const duplicateFields: readonly string[] = []
-  const decoded = decodeRaw(merged, duplicateFields, kind, options.fieldValidation)
-  const applierEntry: FieldOwner = {
-    manager: options.manager,
+  const decoded = decodeParsedObject(merged, duplicateFields, kind, options.fieldValidation)
+  const applierEntry: ManagedFieldsEntry = {
+    manager: options.fieldManager,
     operation: 'Apply',
     apiVersion: apiVersionOf(kind),
     subresource: options.subresource,
     time:
-      previousEntry && sameSet(previousEntry.fields, appliedFields)
+      previousEntry && areSamePaths(previousEntry.fields, appliedFields)
         ? previousEntry.time
-        : printTime(state.clock.nowMs()),
+        : printApiTimestamp(state.clock.nowMs()),
     fields: appliedFields,
   }
   if (!live) {
-    const object = createObject(state, kind, decoded.object, { ...request, managedFields: printOwners([applierEntry]) })
+    const object = createObject(state, kind, decoded.object, {
+      ...request,
+      managedFields: printManagedFields([applierEntry]),
+    })
     return { object, isCreated: true, warnings: decoded.warnings }
   }
-  const difference = fieldDifference(live, decoded.object, kind)
-  const conflicts = conflictsOf(otherEntries, difference.changed, appliedFields)
-  if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
+  const difference = diffFields(live, decoded.object, kind)
+  const conflicts = findConflicts(otherEntries, difference.changed, appliedFields)
+  if (conflicts.length > 0 && !options.isForced) throw applyConflictError(conflicts)
   // The other managers lose ownership of the fields that this apply removes, and of those that a forced apply changes.
   const overwrittenPaths = [...difference.changed].filter((path) => appliedFields.has(path))
   const lostPaths = [...overwrittenPaths, ...difference.removed]
-  const managedFields = printOwners([...otherEntries.map((owner) => without(owner, lostPaths)), applierEntry])
+  const managedFields = printManagedFields([
+    ...otherEntries.map((owner) => withoutOwnedPaths(owner, lostPaths)),
+    applierEntry,
+  ])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
   const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
   return { object, isCreated: false, warnings: decoded.warnings }
@@ -109,7 +121,7 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
     // The message has the form `GROUP/VERSION`, in which the core group is empty.
     throw badRequest(`invalid object type: ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kindName}`)
   }
-  requireName(config, request.name)
+  checkNameMatchesUrl(config, request.name)
   // COMPAT: an apply that violates the schema gets a 500, regardless of `fieldValidation`.
   const problems = schemaProblems(kind, config)
   if (problems.length === 0) return
@@ -129,29 +141,29 @@ function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
 }
 
 /** Removes the fields that this manager applied before and that no manager owns now. */
-function prune(
+function pruneUnownedFields(
   merged: JsonObject,
   kind: ApiKind,
-  previousEntry: FieldOwner | undefined,
-  otherEntries: readonly FieldOwner[],
+  previousEntry: ManagedFieldsEntry | undefined,
+  otherEntries: readonly ManagedFieldsEntry[],
   appliedFields: ReadonlySet<ManagedFieldPath>,
 ): JsonObject {
   if (!previousEntry) return merged
-  const kept = [...appliedFields, ...otherEntries.flatMap((owner) => [...owner.fields])]
+  const ownedPaths = [...appliedFields, ...otherEntries.flatMap((owner) => [...owner.fields])]
   // A parent of a field that is kept must be kept too.
-  const dropped = [...previousEntry.fields].filter(
-    (path) => !kept.some((keptPath) => keptPath === path || isBelow(keptPath, path)),
+  const unownedPaths = [...previousEntry.fields].filter(
+    (path) => !ownedPaths.some((keptPath) => keptPath === path || isDescendantPath(keptPath, path)),
   )
-  return withoutPaths(merged, dropped, ownedType(kind))
+  return withoutPaths(merged, unownedPaths, mergeSchemaOf(kind))
 }
 
 interface FieldConflict {
-  readonly owner: FieldOwner
+  readonly owner: ManagedFieldsEntry
   readonly path: ManagedFieldPath
 }
 
-function conflictsOf(
-  otherEntries: readonly FieldOwner[],
+function findConflicts(
+  otherEntries: readonly ManagedFieldsEntry[],
   changed: ReadonlySet<ManagedFieldPath>,
   appliedFields: ReadonlySet<ManagedFieldPath>,
 ): FieldConflict[] {
@@ -160,7 +172,7 @@ function conflictsOf(
   )
 }
 
-function applyConflict(conflicts: readonly FieldConflict[]): ApiStatusError {
+function applyConflictError(conflicts: readonly FieldConflict[]): ApiStatusError {
   const causes = conflicts.map(({ owner, path }) => ({
     reason: 'FieldManagerConflict',
     message: `conflict with ${printOwner(owner)}`,
@@ -187,7 +199,7 @@ function printConflicts(conflicts: readonly FieldConflict[]): string {
   return [...fieldsByOwner].map(([owner, fields]) => `conflicts with ${owner}:\n- ${fields.join('\n- ')}`).join('\n')
 }
 
-function printOwner({ manager, operation, apiVersion, subresource }: FieldOwner): string {
+function printOwner({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string {
   const name = JSON.stringify(manager)
   if (operation === 'Apply') return name
   const sub = subresource === '' ? '' : ` with subresource ${JSON.stringify(subresource)}`

@@ -6,8 +6,8 @@ import {
   type ApiObject,
   copyJson,
   type JsonObject,
-  keyOfObject,
-  printTime,
+  printApiTimestamp,
+  storageKeyOf,
   textAt,
   validateMeta,
 } from '@kubewire/kube-model/internal/api'
@@ -17,13 +17,13 @@ import {
   badRequest,
   forbidden,
   internalError,
-  invalid,
+  invalidObject,
   notFound,
 } from '../api-status.ts'
-import { createCustomKinds } from '../custom/define-custom-kinds.ts'
+import { registerKindsIfCrd } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { ownAllFields } from '../patch/managed-fields.ts'
-import { makeName, makeUid, type ServerState, writeContext } from '../server-state.ts'
+import { managedFieldsAfterCreate } from '../patch/managed-fields.ts'
+import { createWriteContext, generateRandomName, makeUid, type ServerState } from '../server-state.ts'
 
 /** The target, user and options of a write. */
 export interface WriteRequest {
@@ -32,11 +32,11 @@ export interface WriteRequest {
   readonly name: string
   readonly user: string
   /** The field manager to record in `metadata.managedFields`. */
-  readonly manager: string
+  readonly fieldManager: string
   readonly isDryRun: boolean
   /** Accepts cluster IPs and node ports outside the server's ranges, for manifests written for another cluster. */
-  readonly trustsAddresses?: boolean
-  /** The managed fields that server-side apply has computed. Without them, `manager` owns the object's fields. */
+  readonly allowsOutOfRange?: boolean
+  /** The managed fields that server-side apply has computed. Without them, `fieldManager` owns the object's fields. */
   readonly managedFields?: readonly JsonObject[]
 }
 
@@ -50,33 +50,34 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   const object = copyJson(body) as ApiObject
   object.metadata ??= {}
   const { metadata } = object
-  applyUrlIdentity(object, kind, request)
+  copyNameAndNamespaceFromUrl(object, kind, request)
   checkNamespace(state, kind, metadata.name ?? '', request.namespace)
   if ((metadata.resourceVersion ?? '') !== '') {
     throw internalError('resourceVersion should not be set on objects to be created')
   }
-  if (!metadata.name && metadata.generateName) metadata.name = makeName(metadata.generateName, state.random)
+  if (!metadata.name && metadata.generateName) metadata.name = generateRandomName(metadata.generateName, state.random)
   object.metadata = newMetadata(state, kind, object, request)
-  const context = writeContext(state, request)
-  kind.rules.setDefaults?.(object, context)
+  const context = createWriteContext(state, request)
+  kind.strategy.setDefaults?.(object, context)
   // Compute the managed fields now, so that the fields that later steps add have no owner.
-  const managedFields = request.managedFields ?? ownAllFields(object, kind, request.manager, context.nowMs)
+  const managedFields =
+    request.managedFields ?? managedFieldsAfterCreate(object, kind, request.fieldManager, context.nowMs)
   // A client normally cannot set the status on create. A kind with its own `prepareCreate` decides that for itself.
-  if (kind.rules.prepareCreate) kind.rules.prepareCreate(object, context)
+  if (kind.strategy.prepareCreate) kind.strategy.prepareCreate(object, context)
   else if (kind.subresources.some(({ name }) => name === 'status')) resetStatus(object, kind)
-  const causes = [...validateMeta(object, kind), ...(kind.rules.validate?.(object, context) ?? [])]
-  if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, metadata.name ?? '', causes)
+  const causes = [...validateMeta(object, kind), ...(kind.strategy.validate?.(object, context) ?? [])]
+  if (causes.length > 0) throw invalidObject(kind.kindInErrors ?? kind, metadata.name ?? '', causes)
   const stored = kind.toStorage(object)
-  const exists = state.storage.collection(kind.storage).get(keyOfObject(stored)) !== undefined
+  const exists = state.storage.collection(kind.collectionName).get(storageKeyOf(stored)) !== undefined
   if (exists) throw alreadyExists(kind, object.metadata.name ?? '')
-  const allocationErrors = kind.rules.allocate?.(object, context) ?? []
-  if (allocationErrors.length > 0) throw invalid(kind.kindInErrors ?? kind, metadata.name ?? '', allocationErrors)
+  const allocationErrors = kind.strategy.allocate?.(object, context) ?? []
+  if (allocationErrors.length > 0) throw invalidObject(kind.kindInErrors ?? kind, metadata.name ?? '', allocationErrors)
   if (managedFields.length > 0) object.metadata.managedFields = [...managedFields]
-  const complete = inGoFieldOrder(object, kind)
-  if (request.isDryRun) return complete
-  const written = kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(complete)))
+  const normalized = inGoFieldOrder(object, kind)
+  if (request.isDryRun) return normalized
+  const written = kind.fromStorage(state.storage.put(kind.collectionName, kind.toStorage(normalized)))
   // If the object is a CRD, start serving its kinds.
-  createCustomKinds(state, written)
+  registerKindsIfCrd(state, written)
   return written
 }
 
@@ -86,7 +87,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
  */
 export function inGoFieldOrder(object: ApiObject, kind: ApiKind): ApiObject {
   // A custom kind has no Go type.
-  if (kind.typeName === undefined) return object
+  if (kind.goTypeName === undefined) return object
   const { kind: kindName, apiVersion } = object
   return { kind: kindName, apiVersion, ...kind.decode(object).object } as ApiObject
 }
@@ -102,38 +103,38 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
  * Copies the name and namespace from the URL into the object, and throws a 400 error if the body has different ones.
  * For a cluster-scoped kind, a namespace in the body is dropped.
  */
-function applyUrlIdentity(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
+function copyNameAndNamespaceFromUrl(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
   const { metadata } = object
   if (name !== '') {
-    if (metadata.name && metadata.name !== name) throw nameMismatch(metadata.name, name)
+    if (metadata.name && metadata.name !== name) throw nameMismatchError(metadata.name, name)
     metadata.name = name
   }
   if (!kind.isNamespaced) {
     delete metadata.namespace
     return
   }
-  if ((metadata.namespace ?? '') !== '' && metadata.namespace !== namespace) throw namespaceMismatch()
+  if ((metadata.namespace ?? '') !== '' && metadata.namespace !== namespace) throw namespaceMismatchError()
   metadata.namespace = namespace
 }
 
 /** Creates the 400 error for different names in the body and the URL. */
-function nameMismatch(inBody: string, inUrl: string): ApiStatusError {
+function nameMismatchError(inBody: string, inUrl: string): ApiStatusError {
   return badRequest(`the name of the object (${inBody}) does not match the name on the URL (${inUrl})`)
 }
 
 /** Creates the 400 error for different namespaces in the body and the URL. */
-export function namespaceMismatch(): ApiStatusError {
+export function namespaceMismatchError(): ApiStatusError {
   return badRequest('the namespace of the provided object does not match the namespace sent on the request')
 }
 
 /** Throws if the namespace does not exist (404) or is terminating (403). */
 function checkNamespace(state: ServerState, kind: ApiKind, name: string, namespace: string): void {
   if (!kind.isNamespaced) return
-  const found = state.storage.collection('namespaces').get(namespace)
-  if (!found) {
+  const storedNamespace = state.storage.collection('namespaces').get(namespace)
+  if (!storedNamespace) {
     throw notFound({ group: '', plural: 'namespaces', kind: 'Namespace' }, namespace)
   }
-  if (found.metadata.deletionTimestamp === undefined) return
+  if (storedNamespace.metadata.deletionTimestamp === undefined) return
   const why = `namespace ${namespace} is being terminated`
   throw forbidden(kind, name, `unable to create new content in namespace ${namespace} because it is being terminated`, [
     { reason: 'NamespaceTerminating', message: why, field: 'metadata.namespace' },
@@ -156,7 +157,7 @@ function newMetadata(
     ...(kind.isNamespaced ? { namespace } : {}),
     uid: makeUid(state.random),
     ...(generation === undefined ? {} : { generation }),
-    creationTimestamp: printTime(state.clock.nowMs()),
+    creationTimestamp: printApiTimestamp(state.clock.nowMs()),
     ...(labels ? { labels } : {}),
     ...(annotations ? { annotations } : {}),
     ...(ownerReferences ? { ownerReferences } : {}),
@@ -165,10 +166,10 @@ function newMetadata(
 }
 
 /** Throws a 400 error unless the body has the same name as the URL. */
-export function requireName(body: JsonObject, inUrl: string): void {
+export function checkNameMatchesUrl(body: JsonObject, inUrl: string): void {
   const name = textAt(body['metadata'] as JsonObject | undefined, 'name')
   if (name === '') {
     throw badRequest('the name of the object (based on URL) was undeterminable: name must be provided')
   }
-  if (name !== inUrl) throw nameMismatch(name, inUrl)
+  if (name !== inUrl) throw nameMismatchError(name, inUrl)
 }

@@ -3,9 +3,15 @@
 // `toStorage` and `fromStorage` convert an object to and from its stored form.
 
 import { deepEqual } from '@kubewire/kube-model'
-import { type ApiObject, copyJson, type JsonObject, keyOfObject, printTime } from '@kubewire/kube-model/internal/api'
+import {
+  type ApiObject,
+  copyJson,
+  type JsonObject,
+  printApiTimestamp,
+  storageKeyOf,
+} from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, forbidden, resourceDetails } from '../api-status.ts'
-import { removeCustomKinds } from '../custom/define-custom-kinds.ts'
+import { removeKindsIfCrd } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { DeleteOptions } from '../request/write-options.ts'
 import type { ServerState } from '../server-state.ts'
@@ -18,11 +24,11 @@ import type { ServerState } from '../server-state.ts'
  */
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)
-  if (kind.storage === 'namespaces') return deleteNamespace(state, kind, object, options)
+  if (kind.collectionName === 'namespaces') return deleteNamespace(state, kind, object, options)
   const graceSeconds = graceSecondsOf(kind, object, options)
-  const finalizers = finalizersFor(object, options.propagationPolicy)
+  const finalizers = finalizersForPolicy(object, options.propagationPolicy)
   if (graceSeconds > 0 || finalizers.length > 0) {
-    if (isAlreadyMarked(object, graceSeconds, finalizers)) return object
+    if (isRedundantDelete(object, graceSeconds, finalizers)) return object
     const withFinalizers =
       finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
     return markTerminating(state, kind, withFinalizers, graceSeconds, options)
@@ -32,19 +38,19 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   // The response shows it in that state too.
   if (isScheduledPod(kind, object)) {
     const marked = markTerminating(state, kind, object, 0, options)
-    removeObject(state, kind, object)
+    removeFromStorage(state, kind, object)
     return responseBody(kind, marked)
   }
   // A response that contains the object uses the removed copy, because that has the resourceVersion of the deletion.
-  const removed = removeObject(state, kind, object) ?? object
+  const removed = removeFromStorage(state, kind, object) ?? object
   return responseBody(kind, kind.deleteReturnsObject ? removed : object)
 }
 
 /** Removes an object from storage, ignoring finalizers and grace periods. */
-export function removeObject(state: ServerState, kind: ApiKind, object: ApiObject): ApiObject | undefined {
-  const removed = state.storage.remove(kind.storage, keyOfObject(kind.toStorage(object)))
+export function removeFromStorage(state: ServerState, kind: ApiKind, object: ApiObject): ApiObject | undefined {
+  const removed = state.storage.remove(kind.collectionName, storageKeyOf(kind.toStorage(object)))
   // If the object is a CRD, stop serving its kinds.
-  removeCustomKinds(state, object)
+  removeKindsIfCrd(state, object)
   return removed && kind.fromStorage(removed)
 }
 
@@ -55,16 +61,18 @@ export const foregroundFinalizer = 'foregroundDeletion'
 
 // Returns the object's finalizers, adjusted for the propagation policy. Source: apiserver 0.37
 // `registry/generic/registry/store.go`, deletionFinalizersForGarbageCollection.
-function finalizersFor({ metadata }: ApiObject, policy: string | undefined): string[] {
-  const present = metadata.finalizers ?? []
-  if (policy === undefined) return present
-  const others = present.filter((finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer)
+function finalizersForPolicy({ metadata }: ApiObject, policy: string | undefined): string[] {
+  const currentFinalizers = metadata.finalizers ?? []
+  if (policy === undefined) return currentFinalizers
+  const others = currentFinalizers.filter(
+    (finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer,
+  )
   if (policy === 'Background') return others
   return [...others, policy === 'Orphan' ? orphanFinalizer : foregroundFinalizer]
 }
 
 /** Reports whether a delete is a repeated one that neither shortens the grace period nor changes the finalizers. */
-function isAlreadyMarked({ metadata }: ApiObject, graceSeconds: number, finalizers: readonly string[]): boolean {
+function isRedundantDelete({ metadata }: ApiObject, graceSeconds: number, finalizers: readonly string[]): boolean {
   return (
     metadata.deletionTimestamp !== undefined &&
     (metadata.deletionGracePeriodSeconds ?? 0) <= graceSeconds &&
@@ -95,18 +103,18 @@ function markTerminating(
   const marked = copyJson(object)
   marked.metadata = {
     ...marked.metadata,
-    deletionTimestamp: printTime(state.clock.nowMs() + graceSeconds * 1000),
+    deletionTimestamp: printApiTimestamp(state.clock.nowMs() + graceSeconds * 1000),
     deletionGracePeriodSeconds: graceSeconds,
   }
   if (kind.hasGeneration && object.metadata.deletionTimestamp === undefined) {
     marked.metadata.generation = (object.metadata.generation ?? 0) + 1
   }
-  return isDryRun ? marked : kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(marked)))
+  return isDryRun ? marked : kind.fromStorage(state.storage.put(kind.collectionName, kind.toStorage(marked)))
 }
 
 function isScheduledPod(kind: ApiKind, object: ApiObject): boolean {
   const spec = object['spec'] as JsonObject | undefined
-  return kind.storage === 'pods' && typeof spec?.['nodeName'] === 'string' && spec['nodeName'] !== ''
+  return kind.collectionName === 'pods' && typeof spec?.['nodeName'] === 'string' && spec['nodeName'] !== ''
 }
 
 /** Returns the grace period in seconds. Only a Pod that is scheduled and has not finished gets one. */
@@ -129,9 +137,9 @@ function deleteNamespace(state: ServerState, kind: ApiKind, object: ApiObject, o
   if (protectedNamespaces.has(name)) throw forbidden(kind, name, 'this namespace may not be deleted')
   if (object.metadata.deletionTimestamp !== undefined) return object
   const marked = copyJson(object)
-  marked.metadata = { ...marked.metadata, deletionTimestamp: printTime(state.clock.nowMs()) }
+  marked.metadata = { ...marked.metadata, deletionTimestamp: printApiTimestamp(state.clock.nowMs()) }
   marked['status'] = { ...(marked['status'] as JsonObject), phase: 'Terminating' }
-  return options.isDryRun ? marked : state.storage.put(kind.storage, marked)
+  return options.isDryRun ? marked : state.storage.put(kind.collectionName, marked)
 }
 
 function checkPreconditions(kind: ApiKind, { metadata }: ApiObject, { uid, resourceVersion }: DeleteOptions): void {

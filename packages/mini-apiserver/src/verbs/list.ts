@@ -5,14 +5,14 @@ import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { ListQuery } from '../request/list-options.ts'
+import type { ParsedListOptions } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
-import { type PageToken, parsePageToken, printPageToken } from './page-token.ts'
+import { type ContinueToken, decodeContinueToken, encodeContinueToken } from './page-token.ts'
 import { isSelected, type ObjectSelection } from './selection.ts'
 
 /** A page of a list. */
 export interface ObjectList {
-  readonly kind: ApiKind
+  readonly apiKind: ApiKind
   readonly metadata: JsonObject
   readonly items: readonly ApiObject[]
 }
@@ -20,7 +20,7 @@ export interface ObjectList {
 /**
  * How long a request waits for a resourceVersion that the server has not reached, as in the apiserver's watch cache.
  */
-export const futureWaitMs = 3000
+export const futureVersionTimeoutMs = 3000
 
 /**
  * Returns one page of the selected objects.
@@ -31,26 +31,26 @@ export async function listObjects(
   state: ServerState,
   kind: ApiKind,
   selection: ObjectSelection,
-  options: ListQuery,
+  options: ParsedListOptions,
 ): Promise<ObjectList> {
-  const token = options.continueToken === '' ? undefined : parsePageToken(options.continueToken)
-  const requested = Number(options.resourceVersion || '0')
-  if (requested > state.storage.version()) await waitForVersion(state, requested)
+  const token = options.continueToken === '' ? undefined : decodeContinueToken(options.continueToken)
+  const requestedVersion = Number(options.resourceVersion || '0')
+  if (requestedVersion > state.storage.currentVersion()) await waitForVersion(state, requestedVersion)
   return token
     ? nextPage(state, kind, selection, options, token)
-    : firstPage(state, kind, selection, options, requested)
+    : firstPage(state, kind, selection, options, requestedVersion)
 }
 
 /**
- * Returns the first page, from the current state unless the request asks for an exact version. `requested` is its
+ * Returns the first page, from the current state unless the request asks for an exact version. `requestedVersion` is its
  * resourceVersion as a number, or 0 if it has none.
  */
 function firstPage(
   state: ServerState,
   kind: ApiKind,
   selection: ObjectSelection,
-  options: ListQuery,
-  requested: number,
+  options: ParsedListOptions,
+  requestedVersion: number,
 ): ObjectList {
   const { resourceVersion, resourceVersionMatch } = options
   // kube-apiserver serves version "0" from its watch cache, which ignores `limit`.
@@ -59,36 +59,42 @@ function firstPage(
   const isSpecificVersion = resourceVersion !== '' && !isFromCache
   const isImplicitlyExact = resourceVersionMatch === '' && isSpecificVersion && options.limit > 0
   const isExact = resourceVersionMatch === 'Exact' || isImplicitlyExact
-  const version = isExact ? requested : state.storage.version()
+  const version = isExact ? requestedVersion : state.storage.currentVersion()
   const objects = isExact
-    ? state.storage.collection(kind.storage).listAt(version)
-    : state.storage.collection(kind.storage).list()
+    ? state.storage.collection(kind.collectionName).listAtVersion(version)
+    : state.storage.collection(kind.collectionName).list()
   if (!objects) throw expired(`The resourceVersion for the provided list is too old.`)
   const limit = isFromCache ? 0 : effectiveLimit(state, options.limit)
-  return page(kind, selection, objects, { version, start: '' }, limit)
+  return buildPage(kind, selection, objects, { version, startKey: '' }, limit)
 }
 
 function nextPage(
   state: ServerState,
   kind: ApiKind,
   selection: ObjectSelection,
-  options: ListQuery,
-  token: PageToken,
+  options: ParsedListOptions,
+  token: ContinueToken,
 ): ObjectList {
-  const collection = state.storage.collection(kind.storage)
+  const collection = state.storage.collection(kind.collectionName)
   // When a continue token has expired, the 410 error below offers a replacement with version -1. That token continues
   // the list from the current state.
   const isInconsistent = token.version < 0
-  const version = isInconsistent ? state.storage.version() : token.version
-  const objects = isInconsistent ? collection.list() : collection.listAt(version)
+  const version = isInconsistent ? state.storage.currentVersion() : token.version
+  const objects = isInconsistent ? collection.list() : collection.listAtVersion(version)
   if (!objects) {
-    const replacementToken = printPageToken({ version: -1, start: token.start })
+    const replacementToken = encodeContinueToken({ version: -1, startKey: token.startKey })
     throw expired(
       'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.',
       replacementToken,
     )
   }
-  return page(kind, selection, objects, { version, start: token.start }, effectiveLimit(state, options.limit))
+  return buildPage(
+    kind,
+    selection,
+    objects,
+    { version, startKey: token.startKey },
+    effectiveLimit(state, options.limit),
+  )
 }
 
 /** Returns the smaller of the client's limit and the server's maximum page size, `pageCap`. For both, 0 means none. */
@@ -97,17 +103,17 @@ function effectiveLimit({ pageCap }: ServerState, limit: number): number {
 }
 
 /**
- * Returns up to `limit` selected objects, or all if it is 0. `from.start` is the key to start at, and is empty for the
+ * Returns up to `limit` selected objects, or all if it is 0. `position.startKey` is the key to start at, and is empty for the
  * first page.
  */
-function page(
-  kind: ApiKind,
+function buildPage(
+  apiKind: ApiKind,
   selection: ObjectSelection,
   objects: readonly ApiObject[],
-  from: PageToken,
+  position: ContinueToken,
   limit: number,
 ): ObjectList {
-  const found: ApiObject[] = []
+  const items: ApiObject[] = []
   // The index of the first selected object that does not fit in this page, if there is one.
   let nextPageIndex: number | undefined
   let lastKey = ''
@@ -115,28 +121,28 @@ function page(
   const inNamespace = namespace === '' ? objects : objects.filter(({ metadata }) => metadata.namespace === namespace)
   for (const [i, stored] of inNamespace.entries()) {
     const key = pageKey(stored, selection)
-    if (from.start !== '' && key < from.start) continue
+    if (position.startKey !== '' && key < position.startKey) continue
     // Kinds can share a collection, as the core and events.k8s.io Events do, so convert to the requested one.
-    const object = kind.fromStorage(stored)
-    if (!isSelected(selection, object, kind)) continue
-    if (limit > 0 && found.length === limit) {
+    const object = apiKind.fromStorage(stored)
+    if (!isSelected(selection, object, apiKind)) continue
+    if (limit > 0 && items.length === limit) {
       nextPageIndex = i
       break
     }
-    found.push(object)
+    items.push(object)
     lastKey = key
   }
-  const metadata: JsonObject = { resourceVersion: String(from.version) }
+  const metadata: JsonObject = { resourceVersion: String(position.version) }
   if (nextPageIndex !== undefined) {
     // Appending NUL gives the smallest key after the last one returned.
-    metadata['continue'] = printPageToken({ version: from.version, start: `${lastKey}\0` })
+    metadata['continue'] = encodeContinueToken({ version: position.version, startKey: `${lastKey}\0` })
     // The remaining items are counted only if there is no label or field selector.
     if (!selection.hasSelector) metadata['remainingItemCount'] = inNamespace.length - nextPageIndex
-  } else if (kind.isCustom) {
+  } else if (apiKind.isCustom) {
     // The last page of a custom resource list has an empty `continue`, whereas built-in kinds omit the field.
     metadata['continue'] = ''
   }
-  return { kind, metadata, items: found }
+  return { apiKind, metadata, items }
 }
 
 // Returns an object's key in a continue token, which omits the namespace if the list is limited to one.
@@ -144,17 +150,18 @@ function pageKey({ metadata: { name = '', namespace } }: ApiObject, selection: O
   return namespace && selection.namespace === '' ? `${namespace}/${name}` : name
 }
 
-/** Waits until the server has reached `version`, and throws a 504 error after `futureWaitMs`. */
+/** Waits until the server has reached `version`, and throws a 504 error after `futureVersionTimeoutMs`. */
 export async function waitForVersion(state: ServerState, version: number): Promise<void> {
   const startMs = state.clock.nowMs()
-  while (state.storage.version() < version) {
-    if (state.clock.nowMs() - startMs >= futureWaitMs) throw tooLargeVersion(version, state.storage.version())
+  while (state.storage.currentVersion() < version) {
+    if (state.clock.nowMs() - startMs >= futureVersionTimeoutMs)
+      throw tooLargeVersionError(version, state.storage.currentVersion())
     await new Promise<void>((resolve) => state.clock.after(100, resolve))
   }
 }
 
 /** Creates the 504 error for a resourceVersion that the server has not reached. */
-export function tooLargeVersion(version: number, current: number): ApiStatusError {
+export function tooLargeVersionError(version: number, current: number): ApiStatusError {
   const message = `Timeout: Too large resource version: ${version}, current: ${current}`
   const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }]
   return new ApiStatusError(
@@ -164,13 +171,13 @@ export function tooLargeVersion(version: number, current: number): ApiStatusErro
 }
 
 /** Returns the JSON document of a list. Items of built-in kinds omit `kind` and `apiVersion`. */
-export function listDocument({ kind, metadata, items }: ObjectList): JsonObject {
+export function listDocument({ apiKind, metadata, items }: ObjectList): JsonObject {
   return {
-    kind: kind.listKind,
-    apiVersion: apiVersionOf(kind),
+    kind: apiKind.listKind,
+    apiVersion: apiVersionOf(apiKind),
     metadata,
     items: items.map((item) => {
-      if (kind.isCustom) return item
+      if (apiKind.isCustom) return item
       const { kind: _kind, apiVersion: _version, ...rest } = item
       return rest
     }),

@@ -1,14 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { parsePageToken, printPageToken } from './page-token.ts'
+import { decodeContinueToken, encodeContinueToken } from './page-token.ts'
 
 const tokenOf = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('base64url')
 
 describe('page tokens', () => {
   it('come back as they went', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 1 }), fc.stringMatching(/^[a-z]{1,8}(\/[a-z]{1,8})?\0$/), (version, start) => {
-        expect(parsePageToken(printPageToken({ version, start }))).toEqual({ version, start })
+      fc.property(fc.integer({ min: 1 }), fc.stringMatching(/^[a-z]{1,8}(\/[a-z]{1,8})?\0$/), (version, startKey) => {
+        expect(decodeContinueToken(encodeContinueToken({ version, startKey }))).toEqual({ version, startKey })
       }),
     )
   })
@@ -29,6 +29,6 @@ describe('page tokens', () => {
     ],
     ['a list', tokenOf([]), /not an object/],
   ])('refuses %s', (_name, token, wanted) => {
-    expect(() => parsePageToken(token)).toThrow(wanted)
+    expect(() => decodeContinueToken(token)).toThrow(wanted)
   })
 })

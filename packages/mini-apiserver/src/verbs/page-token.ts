@@ -5,24 +5,24 @@ import { isObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 
 /** The position from which a paged list continues. */
-export interface PageToken {
+export interface ContinueToken {
   /** The resourceVersion of the list. It is -1 in the replacement for an expired token, and then means the latest. */
   readonly version: number
   /**
    * The smallest key that the next page can contain: the last key returned, with NUL appended. A key is `name`, or
    * `namespace/name` in a list across namespaces. The encoded token adds a leading `/`.
    */
-  readonly start: string
+  readonly startKey: string
 }
 
-const format = 'meta.k8s.io/v1'
+const tokenApiVersion = 'meta.k8s.io/v1'
 
-export function printPageToken({ version, start }: PageToken): string {
-  return Buffer.from(JSON.stringify({ v: format, rv: version, start: `/${start}` })).toString('base64url')
+export function encodeContinueToken({ version, startKey }: ContinueToken): string {
+  return Buffer.from(JSON.stringify({ v: tokenApiVersion, rv: version, start: `/${startKey}` })).toString('base64url')
 }
 
 /** Decodes a token, or throws kube-apiserver's 400 error. */
-export function parsePageToken(text: string): PageToken {
+export function decodeContinueToken(text: string): ContinueToken {
   let value: unknown
   try {
     value = JSON.parse(Buffer.from(text, 'base64url').toString('utf8'))
@@ -31,7 +31,7 @@ export function parsePageToken(text: string): PageToken {
   }
   if (!isObject(value)) throw invalidToken('not an object')
   const { v, rv, start } = value
-  if (v !== format) throw invalidToken(`server does not recognize this encoded version ${String(v)}`)
+  if (v !== tokenApiVersion) throw invalidToken(`server does not recognize this encoded version ${String(v)}`)
   if (typeof rv !== 'number' || rv === 0)
     throw invalidToken('incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
   if (typeof start !== 'string' || start === '') {
@@ -40,7 +40,7 @@ export function parsePageToken(text: string): PageToken {
   const key = start.replace(/^\//, '')
   // kube-apiserver appends the key to an etcd path, and therefore rejects a key that could point outside that path.
   if (key.startsWith('/') || key.split('/').includes('..')) throw invalidToken(`continue key is not valid: ${start}`)
-  return { version: rv, start: key }
+  return { version: rv, startKey: key }
 }
 
 function invalidToken(why: string): Error {

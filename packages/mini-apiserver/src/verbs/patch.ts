@@ -5,26 +5,31 @@
 
 import { type ApiObject, isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
-import { ApiStatusError, badRequest, internalError, invalid, unsupportedMediaType } from '../api-status.ts'
+import { ApiStatusError, badRequest, internalError, invalidObject, unsupportedMediaType } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { applyJsonPatch, JsonPatchError, maxOperations } from '../patch/json-patch.ts'
+import { applyJsonPatch, JsonPatchError, maxJsonPatchOperations } from '../patch/json-patch.ts'
 import { mergePatch } from '../patch/merge-patch.ts'
 import { printGoValue, StrategicPatchError, strategicMerge } from '../patch/strategic-merge.ts'
-import { decodeRaw, decodeText, mediaTypeOf } from '../request/decode-body.ts'
+import { decodeParsedObject, decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import type { WriteOptions } from '../request/write-options.ts'
-import { duplicateFields } from '../schema/duplicate-fields.ts'
+import { findDuplicateFields } from '../schema/duplicate-fields.ts'
 
 /** Media type of server-side apply. */
-export const applyType = 'application/apply-patch+yaml'
+export const serverSideApplyMediaType = 'application/apply-patch+yaml'
 
-const jsonPatchType = 'application/json-patch+json'
-const mergePatchType = 'application/merge-patch+json'
-const strategicType = 'application/strategic-merge-patch+json'
+const jsonPatchMediaType = 'application/json-patch+json'
+const mergePatchMediaType = 'application/merge-patch+json'
+const strategicMergeMediaType = 'application/strategic-merge-patch+json'
 
 /** Returns the media type of a PATCH, or throws a 415 error that lists the accepted ones. */
-export function patchType(contentType: string, kind: ApiKind): string {
+export function parsePatchMediaType(contentType: string, kind: ApiKind): string {
   const type = mediaTypeOf(contentType)
-  const accepted = [jsonPatchType, mergePatchType, ...(kind.isCustom ? [] : [strategicType]), applyType]
+  const accepted = [
+    jsonPatchMediaType,
+    mergePatchMediaType,
+    ...(kind.isCustom ? [] : [strategicMergeMediaType]),
+    serverSideApplyMediaType,
+  ]
   if (accepted.includes(type)) return type
   throw unsupportedMediaType(
     `the body of the request was in an unknown format - accepted media types include: ${accepted.join(', ')}`,
@@ -33,7 +38,7 @@ export function patchType(contentType: string, kind: ApiKind): string {
 }
 
 /** The patched and decoded object, and its warnings. */
-export interface Patched {
+export interface PatchedObject {
   readonly object: JsonObject
   readonly warnings: readonly string[]
 }
@@ -45,15 +50,15 @@ export function patchObject(
   type: string,
   kind: ApiKind,
   options: WriteOptions,
-): Patched {
+): PatchedObject {
   const text = decodeText(body)
   const patch = parsePatch(text, type)
   const patched = applyPatch(current, patch, type, kind)
-  const duplicates = options.fieldValidation === 'Ignore' ? [] : duplicateFields(text)
+  const duplicates = options.fieldValidation === 'Ignore' ? [] : findDuplicateFields(text)
   try {
-    return decodeRaw(patched, duplicates, kind, options.fieldValidation)
+    return decodeParsedObject(patched, duplicates, kind, options.fieldValidation)
   } catch (error) {
-    throw asPatchProblem(error, patched, patch, type)
+    throw toPatchError(error, patched, patch, type)
   }
 }
 
@@ -62,8 +67,8 @@ export function parseApplyBody(body: Uint8Array): JsonObject {
   const parsed = parseYaml(decodeText(body))
   if ('error' in parsed) throw badRequest(`error encoding patch: yaml: ${parsed.error}`)
   if (!isObject(parsed.value)) {
-    const found = Array.isArray(parsed.value) ? 'array' : typeof parsed.value
-    const decodeMessage = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
+    const actualType = Array.isArray(parsed.value) ? 'array' : typeof parsed.value
+    const decodeMessage = `json: cannot unmarshal ${actualType} into Go value of type map[string]interface {}`
     throw badRequest(`error decoding patch: error unmarshaling JSON: while decoding JSON: ${decodeMessage}`)
   }
   return parsed.value
@@ -76,11 +81,11 @@ function parsePatch(text: string, type: string): Json {
   } catch {
     throw badRequest('invalid JSON patch')
   }
-  if (type === jsonPatchType) checkOperations(value)
+  if (type === jsonPatchMediaType) checkOperations(value)
   else if (!isObject(value)) {
-    const found = Array.isArray(value) ? 'array' : typeof value
-    const decodeMessage = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
-    throw badRequest(type === strategicType ? decodeMessage : `error decoding patch: ${decodeMessage}`)
+    const actualType = Array.isArray(value) ? 'array' : typeof value
+    const decodeMessage = `json: cannot unmarshal ${actualType} into Go value of type map[string]interface {}`
+    throw badRequest(type === strategicMergeMediaType ? decodeMessage : `error decoding patch: ${decodeMessage}`)
   }
   return value
 }
@@ -89,8 +94,8 @@ function checkOperations(value: Json): void {
   if (!Array.isArray(value)) {
     throw badRequest('error decoding patch: json: cannot unmarshal object into Go value of type jsonpatch.Patch')
   }
-  if (value.length <= maxOperations) return
-  const message = `The allowed maximum operations in a JSON patch is ${maxOperations}, got ${value.length}`
+  if (value.length <= maxJsonPatchOperations) return
+  const message = `The allowed maximum operations in a JSON patch is ${maxJsonPatchOperations}, got ${value.length}`
   throw new ApiStatusError({ code: 413, reason: 'RequestEntityTooLarge', message, details: {} })
 }
 
@@ -99,8 +104,8 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
     // `parsePatch` has ensured that only a JSON patch is an array.
     let result: Json
     if (Array.isArray(patch)) result = applyJsonPatch(current, patch)
-    else if (type === strategicType && kind.typeName !== undefined)
-      result = strategicMerge(current, patch as JsonObject, kind.typeName)
+    else if (type === strategicMergeMediaType && kind.goTypeName !== undefined)
+      result = strategicMerge(current, patch as JsonObject, kind.goTypeName)
     else result = mergePatch(current, patch)
     if (isObject(result)) return result
     throw new JsonPatchError('the patch result is not an object')
@@ -117,17 +122,21 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
 //
 // COMPAT: kube-apiserver returns a 422 on the field `patch`, without a kind or name. Its message quotes the patched
 // object or, for a strategic merge patch, the patch itself in Go's notation (`map[key:value]`).
-function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
+function toPatchError(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
-  // Keep the decoder's own message, without the "cannot be handled as" prefix that `decodeRaw` adds.
+  // Keep the decoder's own message, without the "cannot be handled as" prefix that `decodeParsedObject` adds.
   const decodeMessage = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]
   if (decodeMessage === undefined) return error
   // The outer `JSON.stringify` only puts the text in quotes.
-  const found = JSON.stringify(
-    type === strategicType ? printGoValue(patch) : JSON.stringify(withTypeMetaFirst(patched)),
+  const quotedValue = JSON.stringify(
+    type === strategicMergeMediaType ? printGoValue(patch) : JSON.stringify(withTypeMetaFirst(patched)),
   )
-  const cause = { reason: 'FieldValueInvalid', message: `Invalid value: ${found}: ${decodeMessage}`, field: 'patch' }
-  return invalid({ group: '', kind: '' }, '', [cause])
+  const cause = {
+    reason: 'FieldValueInvalid',
+    message: `Invalid value: ${quotedValue}: ${decodeMessage}`,
+    field: 'patch',
+  }
+  return invalidObject({ group: '', kind: '' }, '', [cause])
 }
 
 /** Moves `apiVersion` and `kind` to the front, for the object that the error message quotes. */

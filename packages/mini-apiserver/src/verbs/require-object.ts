@@ -11,7 +11,7 @@ export function requireObject(
   kind: ApiKind,
   { namespace, name }: { readonly namespace: string; readonly name: string },
 ): ApiObject {
-  const stored = state.storage.collection(kind.storage).get(storageKey(namespace, name))
+  const stored = state.storage.collection(kind.collectionName).get(storageKey(namespace, name))
   if (!stored) throw notFound(kind, name)
   return kind.fromStorage(stored)
 }

@@ -4,7 +4,7 @@
 import { matchesSelector, type Selector } from '@kubewire/kube-model'
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type FieldRequirement, matchesFields, parseFieldSelector } from '../request/field-selector.ts'
+import { type FieldRequirement, matchesFieldSelector, parseFieldSelector } from '../request/field-selector.ts'
 import { parseLabelSelector } from '../request/label-selector.ts'
 
 /** The parsed filters of a request. */
@@ -22,13 +22,13 @@ export interface ObjectSelection {
 /** Parses the selectors of a request, or throws a 400 error. */
 export function parseSelection(
   kind: ApiKind,
-  where: { readonly namespace: string; readonly name: string },
+  pathFilter: { readonly namespace: string; readonly name: string },
   labelSelector: string,
   fieldSelector: string,
 ): ObjectSelection {
   const labels = parseLabelSelector(labelSelector)
   const fields = parseFieldSelector(fieldSelector, kind)
-  return { ...where, labels, fields, hasSelector: labels.length + fields.length > 0 }
+  return { ...pathFilter, labels, fields, hasSelector: labels.length + fields.length > 0 }
 }
 
 /**
@@ -39,5 +39,5 @@ export function isSelected(selection: ObjectSelection, object: ApiObject, kind: 
   const { metadata } = object
   if (selection.namespace !== '' && metadata.namespace !== selection.namespace) return false
   if (selection.name !== '' && metadata.name !== selection.name) return false
-  return matchesSelector(selection.labels, metadata.labels) && matchesFields(selection.fields, object, kind)
+  return matchesSelector(selection.labels, metadata.labels) && matchesFieldSelector(selection.fields, object, kind)
 }

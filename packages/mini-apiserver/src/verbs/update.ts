@@ -6,16 +6,16 @@ import {
   type ApiObject,
   copyJson,
   type JsonObject,
-  keyOfObject,
+  storageKeyOf,
   validateMetaUpdate,
 } from '@kubewire/kube-model/internal/api'
-import { conflict, type FieldError, internalError, invalid, missingVersion } from '../api-status.ts'
-import { createCustomKinds } from '../custom/define-custom-kinds.ts'
+import { conflict, type FieldError, internalError, invalidObject, missingResourceVersion } from '../api-status.ts'
+import { registerKindsIfCrd } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
-import { type FieldOwner, managedFieldsAfterUpdate, parseOwners } from '../patch/managed-fields.ts'
-import { type ServerState, writeContext } from '../server-state.ts'
-import { inGoFieldOrder, namespaceMismatch, type WriteRequest } from './create.ts'
+import { type ManagedFieldsEntry, managedFieldsAfterUpdate, parseManagedFields } from '../patch/managed-fields.ts'
+import { createWriteContext, type ServerState } from '../server-state.ts'
+import { inGoFieldOrder, namespaceMismatchError, type WriteRequest } from './create.ts'
 
 /** Options of `updateObject`. */
 export interface UpdateOptions {
@@ -28,7 +28,7 @@ export interface UpdateOptions {
 }
 
 /**
- * Replaces an existing object with `body`. The hooks in `kind.rules` do the kind-specific steps: defaulting, adjusting
+ * Replaces an existing object with `body`. The hooks in `kind.strategy` do the kind-specific steps: defaulting, adjusting
  * the update (`prepareUpdate`, `prepareStatus`), validation, and allocating a Service's cluster IPs and node ports.
  *
  * @returns the updated object in the kind's API version, or `old` if nothing changed
@@ -46,14 +46,14 @@ export function updateObject(
   sent.metadata ??= {}
   checkIdentity(sent, old, kind, request, options)
   sent.metadata = mergedMetadata(sent, old)
-  const context = writeContext(state, request)
-  const writer = { manager: request.manager, subresource: options.subresource }
+  const context = createWriteContext(state, request)
+  const writer = { manager: request.fieldManager, subresource: options.subresource }
   // Called before `prepareStatus` or `prepareUpdate`, so that the fields they copy or drop do not affect ownership.
   const managedFieldsOf = (next: ApiObject): readonly JsonObject[] =>
     options.managedFields ??
     managedFieldsAfterUpdate(next, old, kind, writer, sentOrStoredOwners(body, old), context.nowMs)
   const throwIfAny = (causes: readonly FieldError[] = []): void => {
-    if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
+    if (causes.length > 0) throw invalidObject(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
   }
   const isStatusWrite = options.subresource === 'status'
   // The object to store. The kind's rules modify it in place.
@@ -61,48 +61,56 @@ export function updateObject(
   let managedFields: readonly JsonObject[]
   if (isStatusWrite) {
     managedFields = managedFieldsOf(next)
-    kind.rules.prepareStatus?.(next, old, context, sent)
+    kind.strategy.prepareStatus?.(next, old, context, sent)
     if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
-    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.rules.validateStatus?.(next, context, old) ?? [])])
+    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.strategy.validateStatus?.(next, context, old) ?? [])])
   } else {
     keepStatus(next, old, kind)
-    kind.rules.setDefaults?.(next, context)
+    kind.strategy.setDefaults?.(next, context)
     managedFields = managedFieldsOf(next)
-    kind.rules.prepareUpdate?.(next, old, context)
+    kind.strategy.prepareUpdate?.(next, old, context)
     // Defaults are filled in again, because `prepareUpdate` may have dropped fields.
-    kind.rules.setDefaults?.(next, context)
+    kind.strategy.setDefaults?.(next, context)
     if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
-    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.rules.validate?.(next, context, old) ?? [])])
-    throwIfAny(kind.rules.allocate?.(next, context, old))
+    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.strategy.validate?.(next, context, old) ?? [])])
+    throwIfAny(kind.strategy.allocate?.(next, context, old))
   }
   next.metadata.managedFields = [...managedFields]
   if (next.metadata.managedFields.length === 0) delete next.metadata.managedFields
   // kube-apiserver returns the fields in the order of the kind's Go struct, and omits empty optional ones.
-  return store(state, kind, inGoFieldOrder(next, kind), old, request.isDryRun)
+  return storeOrDelete(state, kind, inGoFieldOrder(next, kind), old, request.isDryRun)
 }
 
 // Returns the managed fields to start from. A client can transfer ownership by sending its own entries; if it sends
 // none, the stored ones apply.
-function sentOrStoredOwners(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
+function sentOrStoredOwners(body: JsonObject, old: ApiObject): readonly ManagedFieldsEntry[] {
   const sentEntries = (body['metadata'] as ApiObject['metadata'] | undefined)?.managedFields
-  return parseOwners(sentEntries !== undefined && sentEntries.length > 0 ? sentEntries : old.metadata.managedFields)
+  return parseManagedFields(
+    sentEntries !== undefined && sentEntries.length > 0 ? sentEntries : old.metadata.managedFields,
+  )
 }
 
 /**
  * Stores the updated object, unless nothing changed or this is a dry run. If the object is terminating, and has neither
  * finalizers left nor a grace period, it is deleted instead.
  */
-function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObject, isDryRun: boolean): ApiObject {
+function storeOrDelete(
+  state: ServerState,
+  kind: ApiKind,
+  next: ApiObject,
+  old: ApiObject,
+  isDryRun: boolean,
+): ApiObject {
   if (isUnchanged(next, old)) return old
   const result = { ...next, metadata: { ...next.metadata, resourceVersion: old.metadata.resourceVersion ?? '' } }
   if (isDryRun) return result
   if (isReadyForRemoval(kind, next)) {
-    state.storage.remove(kind.storage, keyOfObject(kind.toStorage(old)))
+    state.storage.remove(kind.collectionName, storageKeyOf(kind.toStorage(old)))
     return result
   }
-  const written = kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(result)))
+  const written = kind.fromStorage(state.storage.put(kind.collectionName, kind.toStorage(result)))
   // If the object is a CRD, update the kinds that it defines.
-  createCustomKinds(state, written)
+  registerKindsIfCrd(state, written)
   return written
 }
 
@@ -120,11 +128,11 @@ function checkIdentity(
   const { metadata } = sent
   const name = old.metadata.name ?? ''
   if (kind.isNamespaced && (metadata.namespace ?? '') !== '' && metadata.namespace !== namespace) {
-    throw namespaceMismatch()
+    throw namespaceMismatchError()
   }
   const version = metadata.resourceVersion ?? ''
   if (version === '' && kind.requiresResourceVersion && !isPatch) {
-    throw missingVersion(kind, name)
+    throw missingResourceVersion(kind, name)
   }
   if (metadata.uid && metadata.uid !== old.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${metadata.uid}, UID in object meta: ${old.metadata.uid}`
@@ -210,6 +218,6 @@ function managedFieldsWithoutTimes({ metadata }: ApiObject): JsonObject[] {
 function isReadyForRemoval(kind: ApiKind, object: ApiObject): boolean {
   const { metadata } = object
   const hasFinalizers =
-    kind.storage === 'namespaces' ? hasNamespaceFinalizers(object) : (metadata.finalizers ?? []).length > 0
+    kind.collectionName === 'namespaces' ? hasNamespaceFinalizers(object) : (metadata.finalizers ?? []).length > 0
   return metadata.deletionTimestamp !== undefined && !hasFinalizers && (metadata.deletionGracePeriodSeconds ?? 0) === 0
 }

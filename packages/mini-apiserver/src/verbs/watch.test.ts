@@ -9,7 +9,7 @@ describe('watches on invented time', () => {
   it('ends at its timeout, with a bookmark two seconds before', async () => {
     const server = createTestServer()
     const { frames } = await server.watch(
-      `${path}?watch=1&resourceVersion=${server.state.storage.version()}&timeoutSeconds=10&allowWatchBookmarks=true`,
+      `${path}?watch=1&resourceVersion=${server.state.storage.currentVersion()}&timeoutSeconds=10&allowWatchBookmarks=true`,
     )
     server.clock.advance(7999)
     expect(types(frames)).toEqual([])
@@ -22,21 +22,21 @@ describe('watches on invented time', () => {
   it('bookmarks come once a minute and carry the newest version', async () => {
     const server = createTestServer()
     const { frames } = await server.watch(
-      `${path}?watch=1&resourceVersion=${server.state.storage.version()}&timeoutSeconds=600&allowWatchBookmarks=true`,
+      `${path}?watch=1&resourceVersion=${server.state.storage.currentVersion()}&timeoutSeconds=600&allowWatchBookmarks=true`,
     )
-    await server.ask('POST /api/v1/namespaces/default/secrets', { metadata: { name: 's' } })
+    await server.sendRequest('POST /api/v1/namespaces/default/secrets', { metadata: { name: 's' } })
     server.clock.advance(120_000)
     expect(types(frames)).toEqual(['BOOKMARK', 'BOOKMARK'])
-    expect(frames[0]?.object['metadata']).toEqual({ resourceVersion: String(server.state.storage.version()) })
+    expect(frames[0]?.object['metadata']).toEqual({ resourceVersion: String(server.state.storage.currentVersion()) })
   })
 
   it('initial events are closed by a marked bookmark, then changes follow', async () => {
     const server = createTestServer()
-    await server.ask(`POST ${path}`, write('a'))
+    await server.sendRequest(`POST ${path}`, write('a'))
     const { frames } = await server.watch(
       `${path}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true`,
     )
-    await server.ask(`PUT ${path}/a`, write('a', '2'))
+    await server.sendRequest(`PUT ${path}/a`, write('a', '2'))
     expect(types(frames)).toEqual(['ADDED', 'BOOKMARK', 'MODIFIED'])
     expect(frames[1]?.object).toMatchObject({ metadata: { annotations: { 'k8s.io/initial-events-end': 'true' } } })
   })
@@ -51,9 +51,9 @@ describe('watches on invented time', () => {
 
   it('a version from the future is silence until the counter has passed it', async () => {
     const server = createTestServer()
-    const future = server.state.storage.version() + 2
+    const future = server.state.storage.currentVersion() + 2
     const { frames } = await server.watch(`${path}?watch=1&resourceVersion=${future}`)
-    for (const name of ['a', 'b', 'c']) await server.ask(`POST ${path}`, write(name))
+    for (const name of ['a', 'b', 'c']) await server.sendRequest(`POST ${path}`, write(name))
     expect(frames.map((frame) => (frame?.object['metadata'] as { name?: string } | undefined)?.name)).toEqual(['c'])
   })
 
@@ -69,18 +69,20 @@ describe('watches on invented time', () => {
 
   it('an object that leaves the selection is DELETED with its old labels', async () => {
     const server = createTestServer()
-    await server.ask(`POST ${path}`, { metadata: { name: 'a', labels: { x: '1' } } })
+    await server.sendRequest(`POST ${path}`, { metadata: { name: 'a', labels: { x: '1' } } })
     const { frames, stop } = await server.watch(`${path}?watch=1&labelSelector=x%3D1`)
-    await server.ask(`PUT ${path}/a`, { metadata: { name: 'a', labels: { x: '2' } } })
+    await server.sendRequest(`PUT ${path}/a`, { metadata: { name: 'a', labels: { x: '2' } } })
     stop()
-    await server.ask(`PUT ${path}/a`, { metadata: { name: 'a', labels: { x: '1' } } })
+    await server.sendRequest(`PUT ${path}/a`, { metadata: { name: 'a', labels: { x: '1' } } })
     expect(types(frames)).toEqual(['ADDED', 'DELETED'])
     expect(frames[1]?.object).toMatchObject({ metadata: { labels: { x: '1' } } })
   })
 
   it('a server without watch lists refuses initial events', async () => {
     const server = createTestServer({ hasWatchList: false })
-    const answer = await server.ask(`GET ${path}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
+    const answer = await server.sendRequest(
+      `GET ${path}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`,
+    )
     expect(answer).toMatchObject({ status: 422, body: { details: { causes: [{ field: 'sendInitialEvents' }] } } })
   })
 })

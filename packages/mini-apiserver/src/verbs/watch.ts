@@ -5,11 +5,11 @@ import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { type ApiStatusError, expired } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
-import type { ListQuery } from '../request/list-options.ts'
+import type { ParsedListOptions } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
 import type { StorageChange } from '../storage/collection.ts'
-import { atVersion } from '../storage/storage.ts'
-import { futureWaitMs, tooLargeVersion } from './list.ts'
+import { withResourceVersion } from '../storage/storage.ts'
+import { futureVersionTimeoutMs, tooLargeVersionError } from './list.ts'
 import { isSelected, type ObjectSelection } from './selection.ts'
 
 /** One event of a watch. */
@@ -34,14 +34,14 @@ export function watchObjects(
   state: ServerState,
   kind: ApiKind,
   selection: ObjectSelection,
-  options: ListQuery,
+  options: ParsedListOptions,
   sink: WatchSink,
 ): () => void {
-  const stops: (() => void)[] = []
+  const cleanups: (() => void)[] = []
   let isOver = false
   const stop = () => {
     isOver = true
-    for (const cleanUp of stops.splice(0)) cleanUp()
+    for (const cleanUp of cleanups.splice(0)) cleanUp()
   }
   const end = () => {
     if (isOver) return
@@ -49,14 +49,14 @@ export function watchObjects(
     sink.end()
   }
   const timeoutMs = timeoutSecondsOf(state, options) * 1000
-  const watch: Watch = { kind, selection, options, sink, stops, timeoutMs, end }
+  const watch: Watch = { kind, selection, options, sink, cleanups, timeoutMs, end }
   const run = (): void => startEvents(state, watch)
-  stops.push(state.clock.after(timeoutMs, end))
-  const requested = Number(options.resourceVersion || '0')
+  cleanups.push(state.clock.after(timeoutMs, end))
+  const requestedVersion = Number(options.resourceVersion || '0')
   // The requested version may be ahead of the server's. A watch that sets `sendInitialEvents`, even to false, then
   // waits for that version, and fails if it does not come. Any other watch starts at once and skips changes up to it.
-  const mustWait = options.sendsInitialEvents !== undefined && requested > state.storage.version()
-  if (mustWait) stops.push(runAtVersion(state, requested, run, (error) => fail(watch, error)))
+  const mustWait = options.sendsInitialEvents !== undefined && requestedVersion > state.storage.currentVersion()
+  if (mustWait) cleanups.push(runAtVersion(state, requestedVersion, run, (error) => fail(watch, error)))
   else run()
   return stop
 }
@@ -65,10 +65,10 @@ export function watchObjects(
 interface Watch {
   readonly kind: ApiKind
   readonly selection: ObjectSelection
-  readonly options: ListQuery
+  readonly options: ParsedListOptions
   readonly sink: WatchSink
   /** The functions that cancel its timers and its subscription. They are called when it stops. */
-  readonly stops: (() => void)[]
+  readonly cleanups: (() => void)[]
   readonly timeoutMs: number
   /** Stops the watch and ends the response. */
   readonly end: () => void
@@ -76,34 +76,34 @@ interface Watch {
 
 /** Sends the existing objects or replays the history, and then subscribes to later changes. */
 function startEvents(state: ServerState, watch: Watch): void {
-  const { kind, selection, options, sink, stops } = watch
-  const collection = state.storage.collection(kind.storage)
-  const requested = Number(options.resourceVersion || '0')
+  const { kind, selection, options, sink, cleanups } = watch
+  const collection = state.storage.collection(kind.collectionName)
+  const requestedVersion = Number(options.resourceVersion || '0')
   // By default, a watch without a version or from "0" starts with the existing objects.
-  const sendsExistingObjects = options.sendsInitialEvents ?? requested === 0
+  const sendsExistingObjects = options.sendsInitialEvents ?? requestedVersion === 0
   // The version up to which the client is current. Only later changes are sent from the subscription.
-  let sentVersion = state.storage.version()
+  let sentVersion = state.storage.currentVersion()
   if (sendsExistingObjects) {
     for (const stored of collection.list()) {
       const object = kind.fromStorage(stored)
       if (isSelected(selection, object, kind)) sink.send({ type: 'ADDED', object })
     }
     sendInitialBookmark(watch, sentVersion)
-  } else if (requested > 0) {
-    const changes = collection.changesAfter(requested)
+  } else if (requestedVersion > 0) {
+    const changes = collection.changesAfter(requestedVersion)
     if (!changes) {
-      fail(watch, expired(`too old resource version: ${requested} (${collection.oldest})`))
+      fail(watch, expired(`too old resource version: ${requestedVersion} (${collection.oldestVersion})`))
       return
     }
     for (const change of changes) sendChange(watch, change)
-    sentVersion = Math.max(sentVersion, requested)
+    sentVersion = Math.max(sentVersion, requestedVersion)
   }
-  stops.push(
+  cleanups.push(
     collection.subscribe((change) => {
       if (change.version > sentVersion) sendChange(watch, change)
     }),
   )
-  if (options.allowsBookmarks) stops.push(...scheduleBookmarks(state, watch, sentVersion))
+  if (options.allowsBookmarks) cleanups.push(...scheduleBookmarks(state, watch, sentVersion))
 }
 
 // Sends a bookmark after the existing objects, if the client allows bookmarks. With `sendInitialEvents=true` it is
@@ -124,7 +124,7 @@ function sendChange({ kind, selection, sink }: Watch, { before, after, version }
   const isNowSelected = next !== undefined && isSelected(selection, next, kind)
   if (isNowSelected) sink.send({ type: wasSelected ? 'MODIFIED' : 'ADDED', object: next })
   // A DELETED event has the object's previous state, but the resourceVersion of the change.
-  else if (wasSelected) sink.send({ type: 'DELETED', object: atVersion(old, version) })
+  else if (wasSelected) sink.send({ type: 'DELETED', object: withResourceVersion(old, version) })
 }
 
 /**
@@ -136,7 +136,7 @@ function sendChange({ kind, selection, sink }: Watch, { before, after, version }
  */
 function scheduleBookmarks(state: ServerState, { kind, sink, timeoutMs }: Watch, startVersion: number): (() => void)[] {
   const { clock, bookmarkIntervalMs, storage } = state
-  const send = () => sink.send(bookmark(kind, Math.max(startVersion, storage.version())))
+  const send = () => sink.send(bookmark(kind, Math.max(startVersion, storage.currentVersion())))
   let cancelNext = (): void => {}
   const repeat = () => {
     cancelNext = clock.after(bookmarkIntervalMs, () => {
@@ -162,20 +162,20 @@ function fail({ sink, end }: Watch, error: ApiStatusError): void {
 }
 
 /**
- * Calls `run` once the server has reached `version`, or `failed` after `futureWaitMs`. Returns a function that cancels
+ * Calls `run` once the server has reached `version`, or `onTimeout` after `futureVersionTimeoutMs`. Returns a function that cancels
  * the wait.
  */
 function runAtVersion(
   state: ServerState,
   version: number,
   run: () => void,
-  failed: (error: ApiStatusError) => void,
+  onTimeout: (error: ApiStatusError) => void,
 ): () => void {
-  const untilMs = state.clock.nowMs() + futureWaitMs
+  const untilMs = state.clock.nowMs() + futureVersionTimeoutMs
   let cancelPoll = (): void => {}
   const poll = () => {
-    if (state.storage.version() >= version) run()
-    else if (state.clock.nowMs() >= untilMs) failed(tooLargeVersion(version, state.storage.version()))
+    if (state.storage.currentVersion() >= version) run()
+    else if (state.clock.nowMs() >= untilMs) onTimeout(tooLargeVersionError(version, state.storage.currentVersion()))
     else cancelPoll = state.clock.after(100, poll)
   }
   poll()
@@ -183,7 +183,7 @@ function runAtVersion(
 }
 
 // As in kube-apiserver, the timeout defaults to a random time between 30 and 60 minutes.
-function timeoutSecondsOf({ random }: ServerState, { timeoutSeconds }: ListQuery): number {
+function timeoutSecondsOf({ random }: ServerState, { timeoutSeconds }: ParsedListOptions): number {
   return timeoutSeconds ? timeoutSeconds : 1800 * (1 + random())
 }
 

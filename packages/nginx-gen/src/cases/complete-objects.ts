@@ -4,7 +4,7 @@
 
 import type { KubeObject } from '@kubewire/kube-model'
 
-const firstMs = Date.parse('2026-01-01T00:00:00Z')
+const baseCreationTimeMs = Date.parse('2026-01-01T00:00:00Z')
 
 /**
  * Returns a function that fills in a missing `uid` and `creationTimestamp`. Each call uses a time one second after the
@@ -12,8 +12,8 @@ const firstMs = Date.parse('2026-01-01T00:00:00Z')
  *
  * @param begin - the number of objects that already exist. The new uids and times continue after theirs.
  */
-export function createObjectCompleter(begin = 0): (object: KubeObject) => KubeObject {
-  let count = begin
+export function createObjectCompleter(existingCount = 0): (object: KubeObject) => KubeObject {
+  let count = existingCount
   return (object) => {
     count++
     const metadata = object.metadata ?? {}
@@ -23,7 +23,7 @@ export function createObjectCompleter(begin = 0): (object: KubeObject) => KubeOb
         ...metadata,
         uid: metadata.uid ?? `00000000-0000-4000-8000-${String(count).padStart(12, '0')}`,
         creationTimestamp:
-          metadata.creationTimestamp ?? new Date(firstMs + count * 1000).toISOString().replace('.000', ''),
+          metadata.creationTimestamp ?? new Date(baseCreationTimeMs + count * 1000).toISOString().replace('.000', ''),
       },
     }
   }

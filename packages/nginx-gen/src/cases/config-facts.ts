@@ -21,18 +21,18 @@ export interface CheckedFact {
  * that operators often report. There, the top-level `contains` and `absent` also match substrings. In other suites they
  * match only whole lines, or a `/regex/`.
  */
-export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolean): readonly CheckedFact[] {
+export function checkConfigFacts(text: string, spec: ConfigSpec, matchesSubstrings: boolean): readonly CheckedFact[] {
   const { value, problems } = parseConfig(text)
   // The directives and their arguments. `plainLine` prints one as the line that assertions are compared with.
   const tree = plainTree(value)
   const lines = tree.flatMap(linesOf)
-  const hasLine = (wanted: string): boolean =>
-    (isField && text.includes(wanted)) || lines.some((line) => matchesLine(wanted, line))
+  const hasLine = (expected: string): boolean =>
+    (matchesSubstrings && text.includes(expected)) || lines.some((line) => matchesLine(expected, line))
   const results: CheckedFact[] = problems.map((problem) => resultOf('parses', problem.message))
-  for (const wanted of spec.contains ?? [])
-    results.push(resultOf(`contains ${wanted}`, hasLine(wanted) ? undefined : 'no such line'))
-  for (const wanted of spec.absent ?? [])
-    results.push(resultOf(`absent ${wanted}`, hasLine(wanted) ? 'there is such a line' : undefined))
+  for (const expected of spec.contains ?? [])
+    results.push(resultOf(`contains ${expected}`, hasLine(expected) ? undefined : 'no such line'))
+  for (const expected of spec.absent ?? [])
+    results.push(resultOf(`absent ${expected}`, hasLine(expected) ? 'there is such a line' : undefined))
   for (const name of spec.absentDirectives ?? []) {
     const found = lines.find((line) => line === name || line.startsWith(`${name} `))
     results.push(resultOf(`absentDirectives ${name}`, found && `found ${found}`))
@@ -40,7 +40,7 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
   for (const block of spec.blocks ?? []) results.push(...checkBlock(tree, block))
   if (spec.serverOrder !== undefined) {
     const found = serversOf(tree)
-      .map(firstName)
+      .map(firstServerName)
       .filter((name) => spec.serverOrder?.includes(name))
     results.push(
       resultOf('serverOrder', found.join() === spec.serverOrder.join() ? undefined : `found ${found.join(', ')}`),
@@ -59,45 +59,45 @@ type BlockAssertions = NonNullable<ConfigSpec['blocks']>[number]
 // directives, `contains` also accepts a line of an enclosing block if no block further in has a directive of that name.
 // `absent` ignores the enclosing blocks.
 function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): CheckedFact[] {
-  const where = block.location === undefined ? block.server : `${block.server} location ${block.location}`
+  const blockLabel = block.location === undefined ? block.server : `${block.server} location ${block.location}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
   // A server is identified by its first `server_name`. The `includes` test keeps an empty `block.server` from matching
-  // a server without names, whose `firstName` is empty too.
+  // a server without names, whose `firstServerName` is empty too.
   const server = serversOf(tree).find(
-    (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
+    (node) => serverNamesOf(node).includes(block.server) && firstServerName(node) === block.server,
   )
-  const target = server && (block.location === undefined ? server : locationOf(server, block.location))
-  if (server === undefined || target === undefined) return [resultOf(where, 'there is no such block')]
+  const target = server && (block.location === undefined ? server : findLocation(server, block.location))
+  if (server === undefined || target === undefined) return [resultOf(blockLabel, 'there is no such block')]
   const blockLines = (target.children ?? []).flatMap(linesOf)
   // The directives of the block and of each block around it, innermost first.
   const levels =
     target === server ? [server.children ?? [], http] : [target.children ?? [], server.children ?? [], http]
-  const hasLine = (wanted: string): boolean => blockLines.some((line) => matchesLine(wanted, line))
+  const hasLine = (expected: string): boolean => blockLines.some((line) => matchesLine(expected, line))
   const results: CheckedFact[] = []
-  for (const wanted of block.contains ?? []) {
-    const isPresent = hasLine(wanted) || isInherited(wanted, levels)
-    results.push(resultOf(`${where} contains ${wanted}`, isPresent ? undefined : 'no such line'))
+  for (const expected of block.contains ?? []) {
+    const isPresent = hasLine(expected) || isInherited(expected, levels)
+    results.push(resultOf(`${blockLabel} contains ${expected}`, isPresent ? undefined : 'no such line'))
   }
-  for (const wanted of block.absent ?? [])
-    results.push(resultOf(`${where} absent ${wanted}`, hasLine(wanted) ? 'there is such a line' : undefined))
+  for (const expected of block.absent ?? [])
+    results.push(resultOf(`${blockLabel} absent ${expected}`, hasLine(expected) ? 'there is such a line' : undefined))
   return results
 }
 
-/** Reports whether `wanted` appears in the innermost of `levels` that has a directive of the same name. */
-function isInherited(wanted: string, levels: readonly (readonly PlainNode[])[]): boolean {
-  const name = wanted.split(' ')[0] ?? ''
+/** Reports whether `expected` appears in the innermost of `levels` that has a directive of the same name. */
+function isInherited(expected: string, levels: readonly (readonly PlainNode[])[]): boolean {
+  const name = expected.split(' ')[0] ?? ''
   const level = levels.find((nodes) => nodes.some((node) => node.name === name))
-  return level?.some((node) => node.children === undefined && matchesLine(wanted, plainLine(node))) === true
+  return level?.some((node) => node.children === undefined && matchesLine(expected, plainLine(node))) === true
 }
 
 function resultOf(assertion: string, failure: string | undefined): CheckedFact {
   return { fact: assertion, complaint: failure }
 }
 
-/** Reports whether `line` equals `wanted`, or matches it if `wanted` is written as `/regex/` or `/regex/i`. */
-function matchesLine(wanted: string, line: string): boolean {
-  const pattern = /^\/(.*)\/(i?)$/s.exec(wanted)
-  return pattern === null ? wanted === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)
+/** Reports whether `line` equals `expected`, or matches it if `expected` is written as `/regex/` or `/regex/i`. */
+function matchesLine(expected: string, line: string): boolean {
+  const pattern = /^\/(.*)\/(i?)$/s.exec(expected)
+  return pattern === null ? expected === line : new RegExp(pattern[1] ?? '', pattern[2]).test(line)
 }
 
 /** Returns a directive and everything nested in it, one line of text each. */
@@ -109,14 +109,14 @@ function serversOf(tree: readonly PlainNode[]): PlainNode[] {
   return (tree.find((node) => node.name === 'http')?.children ?? []).filter((node) => node.name === 'server')
 }
 
-function namesOf(server: PlainNode): readonly string[] {
+function serverNamesOf(server: PlainNode): readonly string[] {
   return (server.children ?? []).filter((node) => node.name === 'server_name').flatMap((node) => node.args)
 }
 
-function firstName(server: PlainNode): string {
-  return namesOf(server)[0] ?? ''
+function firstServerName(server: PlainNode): string {
+  return serverNamesOf(server)[0] ?? ''
 }
 
-function locationOf(server: PlainNode, wanted: string): PlainNode | undefined {
-  return (server.children ?? []).find((node) => node.name === 'location' && node.args.join(' ') === wanted)
+function findLocation(server: PlainNode, expected: string): PlainNode | undefined {
+  return (server.children ?? []).find((node) => node.name === 'location' && node.args.join(' ') === expected)
 }

@@ -84,7 +84,7 @@ export interface RequestSpec {
   readonly expect?: ExpectSpec
 }
 
-type Texts = { readonly [name: string]: string }
+type StringMap = { readonly [name: string]: string }
 
 /** The assertions about one request. `backend`, `upstream` and `seen` describe what the backends receive. */
 export interface ExpectSpec {
@@ -93,13 +93,17 @@ export interface ExpectSpec {
   readonly notStatus?: readonly number[] | number
   readonly backend?: string
   readonly location?: string
-  readonly responseHeaders?: Texts
+  readonly responseHeaders?: StringMap
   /** A synonym of `responseHeaders`. */
-  readonly headers?: Texts
+  readonly headers?: StringMap
   readonly absentHeaders?: readonly string[]
-  readonly upstream?: { readonly path?: string; readonly headers?: Texts; readonly absentHeaders?: readonly string[] }
+  readonly upstream?: {
+    readonly path?: string
+    readonly headers?: StringMap
+    readonly absentHeaders?: readonly string[]
+  }
   /** For each header name, text that the backend must not receive in that header. */
-  readonly upstreamLacks?: Texts
+  readonly upstreamLacks?: StringMap
   readonly seen?: readonly SeenSpec[]
   /** The backends that must not receive a request. */
   readonly notSeen?: readonly string[]
@@ -124,7 +128,7 @@ export interface SeenSpec {
   readonly backend: string
   readonly method?: string
   readonly path?: string
-  readonly headers?: Texts
+  readonly headers?: StringMap
   readonly body?: string
   readonly bodyEmpty?: boolean
 }
@@ -146,7 +150,7 @@ export interface CookieSpec {
 export interface StepSpec {
   readonly apply?: readonly KubeObject[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
-  readonly configMap?: Texts
+  readonly configMap?: StringMap
   /** Whether the change must (true) or must not (false) cause a reload of nginx. */
   readonly reload?: boolean
   readonly requests?: readonly RequestSpec[]

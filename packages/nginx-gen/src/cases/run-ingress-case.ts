@@ -19,7 +19,7 @@ import { controllerOptionsOfArgs } from '../read/flags/from-flags.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
 import { imageModules } from '../read/flags/image-modules.ts'
 import type { Model } from '../read/model/model.ts'
-import { simulateIngress } from '../simulate/ingress.ts'
+import { traceIngressRequest } from '../simulate/ingress.ts'
 import { modelLua } from '../simulate/model-lua.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateSource } from '../simulate/run.ts'
@@ -31,7 +31,7 @@ import { fillPlaceholders } from './fill-placeholders.ts'
 import { holds as containsOrMatches } from './fits.ts'
 import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec, StepSpec } from './ingress-case.ts'
 import { checkRequest } from './simulate-probe.ts'
-import { createStepModels } from './step-models.ts'
+import { createStepTranslator } from './step-models.ts'
 
 /**
  * Runs a scenario in this process and returns one result for each check. Checks that need a running nginx or controller
@@ -52,10 +52,10 @@ export function runIngressCase(
   if (scenario.flagErrors !== undefined) return [skip('flagErrors', 'needs the running controller')]
   const objects = completeObjects(scenario)
   const rendered = renderObjects(objects, scenario)
-  const results: ProbeResult[] = [roundTrip('round trip', rendered)]
+  const results: ProbeResult[] = [checkRoundTrip('round trip', rendered)]
   // `safety` marks a security scenario, whose Ingresses contain malicious values.
   if (scenario.safety !== undefined) results.push(...roundTripEachIngress(objects, scenario))
-  if (scenario.config !== undefined) results.push(...configProbes(rendered.text, scenario.config, file.suite))
+  if (scenario.config !== undefined) results.push(...checkConfigAssertions(rendered.text, scenario.config, file.suite))
   const checkRequests: RequestChecker = (requests, current, prefix) => {
     const trace = createTracer(current, routes)
     const environment = { model: current.model, backends: scenario.backends ?? [] }
@@ -80,7 +80,7 @@ export function runIngressCase(
 }
 
 /** Simulates requests against a configuration. `prefix` starts the name of each result. */
-type RequestChecker = (requests: readonly RequestSpec[], current: Rendered, prefix: string) => ProbeResult[]
+type RequestChecker = (requests: readonly RequestSpec[], current: RenderedScenario, prefix: string) => ProbeResult[]
 
 /** Applies each step to the objects in turn, and checks its requests. */
 function runSteps(
@@ -88,16 +88,16 @@ function runSteps(
   initialObjects: readonly KubeObject[],
   checkRequests: RequestChecker,
 ): ProbeResult[] {
-  const modelOf = createStepModels()
+  const translateStep = createStepTranslator()
   const translate = (objects: readonly KubeObject[]): Model =>
-    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(scenario) })
-  // `modelOf` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
+    translateStep(objects, { modules: imageModules(snapshotOf(objects)), ...controllerOptionsOf(scenario) })
+  // `translateStep` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
   // last good version to serve if a step makes an Ingress invalid.
   translate(initialObjects)
   const results: ProbeResult[] = []
   let objects = initialObjects
   for (const [index, step] of (scenario.steps ?? []).entries()) {
-    objects = changeObjects(objects, step)
+    objects = applyStep(objects, step)
     results.push(...checkRequests(step.requests ?? [], renderModel(translate(objects)), `steps[${index}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
   }
@@ -105,8 +105,11 @@ function runSteps(
 }
 
 /** Returns a function that simulates a request against the routing table (`data`) or the server blocks (`static`). */
-function createTracer({ tree, model }: Rendered, routes: 'static' | 'data'): (request: SimulatedRequest) => Trace {
-  if (routes === 'data') return (request) => simulateIngress(model, request)
+function createTracer(
+  { tree, model }: RenderedScenario,
+  routes: 'static' | 'data',
+): (request: SimulatedRequest) => Trace {
+  if (routes === 'data') return (request) => traceIngressRequest(model, request)
   const nodes = sourceTree(tree)
   return (request) => simulateSource(nodes, request, { lua: modelLua(model) })
 }
@@ -128,11 +131,11 @@ function roundTripEachIngress(objects: readonly KubeObject[], scenario: IngressC
     .map((ingress) => {
       const alone = objects.filter((candidate) => candidate.kind !== 'Ingress' || candidate === ingress)
       const name = `round trip with Ingress ${ingress.metadata?.namespace}/${ingress.metadata?.name} alone`
-      return roundTrip(name, renderObjects(alone, scenario))
+      return checkRoundTrip(name, renderObjects(alone, scenario))
     })
 }
 
-function configProbes(text: string, config: NonNullable<IngressCase['config']>, suite: string): ProbeResult[] {
+function checkConfigAssertions(text: string, config: NonNullable<IngressCase['config']>, suite: string): ProbeResult[] {
   // The `field` suites (test/conformance/cases/field) cover problems that operators often report. In them, `contains`
   // and `absent` also match parts of lines.
   const matchesSubstrings = suite.startsWith('field')
@@ -158,7 +161,7 @@ function configMapOf(data: { readonly [key: string]: string }): KubeObject {
 }
 
 /** Returns the objects after the deletions and updates of a step. Updated objects keep their uid and creation time. */
-function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
+function applyStep(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
   const applied = [...(step.apply ?? []), ...(step.configMap === undefined ? [] : [configMapOf(step.configMap)])]
   const deleted = (step.delete ?? []).map(
     ({ kind, name, namespace }) => ({ kind, metadata: { name, namespace: namespace ?? '' } }) as KubeObject,
@@ -193,7 +196,7 @@ function runAdmission(
   const { isAllowed, message } = admitIngress(
     snapshotOf(objects),
     { ...object, metadata: { ...object.metadata, uid } },
-    optionsOf(scenario),
+    controllerOptionsOf(scenario),
   )
   // `either` means that the scenario accepts both decisions.
   if (reject === 'either') return { probe, outcome: 'passed' }
@@ -205,7 +208,7 @@ function runAdmission(
 }
 
 /** A translated cluster (`model`) and its nginx.conf, as a tree and as text. */
-interface Rendered {
+interface RenderedScenario {
   readonly text: string
   /** The rendered tree as JSON. Parsing `text` must give the same tree. */
   readonly treeJson: string
@@ -214,7 +217,7 @@ interface Rendered {
 }
 
 /** Returns the controller options that a scenario's flags select. */
-function optionsOf(scenario: IngressCase): object {
+function controllerOptionsOf(scenario: IngressCase): object {
   const classes = (scenario.flags ?? []).flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
   return {
     configMap: `${configMapName.namespace}/${configMapName.name}`,
@@ -223,14 +226,14 @@ function optionsOf(scenario: IngressCase): object {
   }
 }
 
-function renderObjects(objects: readonly KubeObject[], scenario: IngressCase): Rendered {
+function renderObjects(objects: readonly KubeObject[], scenario: IngressCase): RenderedScenario {
   const snapshot = snapshotOf(objects)
   // `imageModules` selects the optional nginx modules that the objects enable.
-  const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...optionsOf(scenario) })
+  const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...controllerOptionsOf(scenario) })
   return renderModel(value)
 }
 
-function renderModel(model: Model): Rendered {
+function renderModel(model: Model): RenderedScenario {
   const tree = renderConfig(model)
   return { text: printConfig(tree), treeJson: JSON.stringify(plainTree(tree)), tree, model }
 }
@@ -244,7 +247,7 @@ export function ingressCaseText(objects: readonly KubeObject[], data: IngressCas
  * Checks that the printed nginx.conf parses back to the same tree. A difference means that a value was not quoted
  * safely.
  */
-function roundTrip(probe: string, { text, treeJson }: Rendered): ProbeResult {
+function checkRoundTrip(probe: string, { text, treeJson }: RenderedScenario): ProbeResult {
   const { value, problems } = parseConfig(text)
   const found = JSON.stringify(plainTree(value))
   if (problems.length === 0 && found === treeJson) return { probe, outcome: 'passed' }

@@ -8,7 +8,7 @@
 // may get the request, each with its probability.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
-import { expectProblem } from '@kubewire/kube-model/internal'
+import { checkExpectBlock } from '@kubewire/kube-model/internal'
 import { mayHitMatchLimit } from '../language/values/pattern.ts'
 import { defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
@@ -54,7 +54,7 @@ export function checkRequest(
   environment: ProbeEnvironment,
   traceIngresses: (request: SimulatedRequest) => Trace,
 ): ProbeResult {
-  const problem = expectProblem(spec.expect, expectKeys)
+  const problem = checkExpectBlock(spec.expect, expectKeys)
   if (problem !== undefined) return { probe, outcome: 'failed', detail: problem }
   const reason = whyNotSimulated(spec)
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
@@ -64,10 +64,10 @@ export function checkRequest(
   const defaultPort = spec.scheme === 'https' ? 443 : 80
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? defaultPort)
   // `branches` has one element for each weighted backend of a route. An Ingress has only one, even with a canary.
-  const { gateway, branches } = simulateController(model, { ...request, port }, /* gateway */ undefined, () =>
+  const { gatewayTrace, branches } = simulateController(model, { ...request, port }, /* gateway */ undefined, () =>
     traceIngresses(request),
   )
-  if (gateway?.isUncertain) return { probe, outcome: 'skipped', detail: 'a regex cannot be simulated' }
+  if (gatewayTrace?.isUncertain) return { probe, outcome: 'skipped', detail: 'a regex cannot be simulated' }
   const skipReason = branches
     .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, environment))
     .find((branchReason) => branchReason !== undefined)
@@ -83,19 +83,19 @@ function checkBranches(
   environment: ProbeEnvironment,
 ): ProbeResult {
   // The checks below add to these two lists.
-  const findings: AssertionResults = {
+  const results: AssertionResults = {
     failures: [],
-    unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
+    unevaluated: runtimeOnlyKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
   for (const { trace, decision } of branches) {
-    checkOutcome(spec, decision.backends, trace.outcome, environment, findings)
-    checkHeaders(spec, trace, findings)
+    checkOutcome(spec, decision.receivingBackends, trace.outcome, environment, results)
+    checkHeaders(spec, trace, results)
   }
   const servingBackends = branches.flatMap(({ probability, decision }) =>
-    decision.backends.map((serving) => ({ ...serving, probability: serving.probability * probability })),
+    decision.receivingBackends.map((serving) => ({ ...serving, probability: serving.probability * probability })),
   )
-  checkDistribution(spec, servingBackends, environment, findings)
-  const { failures, unevaluated } = findings
+  checkDistribution(spec, servingBackends, environment, results)
+  const { failures, unevaluated } = results
   if (failures.length > 0)
     return {
       probe,
@@ -129,7 +129,7 @@ function printResult({ outcome, steps }: Trace): string {
 }
 
 /** The keys of `expect` that only a running nginx can evaluate. A probe with one is skipped, unless it fails. */
-const runtimeKeys: readonly (keyof ExpectSpec)[] = [
+const runtimeOnlyKeys: readonly (keyof ExpectSpec)[] = [
   'seen',
   'notSeen',
   'statuses',
@@ -162,7 +162,7 @@ function checkOutcome(
   const outcomes = servingBackends.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
   failures.push(...new Set(outcomes.flatMap((proxied) => outcomeMismatches(expect, proxied, environment))))
   const expectsStatus = (expect.status ?? expect.notStatus) !== undefined
-  const isStatusUnknown = outcomes.some((proxied) => echoStatus(proxied, environment) === undefined)
+  const isStatusUnknown = outcomes.some((proxied) => predictBackendStatus(proxied, environment) === undefined)
   if (expectsStatus && isStatusUnknown) unevaluated.push('status')
   if (expect.location !== undefined) unevaluated.push('location')
 }
@@ -175,7 +175,7 @@ function checkDistribution(
   { failures, unevaluated }: AssertionResults,
 ): void {
   for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
-    const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, environment).includes(name))
+    const matching = servingBackends.filter(({ backend }) => upstreamAliases(backend.name, environment).includes(name))
     const count = Math.round(repeat * matching.reduce((sum, { probability }) => sum + probability, 0))
     const isTestBackend = environment.backends.some((backend) => backend.name === name)
     // The simulator picks a Service, but not an endpoint within it. If `name` is a test backend whose Service has
@@ -262,7 +262,7 @@ function responseMismatches(expect: ExpectSpec, outcome: RequestOutcome, environ
       mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found no response`)
     return mismatches
   }
-  const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, environment)
+  const status = outcome.kind === 'answer' ? outcome.status : predictBackendStatus(outcome, environment)
   if (status !== undefined) {
     if (expectedStatus !== undefined && !matchesStatus(expectedStatus, status))
       mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found ${status}`)
@@ -286,7 +286,7 @@ function backendMismatches(expect: ExpectSpec, outcome: RequestOutcome, environm
     if (expect.upstream !== undefined) mismatches.push('upstream: no backend gets the request')
     return mismatches
   }
-  const names = namesOf(outcome.upstream, environment)
+  const names = upstreamAliases(outcome.upstream, environment)
   if (expect.backend !== undefined && !names.includes(expect.backend)) {
     mismatches.push(`backend: expected ${expect.backend}, found ${names.join(' or ') || 'none'}`)
   }
@@ -298,18 +298,18 @@ function backendMismatches(expect: ExpectSpec, outcome: RequestOutcome, environm
 
 // Predicts the backend's status: 200 for an echo server, 404 for the built-in default backend, otherwise `undefined`.
 // In a scenario without `backends`, every endpoint counts as an echo server.
-function echoStatus(outcome: RequestOutcome, environment: ProbeEnvironment): number | undefined {
+function predictBackendStatus(outcome: RequestOutcome, environment: ProbeEnvironment): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
   const backend = environment.model.backends.find(({ name }) => name === outcome.upstream)
   if (outcome.upstream === defaultBackendName && backend?.service === undefined) return 404
-  return echoNames(outcome.upstream, environment).length === 0 ? undefined : 200
+  return echoServerNames(outcome.upstream, environment).length === 0 ? undefined : 200
 }
 
 // Returns the names by which a scenario may refer to an upstream: its echo servers, its Service (`shop/tea` or
 // `shop/tea:http`), and the upstream's own name.
-function namesOf(upstream: string, environment: ProbeEnvironment): readonly string[] {
+function upstreamAliases(upstream: string, environment: ProbeEnvironment): readonly string[] {
   const { service, port } = environment.model.backends.find((backend) => backend.name === upstream) ?? {}
-  const echoServers = environment.backends.length === 0 ? [] : echoNames(upstream, environment)
+  const echoServers = environment.backends.length === 0 ? [] : echoServerNames(upstream, environment)
   if (service === undefined) return [...echoServers, upstream]
   const serviceKey = `${service.namespace}/${service.name}`
   return [...echoServers, serviceKey, `${serviceKey}:${port}`, upstream]
@@ -319,7 +319,7 @@ function namesOf(upstream: string, environment: ProbeEnvironment): readonly stri
  * Returns the names of the echo servers behind an upstream. In a scenario without `backends`, it returns the endpoint
  * addresses.
  */
-function echoNames(upstream: string, { model, backends }: ProbeEnvironment): readonly string[] {
+function echoServerNames(upstream: string, { model, backends }: ProbeEnvironment): readonly string[] {
   const endpoints = model.backends.find((backend) => backend.name === upstream)?.endpoints ?? []
   if (backends.length === 0) return endpoints.map(({ address }) => address)
   return endpoints.flatMap(({ address, port }) =>

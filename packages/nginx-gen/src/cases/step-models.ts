@@ -7,26 +7,26 @@
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { Pipeline } from '../control/pipeline/pipeline.ts'
-import { checkpoint } from '../control/sync/pending.ts'
+import { captureCheckpoint } from '../control/sync/pending.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { indexSlices } from '../read/translate/endpoints.ts'
+import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**
  * Returns a function to call once per step, in order. It takes all objects of the cluster and returns the served model.
  */
-export function createStepModels(): (objects: readonly KubeObject[], options: Partial<ControllerOptions>) => Model {
+export function createStepTranslator(): (objects: readonly KubeObject[], options: Partial<ControllerOptions>) => Model {
   let snapshot = snapshotOf([])
-  let slicesOf = indexSlices(snapshot)
+  let slicesOf = indexEndpointSlices(snapshot)
   const pipeline = new Pipeline(
     {
       snapshot: () => snapshot,
-      slicesOf: (key) => {
+      endpointSlicesOf: (key) => {
         const [namespace = '', name = ''] = key.split('/')
         return slicesOf(namespace, name)
       },
       // No Secret is waiting to be fetched, and no DNS name resolves.
-      unreadSecrets: () => new Set(),
+      unfetchedSecrets: () => new Set(),
       resolve: () => [],
     },
     // `configure` sets the options at each step. The paths are empty because no nginx runs.
@@ -34,12 +34,12 @@ export function createStepModels(): (objects: readonly KubeObject[], options: Pa
   )
   return (objects, options) => {
     snapshot = snapshotOf(objects)
-    slicesOf = indexSlices(snapshot)
+    slicesOf = indexEndpointSlices(snapshot)
     pipeline.configure(options)
     pipeline.update()
-    // `checkpoint` returns the function that the controller calls once nginx has accepted a configuration. Calling it
+    // `captureCheckpoint` returns the function that the controller calls once nginx has accepted a configuration. Calling it
     // at once records the served Ingresses and settings as the last good versions.
-    checkpoint(pipeline)()
+    captureCheckpoint(pipeline)()
     return pipeline.model()
   }
 }

@@ -5,7 +5,7 @@
 //
 // The steps are: select this controller's Ingresses, parse them, decide which may use which host names, build the
 // servers and backends, and add the Gateways. The `base` has what depends only on the flags and the main ConfigMap: the
-// `context` (the snapshot, options and settings), and the `reader`, which parses one Ingress. A function that takes
+// `context` (the snapshot, options and settings), and the `ingressReader`, which parses one Ingress. A function that takes
 // `problems` appends to that list.
 
 import {
@@ -17,22 +17,27 @@ import {
   type Problem,
   printRef,
 } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
-import { type Claimant, ingressClaimant } from '../read/claims/claims.ts'
-import { recordedOwners } from '../read/claims/owner-record.ts'
-import { decideAliases, decideOwnership } from '../read/claims/ownership.ts'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
+import { buildIngressClaimant, type HostClaimant } from '../read/claims/claims.ts'
+import { readRecordedOwners } from '../read/claims/owner-record.ts'
+import { decideAliasOwnership, decideHostOwnership } from '../read/claims/ownership.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { allowedPart } from '../read/translate/allowed-part.ts'
-import { defaultBackend, finishBackend } from '../read/translate/backends.ts'
-import { blockLimit, needsServerBlocks, overBlockBudget } from '../read/translate/block-budget.ts'
-import { denialIn, denialOf } from '../read/translate/denial.ts'
+import { restrictIngress } from '../read/translate/allowed-part.ts'
+import { buildDefaultBackend, finishBackend } from '../read/translate/backends.ts'
+import { findIngressesOverBlockLimit, needsServerBlocks, serverBlockLimit } from '../read/translate/block-budget.ts'
+import { buildDenialIfProtected, denialMarkerOf } from '../read/translate/denial.ts'
 import type { ParsedIngress } from '../read/translate/drafts.ts'
-import { indexSlices } from '../read/translate/endpoints.ts'
+import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 import { type ParsedGateways, readGateways } from '../read/translate/gateway.ts'
-import { modelOf, type TranslationBase, translateBase, translateHosts } from '../read/translate/model-parts.ts'
+import {
+  buildModelFromParts,
+  type TranslationBase,
+  translateBase,
+  translateHosts,
+} from '../read/translate/model-parts.ts'
 import { compareIngresses, selectIngresses } from '../read/translate/select.ts'
-import { streamServices } from '../read/translate/stream.ts'
+import { readStreamServices } from '../read/translate/stream.ts'
 import { withGateways } from './with-gateways.ts'
 
 /** The result of a translation: the model (`value`), the problems found, and which Ingresses are served. */
@@ -66,11 +71,11 @@ export interface Translator {
  * @see ingress-nginx 1.15 internal/ingress/controller
  */
 export function translateCluster(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
-  return translateWith(snapshot, options, { readGateways, withGateways })
+  return translateWithSteps(snapshot, options, { readGateways, withGateways })
 }
 
 /**
- * The translation steps for Gateway API. `translateWith` takes them as an argument instead of calling the imports, so
+ * The translation steps for Gateway API. `translateWithSteps` takes them as an argument instead of calling the imports, so
  * that a bundler can omit them from a program that only uses `generateNginx`.
  */
 interface GatewaySteps {
@@ -79,57 +84,59 @@ interface GatewaySteps {
 }
 
 /** Implements `translateCluster`. Without `steps`, only Ingresses are translated. */
-export function translateWith(
+export function translateWithSteps(
   snapshot: ClusterSnapshot,
   options: Partial<ExtendedOptions>,
   steps?: GatewaySteps,
 ): Translation {
-  const base = baseOf(snapshot, options)
-  const { context, reader } = base
+  const base = buildTranslationBase(snapshot, options)
+  const { context, ingressReader } = base
   const { hostOwnership, annotationsPrefix } = context.options
-  const { selected, invalid, problems: selectionProblems } = ownIngresses(context)
-  const parsedIngresses = selected.map((ingress) => reader(ingress))
+  const { selected, invalid, problems: selectionProblems } = selectControllerIngresses(context)
+  const parsedIngresses = selected.map((ingress) => ingressReader(ingress))
   const problems = [
     ...base.settingProblems,
     ...selectionProblems,
     ...parsedIngresses.flatMap((parsed) => parsed.problems),
   ]
-  const candidates = withDenials(parsedIngresses, invalid, base)
-  const gateways = steps?.readGateways(context, reader)
+  const candidates = withDenialPlaceholders(parsedIngresses, invalid, base)
+  const gateways = steps?.readGateways(context, ingressReader)
   // A claimant is an object that wants to use host names. `ownership` decides which namespace may use each name, given
   // the owners already recorded in the cluster. Without `--host-ownership`, only `server-alias` names can be rejected.
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
   const ownership = hostOwnership
-    ? decideOwnership(claimants, recordedOwners(snapshot, options))
-    : decideAliases(claimants)
-  const overBudget = overServerBlockLimit(candidates, context.options)
+    ? decideHostOwnership(claimants, readRecordedOwners(snapshot, options))
+    : decideAliasOwnership(claimants)
+  const overLimitIngresses = overServerBlockLimit(candidates, context.options)
   // Keeps the part of each Ingress that host ownership and the limit on server blocks allow.
-  const allowed = candidates.flatMap((parsed) => {
+  const allowedIngresses = candidates.flatMap((parsed) => {
     const decisions = {
-      rejected: ownership.rejected.get(printRef(parsed.ref)) ?? [],
-      isOverBudget: overBudget.has(parsed),
+      rejectedClaims: ownership.rejectedClaims.get(printRef(parsed.ref)) ?? [],
+      exceedsServerBlockLimit: overLimitIngresses.has(parsed),
     }
-    return allowedPart(parsed, decisions, base, problems) ?? []
+    return restrictIngress(parsed, decisions, base, problems) ?? []
   })
-  const slicesOf = indexSlices(snapshot)
-  const fallback = defaultBackend(context, slicesOf, problems)
-  const hosts = translateHosts(allowed, base, { fallback, slicesOf }, problems)
+  const endpointSlicesOf = indexEndpointSlices(snapshot)
+  const defaultBackend = buildDefaultBackend(context, endpointSlicesOf, problems)
+  const hosts = translateHosts(allowedIngresses, base, { defaultBackend, endpointSlicesOf }, problems)
   problems.push(...base.referenceProblems)
   const translation: Translation = {
     value: {
-      ...modelOf(base, hosts),
+      ...buildModelFromParts(base, hosts),
       backends: [...hosts.backends.values()].map(finishBackend).sort((a, b) => compareText(a.name, b.name)),
-      stream: streamServices(context, slicesOf, problems),
+      stream: readStreamServices(context, endpointSlicesOf, problems),
     },
     problems,
-    // Omits the placeholders that `withDenials` has added to answer 503, which are not real Ingresses.
-    accepted: hosts.ingresses.filter((parsed) => !denialIn(parsed.ingress)).map((parsed) => parsed.ref),
+    // Omits the placeholders that `withDenialPlaceholders` has added to answer 503, which are not real Ingresses.
+    accepted: hosts.ingresses.filter((parsed) => !denialMarkerOf(parsed.ingress)).map((parsed) => parsed.ref),
     refused: [
-      ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
-      ...parsedIngresses.filter((parsed) => parsed.isRefused || overBudget.has(parsed)).map((parsed) => parsed.ref),
+      ...selectionProblems.filter(mayKeepLastValidVersion).map(({ object }) => object),
+      ...parsedIngresses
+        .filter((parsed) => parsed.isRejected || overLimitIngresses.has(parsed))
+        .map((parsed) => parsed.ref),
     ],
   }
-  return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, slicesOf) : translation
+  return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, endpointSlicesOf) : translation
 }
 
 /**
@@ -138,17 +145,17 @@ export function translateWith(
  *
  * @param invalid - the Ingresses that were rejected before they were parsed
  */
-function withDenials(
+function withDenialPlaceholders(
   parsedIngresses: readonly ParsedIngress[],
   invalid: readonly Ingress[],
-  { context, reader }: TranslationBase,
+  { context, ingressReader }: TranslationBase,
 ): readonly ParsedIngress[] {
-  const rejected = parsedIngresses.filter((parsed) => parsed.isRefused).map((parsed) => parsed.ingress)
+  const rejected = parsedIngresses.filter((parsed) => parsed.isRejected).map((parsed) => parsed.ingress)
   const denials = [...invalid, ...rejected]
-    .flatMap((ingress) => denialOf(ingress, context) ?? [])
-    .map((denial) => reader(denial))
+    .flatMap((ingress) => buildDenialIfProtected(ingress, context) ?? [])
+    .map((denial) => ingressReader(denial))
   return [...parsedIngresses, ...denials]
-    .filter((parsed) => !parsed.isRefused)
+    .filter((parsed) => !parsed.isRejected)
     .sort((a, b) => compareIngresses(a.ingress, b.ingress))
 }
 
@@ -158,39 +165,50 @@ function overServerBlockLimit(candidates: readonly ParsedIngress[], options: Ext
     candidates.filter((parsed) => needsServerBlocks(parsed, options.annotationsPrefix)),
     (parsed) => parsed.namespace,
   )
-  return new Set([...needingBlocks.values()].flatMap((ingresses) => overBlockBudget(ingresses, blockLimit(options))))
+  return new Set(
+    [...needingBlocks.values()].flatMap((ingresses) =>
+      findIngressesOverBlockLimit(ingresses, serverBlockLimit(options)),
+    ),
+  )
 }
 
 /**
  * Returns the objects that claim (want to use) host names, with their claims: the controller's Ingresses, valid or not,
  * and the Gateway API objects on the same address.
  */
-export function claimantsOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): readonly Claimant[] {
-  const { context, reader } = baseOf(snapshot, options)
-  const { selected, invalid } = ownIngresses(context)
-  return joinClaimants([...selected, ...invalid], readGateways(context, reader), context.options.annotationsPrefix)
+export function readHostClaimants(
+  snapshot: ClusterSnapshot,
+  options: Partial<ExtendedOptions>,
+): readonly HostClaimant[] {
+  const { context, ingressReader } = buildTranslationBase(snapshot, options)
+  const { selected, invalid } = selectControllerIngresses(context)
+  return joinClaimants(
+    [...selected, ...invalid],
+    readGateways(context, ingressReader),
+    context.options.annotationsPrefix,
+  )
 }
 
 function joinClaimants(
   ingresses: readonly Ingress[],
   gateways: ParsedGateways | undefined,
   prefix: string,
-): readonly Claimant[] {
-  return [...ingresses.map((ingress) => ingressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]
+): readonly HostClaimant[] {
+  return [...ingresses.map((ingress) => buildIngressClaimant(ingress, prefix)), ...(gateways?.claimants ?? [])]
 }
 
 /** Translates the part of the model that depends only on the flags and the main ConfigMap. */
-function baseOf(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): TranslationBase {
+function buildTranslationBase(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions>): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
-  return translateBase(snapshot, { ...defaultExtendedOptions, ...definedOptions(options) }, data)
+  return translateBase(snapshot, { ...defaultExtendedOptions, ...withoutUndefined(options) }, data)
 }
 
 /**
  * Returns the Ingresses of this controller's class. `selected` has those that `selectIngresses` accepts, and `invalid`
  * those that it rejects, for example a catch-all Ingress under `--disable-catch-all`.
  */
-function ownIngresses({ snapshot, options }: TranslationBase['context']): {
+function selectControllerIngresses({ snapshot, options }: TranslationBase['context']): {
   readonly selected: readonly Ingress[]
   readonly invalid: readonly Ingress[]
   readonly problems: readonly Problem[]
@@ -203,8 +221,8 @@ function ownIngresses({ snapshot, options }: TranslationBase['context']): {
 
 /**
  * Reports whether an Ingress that `selectIngresses` rejected with this problem may keep serving its last valid version.
- * A catch-all Ingress that `--disable-catch-all` forbids may not. Only that problem has the path `spec.defaultBackend`.
+ * A catch-all Ingress that `--disable-catch-all` forbids may not. Only that problem has the path `spec.buildDefaultBackend`.
  */
-export function keepsLastGood({ path }: Problem): boolean {
+export function mayKeepLastValidVersion({ path }: Problem): boolean {
   return path !== 'spec.defaultBackend'
 }

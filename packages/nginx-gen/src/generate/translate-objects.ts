@@ -3,11 +3,11 @@
 // missing from the input, or an object without a `kind`.
 
 import { type ClusterSnapshot, deepEqual } from '@kubewire/kube-model'
-import { skippedObjects } from '@kubewire/kube-model/internal'
+import { skippedObjectErrors } from '@kubewire/kube-model/internal'
 import type { ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { type Translation, type Translator, translateCluster } from './translate-cluster.ts'
-import { unselectedProblems } from './unselected-problems.ts'
+import { unselectedIngressProblems } from './unselected-problems.ts'
 
 /**
  * Translates Ingresses into the model that `renderConfig` takes. The snapshot must also contain their IngressClass,
@@ -32,7 +32,7 @@ import { unselectedProblems } from './unselected-problems.ts'
  */
 export function translateIngresses(snapshot: ClusterSnapshot, options: Partial<ExtendedOptions> = {}): Translation {
   const translation = translateCluster(snapshot, options)
-  const ignored = [...skippedObjects(snapshot), ...unselectedProblems(snapshot, translation.value.options)]
+  const ignored = [...skippedObjectErrors(snapshot), ...unselectedIngressProblems(snapshot, translation.value.options)]
   return { ...translation, problems: [...translation.problems, ...ignored] }
 }
 

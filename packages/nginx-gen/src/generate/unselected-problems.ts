@@ -12,7 +12,7 @@ import { ownClass } from '../read/translate/select.ts'
  * controller's nor an IngressClass in the input, or because `watchNamespaceSelector` needs its missing Namespace. An
  * Ingress outside `watchNamespace`, or whose IngressClass is in the input but not selected, gets no warning.
  */
-export function unselectedProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
+export function unselectedIngressProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
   const hasOwnClass = ownClass(snapshot, options)
   return sortedObjects(snapshot.ingresses).flatMap((ingress): Problem | [] => {
     const notSelected = (path: string, message: string): Problem => ({

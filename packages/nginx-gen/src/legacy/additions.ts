@@ -63,7 +63,7 @@ export function planAddition(running: StateWithProblems, added: StateWithProblem
   if (model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length > 0) return undefined
   // Each new host must be `routed`: served from the routing table, without a `server` block.
   if (!model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running))) return undefined
-  if (!model.backends.every((backend) => isCompatible(backend, running, data))) return undefined
+  if (!model.backends.every((backend) => canAddBackend(backend, running, data))) return undefined
   const newEntriesOf = (kind: keyof DynamicData): DataChange['routes'] =>
     Object.fromEntries(Object.entries(data[kind]).filter(([key]) => !Object.hasOwn(running.data[kind], key)))
   return {
@@ -88,8 +88,8 @@ function isNewHost({ host, aliases, passthrough, locations }: Server, { model, d
  * `backendLabel` removes the suffix that distinguishes Services with the same `namespace-service-port`, so a backend
  * whose name collides with a running one does not count as new.
  */
-function isCompatible({ name, service }: Backend, running: NginxState, data: DynamicData): boolean {
+function canAddBackend({ name, service }: Backend, running: NginxState, data: DynamicData): boolean {
   if (name === defaultBackendName || !Object.hasOwn(running.data.backends, backendLabel(name))) return true
-  const known = running.model.backends.find((one) => one.name === name)
-  return deepEqual(known?.service, service) && running.data.backends[name] === data.backends[name]
+  const runningBackend = running.model.backends.find((one) => one.name === name)
+  return deepEqual(runningBackend?.service, service) && running.data.backends[name] === data.backends[name]
 }

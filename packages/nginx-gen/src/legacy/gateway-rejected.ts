@@ -5,15 +5,15 @@ import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import type { Rejection } from '../control/quarantine/isolate.ts'
 import { findGuilty } from '../control/quarantine/search.ts'
 import type { PatternCompiler } from '../control/quarantine/state-options.ts'
-import { type GatewayOptions, versionKey } from '../read/flags/gateway-options.ts'
+import { type GatewayOptions, objectVersionKey } from '../read/flags/gateway-options.ts'
 import type { GatewayModel } from '../read/model/gateway.ts'
-import { regexesOf } from '../read/model/gateway.ts'
+import { anchoredRouteRegexes } from '../read/model/gateway.ts'
 
 /**
- * Maps a regex, or the `versionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason why
+ * Maps a regex, or the `objectVersionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason why
  * nginx rejects it.
  */
-type Rejected = NonNullable<GatewayOptions['rejected']>
+type RejectionReasons = NonNullable<GatewayOptions['rejected']>
 
 /**
  * Finds the Secrets and ConfigMaps of Gateways that make nginx reject the configuration. Returns the entries to add to
@@ -26,10 +26,10 @@ type Rejected = NonNullable<GatewayOptions['rejected']>
  */
 export async function findRejectedObjects(
   { loaded }: GatewayModel,
-  test: (rejected: Rejected) => Promise<Rejection | undefined>,
-): Promise<Rejected> {
+  test: (rejected: RejectionReasons) => Promise<Rejection | undefined>,
+): Promise<RejectionReasons> {
   // Each suspect is one version of a Secret or ConfigMap that a Gateway uses.
-  const suspects = loaded.map(versionKey)
+  const suspects = loaded.map(objectVersionKey)
   const rejection = suspects.length === 0 ? undefined : await test({})
   if (rejection === undefined) return {}
   // `findGuilty` bisects the suspects. To test only those in `kept`, mark all the others as rejected, with a
@@ -46,14 +46,14 @@ export async function findRejectedObjects(
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
-export function createRegexAudit(compiler: PatternCompiler): (model: GatewayModel) => Promise<Rejected> {
+export function createRegexAudit(compiler: PatternCompiler): (model: GatewayModel) => Promise<RejectionReasons> {
   // Remembers the rule lists of each call in which all regexes compiled, so that later calls skip unchanged routes.
-  const accepted = new WeakSet<ResolvedRoute['rules']>()
+  const validatedRuleLists = new WeakSet<ResolvedRoute['rules']>()
   return async ({ resolution }) => {
-    const uncheckedRules = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))
-    const patterns = uncheckedRules.flatMap(regexesOf)
+    const uncheckedRules = resolution.routes.map(({ rules }) => rules).filter((rules) => !validatedRuleLists.has(rules))
+    const patterns = uncheckedRules.flatMap(anchoredRouteRegexes)
     const invalidPatterns = patterns.length === 0 ? [] : [...(await compiler.refusedPatterns([...new Set(patterns)]))]
-    if (invalidPatterns.length === 0) for (const rules of uncheckedRules) accepted.add(rules)
+    if (invalidPatterns.length === 0) for (const rules of uncheckedRules) validatedRuleLists.add(rules)
     return Object.fromEntries(
       invalidPatterns.map(([pattern, message]) => [pattern, `nginx rejects the regular expression: ${message}`]),
     )

@@ -30,12 +30,12 @@ export function createPatternAudit(compiler: PatternCompiler): PatternAudit {
         ? server.locations.filter(({ route }) => route.match === 'regex' && route.ingress !== undefined)
         : [],
     )
-    const patterns = new Set(regexLocations.map(({ route }) => patternOf(route.path)))
+    const patterns = new Set(regexLocations.map(({ route }) => anchoredPattern(route.path)))
     const unchecked = [...patterns].filter((pattern) => !validPatterns.has(pattern))
     const errors = unchecked.length === 0 ? new Map<string, string>() : await compiler.refusedPatterns(unchecked)
     validPatterns = new Set([...patterns].filter((pattern) => !errors.has(pattern)))
     return regexLocations.flatMap(({ route, field }) => {
-      const message = errors.get(patternOf(route.path))
+      const message = errors.get(anchoredPattern(route.path))
       if (message === undefined) return []
       const ingress = objectKey(route.ingress?.namespace, route.ingress?.name ?? '')
       return [{ ingress, field, message: `the path is not a valid regex: ${message}` }]
@@ -44,6 +44,6 @@ export function createPatternAudit(compiler: PatternCompiler): PatternAudit {
 }
 
 /** Returns the regex that nginx compiles for a path, which must match from the start of the request's path. */
-function patternOf(path: string): string {
+function anchoredPattern(path: string): string {
   return `^${path}`
 }

@@ -13,11 +13,11 @@
 
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
 import {
-  classesIn,
   type DataChange,
   isEmptyChange,
   type NginxState,
   reloadReasons,
+  settingsClassNamesIn,
 } from '../generate/shared-memory/changes.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
@@ -53,12 +53,12 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     routes: changedEntries(running.data.routes, wanted.data.routes),
   }
   const classesInRunningConfig = new Set(running.rendered)
-  const isNewClass = (name: string): boolean => !classesInRunningConfig.has(name)
-  if (hasBaseConfigChanged(running, wanted) || wanted.classes.some(isNewClass)) {
+  const isNewSettingsClass = (name: string): boolean => !classesInRunningConfig.has(name)
+  if (hasBaseConfigChanged(running, wanted) || wanted.classes.some(isNewSettingsClass)) {
     return {
       kind: 'reload',
-      reasons: reasonsOf(running, wanted, isNewClass),
-      early: earlyChange(change, running, wanted, isNewClass),
+      reasons: listReloadReasons(running, wanted, isNewSettingsClass),
+      early: changeSafeBeforeReload(change, running, wanted, isNewSettingsClass),
     }
   }
   return isEmptyChange(change) ? { kind: 'nothing' } : { kind: 'data', change }
@@ -110,7 +110,7 @@ function hasBaseConfigChanged(running: NginxState, wanted: NginxState): boolean 
 }
 
 /** Reports whether the state does not serve a host from the routing table. */
-function isOutsideTable({ routed: hostsInTable }: NginxState, { host }: Server): boolean {
+function isOutsideRoutingTable({ routed: hostsInTable }: NginxState, { host }: Server): boolean {
   return !hostsInTable.has(host)
 }
 
@@ -118,13 +118,19 @@ function isOutsideTable({ routed: hostsInTable }: NginxState, { host }: Server):
  * Lists the reasons for a reload. A change to a host in the routing table counts only if the host needs a new settings
  * class.
  */
-function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: string) => boolean): readonly string[] {
-  const classReasons = newClassReasons(running, wanted, isNewClass)
+function listReloadReasons(
+  running: NginxState,
+  wanted: NginxState,
+  isNewSettingsClass: (name: string) => boolean,
+): readonly string[] {
+  const classReasons = newClassReasons(running, wanted, isNewSettingsClass)
   if (!hasBaseConfigChanged(running, wanted))
     return classReasons.length > 0 ? classReasons : ['settings of routes are new']
   const withOnlyServerBlocks = ({ model }: NginxState): Model => ({
     ...model,
-    servers: model.servers.filter((server) => isOutsideTable(running, server) || isOutsideTable(wanted, server)),
+    servers: model.servers.filter(
+      (server) => isOutsideRoutingTable(running, server) || isOutsideRoutingTable(wanted, server),
+    ),
   })
   const baseConfigReasons = reloadReasons(withOnlyServerBlocks(running), withOnlyServerBlocks(wanted))
   // `reloadReasons` returns up to ten reasons and then the line "and N more", for which the extra 1 leaves room.
@@ -135,14 +141,14 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: s
 function newClassReasons(
   running: NginxState,
   wanted: NginxState,
-  isNewClass: (name: string) => boolean,
+  isNewSettingsClass: (name: string) => boolean,
 ): readonly string[] {
   const reasons: string[] = []
   for (const [key, text] of Object.entries(wanted.data.routes)) {
     // The parts of an entry would only repeat its host.
     const isPart = key.startsWith('P')
     if (isPart || running.data.routes[key] === text) continue
-    if (!classesIn(text).some(isNewClass)) continue
+    if (!settingsClassNamesIn(text).some(isNewSettingsClass)) continue
     const host = key.split(' ').at(-1)
     reasons.push(`host ${host} has settings that are new`)
   }
@@ -153,27 +159,27 @@ function newClassReasons(
  * Returns the part of a change that is safe before the reload. It removes nothing, because the old nginx.conf may still
  * refer to those entries.
  */
-function earlyChange(
+function changeSafeBeforeReload(
   change: DataChange,
   running: NginxState,
   wanted: NginxState,
-  isNewClass: (name: string) => boolean,
+  isNewSettingsClass: (name: string) => boolean,
 ): DataChange {
   // Old routes still use the backend's name, and would reach the Service of the other namespace.
   if (hasBackendChangedNamespace(running, wanted)) return noChange
   const serverBlockHosts = new Set(
-    running.model.servers.filter((server) => isOutsideTable(running, server)).map(({ host }) => host),
+    running.model.servers.filter((server) => isOutsideRoutingTable(running, server)).map(({ host }) => host),
   )
   const mustWaitForReload = (key: string, text: string): boolean => {
     // nginx does not read the entry of an Ingress host while that host still has a server block.
     if (serverBlockHosts.has(key)) return false
-    return classesIn(text).some(isNewClass)
+    return settingsClassNamesIn(text).some(isNewSettingsClass)
   }
   return {
-    backends: additions(change.backends),
-    servers: additions(change.servers),
-    certificates: additions(change.certificates),
-    routes: additions(change.routes, mustWaitForReload),
+    backends: addedOrUpdatedEntries(change.backends),
+    servers: addedOrUpdatedEntries(change.servers),
+    certificates: addedOrUpdatedEntries(change.certificates),
+    routes: addedOrUpdatedEntries(change.routes, mustWaitForReload),
   }
 }
 
@@ -191,7 +197,7 @@ function hasBackendChangedNamespace(running: NginxState, wanted: NginxState): bo
 }
 
 /** Returns the added and updated entries, without removals (`null`) and those that `mustWait`. */
-function additions(
+function addedOrUpdatedEntries(
   entries: { readonly [key: string]: string | null },
   mustWait: (key: string, text: string) => boolean = () => false,
 ): { readonly [key: string]: string } {

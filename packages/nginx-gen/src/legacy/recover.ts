@@ -8,11 +8,16 @@
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
-import { type IngressTest, isolateInvalid, type Rejection, withVariablesOf } from '../control/quarantine/isolate.ts'
 import {
-  keysByDependency,
+  findInvalidIngresses,
+  type IngressTest,
+  type Rejection,
+  withUnknownVariableRetry,
+} from '../control/quarantine/isolate.ts'
+import {
+  buildSettingsTestIngress,
   mainConfigMap,
-  minimalIngress,
+  sortKeysByDependency,
   withoutLeftOut,
   withoutSettings,
 } from '../control/quarantine/rejected-settings.ts'
@@ -47,7 +52,7 @@ export interface RecoveryParts<R extends Rejection> {
 }
 
 /**
- * Quarantines settings and Ingresses until nginx accepts the configuration. `first` is nginx's rejection of `wanted`.
+ * Quarantines settings and Ingresses until nginx accepts the configuration. `firstRejection` is nginx's rejection of `wanted`.
  *
  * @returns a state that nginx accepts
  * @throws Error if neither an Ingress nor a setting causes the rejection
@@ -57,14 +62,14 @@ export interface RecoveryParts<R extends Rejection> {
 export async function recoverState<R extends Rejection>(
   parts: RecoveryParts<R>,
   wanted: WantedState,
-  first: R,
+  firstRejection: R,
 ): Promise<WantedState> {
   let state = wanted
-  let rejection: R | undefined = first
+  let rejection: R | undefined = firstRejection
   while (rejection !== undefined) {
     if (!(await applyFirstRemedy(parts, state)))
       throw new Error(`nginx rejects the configuration: ${rejection.message}`)
-    state = parts.renderer.render(usableSnapshot(parts), parts.fateOf)
+    state = parts.renderer.render(withoutRejectedSettings(parts), parts.fateOf)
     rejection = await parts.test(state)
   }
   return state
@@ -73,16 +78,16 @@ export async function recoverState<R extends Rejection>(
 /** Tries each remedy in turn, and stops at the first that finds something. Returns false if none does. */
 async function applyFirstRemedy<R extends Rejection>(parts: RecoveryParts<R>, state: WantedState): Promise<boolean> {
   const served = [...state.served.values()]
-  if (await rejectSetting(parts, served)) return true
-  if (await rejectInvalid(parts, served)) return true
+  if (await quarantineInvalidSetting(parts, served)) return true
+  if (await quarantineInvalidIngresses(parts, served)) return true
   // Unused classes are dropped here only if that is known to help, and otherwise as the last resort.
   if (await isValidWithoutUnusedClasses(parts, state)) return dropUnusedClasses(parts, state)
-  if (await rejectConflicting(parts, served)) return true
+  if (await quarantineConflicts(parts, served)) return true
   return dropUnusedClasses(parts, state)
 }
 
 /** Returns the snapshot with the rejected ConfigMap values removed or replaced. */
-function usableSnapshot<R extends Rejection>({
+function withoutRejectedSettings<R extends Rejection>({
   snapshot,
   configMap,
   leftOut,
@@ -93,29 +98,29 @@ function usableSnapshot<R extends Rejection>({
 
 /**
  * Returns a function that runs `nginx -t` on only some of the `served` Ingresses. If that fails on an unknown variable,
- * `withVariablesOf` repeats it with an Ingress whose snippet defines the variable.
+ * `withUnknownVariableRetry` repeats it with an Ingress whose snippet defines the variable.
  */
 function createIngressTest<R extends Rejection>(
   parts: RecoveryParts<R>,
   snapshot: ClusterSnapshot,
   served: readonly Ingress[],
 ): IngressTest<R> {
-  return withVariablesOf(served, (ingresses) => parts.test(parts.renderer.renderOnly(snapshot, ingresses)))
+  return withUnknownVariableRetry(served, (ingresses) => parts.test(parts.renderer.renderOnly(snapshot, ingresses)))
 }
 
 /**
  * Looks for one ConfigMap value that nginx rejects, and adds it to `leftOut`. Returns false if nginx accepts the
  * ConfigMap, and throws if it rejects it but no value can be discarded.
  */
-async function rejectSetting<R extends Rejection>(
+async function quarantineInvalidSetting<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
-  const snapshot = usableSnapshot(parts)
-  const keys = keysByDependency(mainConfigMap(snapshot, parts.configMap)?.data ?? {})
+  const snapshot = withoutRejectedSettings(parts)
+  const keys = sortKeysByDependency(mainConfigMap(snapshot, parts.configMap)?.data ?? {})
   // Tests with one plain Ingress, because some settings, such as global authentication, appear only in an Ingress's
   // location.
-  const sample = served.slice(0, 1).map(minimalIngress)
+  const sample = served.slice(0, 1).map(buildSettingsTestIngress)
   const test = (selectedKeys: readonly string[]): Promise<R | undefined> => {
     const withSelectedKeys = withoutSettings(snapshot, parts.configMap, (key) => !selectedKeys.includes(key))
     return createIngressTest(parts, withSelectedKeys, served)(sample)
@@ -123,10 +128,10 @@ async function rejectSetting<R extends Rejection>(
   const rejection = await test(keys)
   if (rejection === undefined) return false
   // Bisects for the first key that nginx rejects.
-  const [found] = (await findGuilty(keys, rejection, test, /* limit */ 1)).guilty
+  const [culprit] = (await findGuilty(keys, rejection, test, /* limit */ 1)).guilty
   const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
-  if (found === undefined) throw error
-  const { item: key, refusal: keyRejection } = found
+  if (culprit === undefined) throw error
+  const { item: key, refusal: keyRejection } = culprit
   const value = mainConfigMap(parts.snapshot, parts.configMap)?.data?.[key]
   if (value === undefined) throw error
   const isAlreadyRejected = parts.leftOut.get(key) === value
@@ -142,15 +147,15 @@ async function rejectSetting<R extends Rejection>(
 }
 
 /** Quarantines the Ingresses that nginx rejects by themselves. Returns false if there are none. */
-async function rejectInvalid<R extends Rejection>(
+async function quarantineInvalidIngresses<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
   // New and changed Ingresses are the likely cause. If there are none, all Ingresses are searched.
   const notYetAccepted = served.filter((one) => !parts.renderer.isAccepted(one))
-  const invalid = await isolateInvalid(
+  const invalid = await findInvalidIngresses(
     notYetAccepted.length > 0 ? notYetAccepted : served,
-    createIngressTest(parts, usableSnapshot(parts), served),
+    createIngressTest(parts, withoutRejectedSettings(parts), served),
     parts.parallelTests,
   )
   for (const [ingress, rejection] of invalid) quarantine(parts, ingress, rejection)
@@ -166,7 +171,10 @@ async function isValidWithoutUnusedClasses<R extends Rejection>(
   state: WantedState,
 ): Promise<boolean> {
   if (!hasUnusedClasses(state)) return false
-  return (await parts.test(parts.renderer.renderOnly(usableSnapshot(parts), [...state.served.values()]))) === undefined
+  return (
+    (await parts.test(parts.renderer.renderOnly(withoutRejectedSettings(parts), [...state.served.values()]))) ===
+    undefined
+  )
 }
 
 function hasUnusedClasses({ rendered: allClasses, classes: usedClasses }: WantedState): boolean {
@@ -183,12 +191,12 @@ function dropUnusedClasses<R extends Rejection>({ renderer }: RecoveryParts<R>, 
 }
 
 /** Quarantines the Ingresses that nginx rejects in combination with earlier ones. Returns false if there are none. */
-async function rejectConflicting<R extends Rejection>(
+async function quarantineConflicts<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
-  const snapshot = usableSnapshot(parts)
-  const test = withVariablesOf(served, (ingresses) =>
+  const snapshot = withoutRejectedSettings(parts)
+  const test = withUnknownVariableRetry(served, (ingresses) =>
     parts.test(parts.renderer.render({ ...snapshot, ingresses: collectionOf(ingresses) }, () => 'serve')),
   )
   // Confirms that the failure is reproducible. Otherwise the search would wrongly quarantine the last Ingress.

@@ -7,8 +7,8 @@ import { errorHandling } from '../read/annotations/default-backend.ts'
 import { featureOf } from '../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
-import { withEndpoints } from '../read/translate/backends.ts'
-import { indexSlices } from '../read/translate/endpoints.ts'
+import { withCurrentEndpoints } from '../read/translate/backends.ts'
+import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**
  * Returns the model with the endpoints of `services` recomputed.
@@ -26,10 +26,10 @@ export function refreshEndpoints(
   services: ReadonlySet<ObjectKey>,
 ): Model | undefined {
   if (affectsConfigText(model, services)) return undefined
-  const slicesOf = indexSlices(snapshot)
+  const slicesOf = indexEndpointSlices(snapshot)
   const backends = model.backends.map((backend) =>
     services.has(serviceKey(backend))
-      ? withEndpoints(backend, { snapshot, options: model.options }, slicesOf)
+      ? withCurrentEndpoints(backend, { snapshot, options: model.options }, slicesOf)
       : backend,
   )
   return { ...model, backends }

@@ -26,11 +26,15 @@ import {
   type StateRendererOptions,
 } from '../control/quarantine/state-options.ts'
 import { createRenderer } from '../generate/nginx-conf/render.ts'
-import type { RunningClasses } from '../generate/routing/kept-classes.ts'
+import type { RunningSettingsClasses } from '../generate/routing/kept-classes.ts'
 import { createRoutedRenderer, type RoutedConfig } from '../generate/routing/render-routed.ts'
 import { backendTexts, dynamicData } from '../generate/shared-memory/backends.ts'
 import type { NginxState } from '../generate/shared-memory/changes.ts'
-import { type DictionarySizes, grownDictionaries, storedBytes } from '../generate/shared-memory/dictionary-sizes.ts'
+import {
+  computeDictionarySizes,
+  type DictionarySizes,
+  storedBytes,
+} from '../generate/shared-memory/dictionary-sizes.ts'
 import type { Translator } from '../generate/translate-cluster.ts'
 import { createTranslator } from '../generate/translate-objects.ts'
 import type { ConfigTree } from '../language/syntax/node.ts'
@@ -101,8 +105,8 @@ export interface StateRenderer {
   giveUpExtension(): NamedExtension | undefined
 }
 
-/** The initial value. `all` lists the settings classes in the running nginx.conf, and `entered` those in use. */
-const noClasses: RunningClasses = { all: [], entered: [] }
+/** The initial value. `inNginxConf` lists the settings classes in the running nginx.conf, and `inRoutingTable` those in use. */
+const noSettingsClasses: RunningSettingsClasses = { inNginxConf: [], inRoutingTable: [] }
 
 /**
  * Creates a `StateRenderer` that has no last good versions yet.
@@ -112,9 +116,9 @@ const noClasses: RunningClasses = { all: [], entered: [] }
 export function createStateRenderer(parts: StateRendererOptions): StateRenderer {
   const { resolve } = parts
   let { options } = parts
-  let runningClasses = noClasses
+  let runningClasses = noSettingsClasses
   let extension: NamedExtension | undefined
-  let goodExtension: NamedExtension | undefined
+  let lastGoodExtension: NamedExtension | undefined
   let lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress> = new Map()
   let goodSettings: SettingTexts = {}
   // `render` and `renderOnly` each have their own caches.
@@ -133,7 +137,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   const renderWith = (
     cachedRenderer: CachedRenderer,
     snapshot: ClusterSnapshot,
-    classes: RunningClasses,
+    classes: RunningSettingsClasses,
   ): WantedState => {
     const configMapKey = options.configMap as ObjectKey | undefined
     // If a ConfigMap key that restricts access, such as `whitelist-source-range`, does not parse, it keeps its last
@@ -155,15 +159,15 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     return {
       ...cachedRenderer.render(model, extension, classes),
       problems: allProblems,
-      served: servedOf(usedSnapshot, validIngresses, lastGoodIngresses),
+      served: collectServedIngresses(usedSnapshot, validIngresses, lastGoodIngresses),
       settingTexts: mainConfigMap(usedSnapshot, configMapKey)?.data ?? {},
     }
   }
   return {
     render: (snapshot, fateOf) =>
-      renderWith(fullRenderer, withFatesApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
+      renderWith(fullRenderer, withQuarantineApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
     renderOnly: (snapshot, ingresses) =>
-      renderWith(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noClasses),
+      renderWith(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noSettingsClasses),
     get goodSettings() {
       return goodSettings
     },
@@ -185,21 +189,21 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     },
     accept: (state) => {
       lastGoodIngresses = state.served
-      runningClasses = { ...runningClasses, entered: state.classes }
+      runningClasses = { ...runningClasses, inRoutingTable: state.classes }
       goodSettings = state.settingTexts
-      goodExtension = extension
+      lastGoodExtension = extension
     },
     acceptIngresses: (served) => {
       lastGoodIngresses = served
     },
     hasGood: (key) => lastGoodIngresses.has(key),
     keepClasses: (names) => {
-      runningClasses = { ...runningClasses, all: names }
+      runningClasses = { ...runningClasses, inNginxConf: names }
     },
     extend,
     giveUpExtension: () => {
-      const abandoned = extension === goodExtension ? undefined : extension
-      extend(goodExtension)
+      const abandoned = extension === lastGoodExtension ? undefined : extension
+      extend(lastGoodExtension)
       return abandoned
     },
   }
@@ -211,7 +215,7 @@ interface CachedRenderer {
   render(
     model: Model,
     extension: Extension | undefined,
-    classes: RunningClasses,
+    classes: RunningSettingsClasses,
   ): NginxState & Pick<WantedState, 'files'>
 }
 
@@ -227,12 +231,12 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     // such an extension expects a server block for each host.
     const usesRoutingTable = parts.routes === 'data' && extension?.transform === undefined
     const { table, ...fields } = usesRoutingTable
-      ? withRoutingTable(routedRenderer.render(model, paths, classes.all, classes.entered))
+      ? withRoutingTable(routedRenderer.render(model, paths, classes.inNginxConf, classes.inRoutingTable))
       : withoutRoutingTable(printTransformed(renderer.render(model, paths), extension, model))
     const data = dynamicData(model, parts.resolve, table)
     const bytesOfKind = (kind: keyof typeof data): number =>
       Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
-    sharedDicts = grownDictionaries(bytesOfKind, model.settings, sharedDicts)
+    sharedDicts = computeDictionarySizes(bytesOfKind, model.settings, sharedDicts)
     // If the data has outgrown the shared dictionaries, render again with their new sizes.
     if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
     return { ...fields, model, data, files: [...model.files, certificate] }
@@ -267,7 +271,7 @@ function printTransformed(tree: ConfigTree, extension: Extension | undefined, mo
 }
 
 /** Returns the served Ingresses by key, beginning with those that nginx has already accepted. */
-function servedOf(
+function collectServedIngresses(
   snapshot: ClusterSnapshot,
   validIngresses: readonly ObjectRef[],
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
@@ -285,7 +289,7 @@ function servedOf(
   return served
 }
 
-function withFatesApplied(
+function withQuarantineApplied(
   snapshot: ClusterSnapshot,
   fateOf: (ingress: Ingress) => IngressFate,
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,

@@ -16,8 +16,8 @@ import {
 import { collectionOf } from '../control/quarantine/collection-of.ts'
 import { partCount, partKey, rulesKey } from '../generate/routing/gateway-entry.ts'
 import { backendTexts, externalNames } from '../generate/shared-memory/backends.ts'
-import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts'
-import { socketName } from '../read/model/gateway.ts'
+import { type DataChange, settingsClassNamesIn } from '../generate/shared-memory/changes.ts'
+import { routerPortKey } from '../read/model/gateway.ts'
 import type { WantedState } from './render-state.ts'
 
 /** Looks up routes by hostname and EndpointSlices by Service, without scanning all objects. */
@@ -82,31 +82,33 @@ export function planRouteChange(
   // Nor does it apply if the main ConfigMap has changed, or a backend is an ExternalName Service.
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
   // The table has one entry for each port, listener and route hostname.
-  const keys = model.gateway.ports.flatMap((port) =>
+  const entryKeys = model.gateway.ports.flatMap((port) =>
     port.listeners.flatMap(({ hostname }) =>
       [...hostnames]
         .filter((name) => hostnamesIntersect(name, hostname))
-        .map((name) => rulesKey(socketName(port), hostname, name)),
+        .map((name) => rulesKey(routerPortKey(port), hostname, name)),
     ),
   )
   // A reload is needed if an entry uses a settings class (shared named location) that nginx.conf lacks. `rendered`
   // lists the classes that it has.
-  const neededClasses = keys.flatMap((key) => classesIn(data.routes[key] ?? ''))
+  const neededClasses = entryKeys.flatMap((key) => settingsClassNamesIn(data.routes[key] ?? ''))
   if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
   // The entries refer to values that several routes share, whose keys start with `S`.
   const sharedValueKeys = Object.keys(data.routes).filter((key) => key.startsWith('S'))
   // A large entry is split into up to `partCount` parts, numbered from 1. Parts that only `running` has are removed.
-  const parts = keys
+  const partKeys = entryKeys
     .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))
     .filter((key) => key in data.routes || key in running.data.routes)
   // The backends of Service ports that nginx does not have yet.
-  const added = model.backends.filter(
+  const newBackends = model.backends.filter(
     ({ name, servicePort }) => servicePort !== undefined && !Object.hasOwn(running.data.backends, name),
   )
   return {
-    backends: backendTexts(added),
+    backends: backendTexts(newBackends),
     // `null` removes an entry.
-    routes: Object.fromEntries([...keys, ...parts, ...sharedValueKeys].map((key) => [key, data.routes[key] ?? null])),
+    routes: Object.fromEntries(
+      [...entryKeys, ...partKeys, ...sharedValueKeys].map((key) => [key, data.routes[key] ?? null]),
+    ),
     servers: {},
     certificates: {},
   }

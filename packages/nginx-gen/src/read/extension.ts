@@ -27,7 +27,7 @@ import {
   regexText,
   serverName,
   size,
-  textOf,
+  textMatching,
   url,
 } from '../language/values/values.ts'
 import { families } from './annotations/registry.ts'
@@ -82,7 +82,7 @@ export interface ExtensionKit {
     readonly regexText: typeof regexText
     readonly serverName: typeof serverName
     readonly size: typeof size
-    readonly textOf: typeof textOf
+    readonly textOf: typeof textMatching
     readonly url: typeof url
   }
 }
@@ -117,7 +117,7 @@ export const extensionKit: ExtensionKit = {
     regexText,
     serverName,
     size,
-    textOf,
+    textOf: textMatching,
     url,
   },
 }
@@ -139,18 +139,19 @@ export function createExtension(defaultExport: unknown): Extension {
   if (!Array.isArray(addedFamilies)) throw new Error('expected a list of families')
   if (transform !== undefined && typeof transform !== 'function') throw new Error('expected a function as transform')
   // Starts with the names of the built-in families and their annotations.
-  const taken = new Set(families.flatMap(namesOf))
+  const usedNames = new Set(families.flatMap(familyAndAnnotationNames))
   for (const family of addedFamilies as readonly Family<unknown>[]) {
     if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')
       throw new Error('expected families with name, annotations and resolve')
-    const names = namesOf(family)
-    for (const name of names) if (taken.has(name)) throw new Error(`the family or annotation ${name} exists already`)
-    for (const name of names) taken.add(name)
+    const names = familyAndAnnotationNames(family)
+    for (const name of names)
+      if (usedNames.has(name)) throw new Error(`the family or annotation ${name} exists already`)
+    for (const name of names) usedNames.add(name)
   }
   return extension as Extension
 }
 
 /** Returns the names that a family occupies: its own, and those of its annotations. */
-function namesOf(family: Family<unknown>): readonly string[] {
+function familyAndAnnotationNames(family: Family<unknown>): readonly string[] {
   return [family.name, ...family.annotations.flatMap(({ names }) => names.filter((name) => name !== family.name))]
 }

@@ -2,10 +2,10 @@
 // `satisfy any`, passing one check is enough. The result goes into the trace, the list of steps that the request took.
 // Source: nginx ngx_http_access_module, ngx_http_auth_basic_module, ngx_http_auth_request_module, satisfy.
 
-import { covers } from './address.ts'
+import { rangeContains } from './address.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
-import { expand, type RequestState, variable } from './variables.ts'
+import { expandVariables, type RequestState, variableValue } from './variables.ts'
 
 /**
  * The result of one access check. It is `unknown` if it depends on a password file or an auth service, which the
@@ -36,15 +36,15 @@ interface AccessResult {
  * @param levels - the directives of `http`, the server and each location, outermost first
  */
 export function checkAccess(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessResult {
-  const checks = [addressCheck(levels, state), passwordCheck(levels, state), subrequestCheck(levels, state)].filter(
+  const checks = [addressCheck(levels, state), basicAuthCheck(levels, state), authRequestCheck(levels, state)].filter(
     (check) => check !== undefined,
   )
   const satisfiesAny = effectiveDirectives(levels, 'satisfy')[0]?.args[0] === 'any'
-  return satisfiesAny ? decideAny(checks) : decideAll(checks)
+  return satisfiesAny ? applySatisfyAny(checks) : applySatisfyAll(checks)
 }
 
 /** With `satisfy all`, the first denial ends the phase, and later checks do not run. */
-function decideAll(checks: readonly AccessCheck[]): AccessResult {
+function applySatisfyAll(checks: readonly AccessCheck[]): AccessResult {
   const denial = checks.find(({ result }) => result === 'refused')
   if (denial !== undefined)
     return { checks: checks.slice(0, checks.indexOf(denial) + 1), status: denial.status, tag: denial.tag }
@@ -52,7 +52,7 @@ function decideAll(checks: readonly AccessCheck[]): AccessResult {
 }
 
 /** With `satisfy any`, one check that allows the request is enough. Otherwise the last check gives the tag. */
-function decideAny(checks: readonly AccessCheck[]): AccessResult {
+function applySatisfyAny(checks: readonly AccessCheck[]): AccessResult {
   if (checks.some(({ result }) => result === 'allowed')) return { checks, status: undefined, tag: undefined }
   const tag = checks.at(-1)?.tag
   if (checks.some(({ result }) => result === 'unknown')) return { checks, status: undefined, tag }
@@ -64,12 +64,12 @@ function decideAny(checks: readonly AccessCheck[]): AccessResult {
 // `allow` and `deny` form one list, which comes from the innermost block that has either directive. It is followed by
 // `routeRules`, the source ranges that Lua enforces and nginx.conf does not list. The first rule that matches decides.
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
-  const level = levels.findLast((nodes) => nodes.some(isRule))
+  const level = levels.findLast((nodes) => nodes.some(isAllowOrDeny))
   const unmatchedRules: SourceNode[] = []
-  for (const node of [...(level?.filter(isRule) ?? []), ...(state.routeRules ?? [])]) {
+  for (const node of [...(level?.filter(isAllowOrDeny) ?? []), ...(state.routeRules ?? [])]) {
     const [range = ''] = node.args
     const isAllowed = node.name === 'allow'
-    if (!covers(range, state.request.clientAddress)) {
+    if (!rangeContains(range, state.request.clientAddress)) {
       unmatchedRules.push(node)
       continue
     }
@@ -83,29 +83,31 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
   return undefined
 }
 
-function isRule(node: SourceNode): boolean {
+function isAllowOrDeny(node: SourceNode): boolean {
   return node.name === 'allow' || node.name === 'deny'
 }
 
-function passwordCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
+function basicAuthCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const node = effectiveDirectives(levels, 'auth_basic')[0]
-  const users = effectiveDirectives(levels, 'auth_basic_user_file')[0]
+  const userFile = effectiveDirectives(levels, 'auth_basic_user_file')[0]
   // Without `auth_basic_user_file`, the module does nothing (ngx_http_auth_basic_handler).
-  if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
+  if (node === undefined || userFile === undefined || expandVariables(node.args[0] ?? 'off', state) === 'off')
+    return undefined
   const hasCredentials = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
   if (hasCredentials)
     return { node, result: 'unknown', status: 401, description: 'the password file decides', tag: 'needs-password' }
   return { node, result: 'refused', status: 401, description: 'no user and password are given', tag: 'needs-password' }
 }
 
-function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
+function authRequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   // With the `auth-keepalive` annotation, the Lua function `kubewire.ask()` replaces `auth_request`. It sends the
   // subrequest to the URI in `$auth_path`.
   const luaAuthHook = effectiveDirectives(levels, 'access_by_lua_block').find(
     ({ code }) => code?.trim() === 'kubewire.ask()',
   )
   const node = luaAuthHook ?? effectiveDirectives(levels, 'auth_request')[0]
-  const uri = luaAuthHook === undefined ? expand(node?.args[0] ?? 'off', state) : variable('auth_path', state)
+  const uri =
+    luaAuthHook === undefined ? expandVariables(node?.args[0] ?? 'off', state) : variableValue('auth_path', state)
   if (node === undefined || uri === 'off') return undefined
   return {
     node,

@@ -3,15 +3,15 @@
 import { type Cidr, cidrOf, contains, familyBits, parseCidr, parseIp } from '@kubewire/kube-model'
 
 /** Parses a CIDR, or a single address as a /32 or /128. Returns `undefined` for other text. */
-export function addressRange(text: string): Cidr | undefined {
+export function parseAddressRange(text: string): Cidr | undefined {
   const address = parseIp(text)
   return address === undefined ? parseCidr(text) : cidrOf(address, familyBits(address.family))
 }
 
 /** Reports whether `address` matches `text`, which is an address, a CIDR or `all`. Invalid text matches nothing. */
-export function covers(text: string, address: string): boolean {
-  if (text === 'all') return true
-  const range = addressRange(text)
+export function rangeContains(rangeText: string, address: string): boolean {
+  if (rangeText === 'all') return true
+  const range = parseAddressRange(rangeText)
   const ip = parseIp(address)
   return range !== undefined && ip !== undefined && contains(range, ip)
 }

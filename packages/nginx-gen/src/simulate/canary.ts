@@ -6,7 +6,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
 import { compilePattern } from '../language/values/pattern.ts'
 import { type Backend, backendLabel } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
-import { fullRequest, type SimulatedRequest } from './request.ts'
+import { type SimulatedRequest, withRequestDefaults } from './request.ts'
 
 /** A backend that may get a request, with the probability that it does. */
 export interface ServingBackend {
@@ -34,7 +34,7 @@ export function servingBackends(
   const canaryBackend = backends.get(main.alternatives[0] ?? '')
   const onlyMain = [{ backend: main, probability: 1 }]
   if (canaryBackend === undefined || canaryBackend.endpoints.length === 0) return onlyMain
-  const share = affinityShare(main, canaryBackend, request) ?? canaryShare(canaryBackend, request)
+  const share = shareByAffinityCookie(main, canaryBackend, request) ?? shareByCanaryRules(canaryBackend, request)
   if (share === undefined) return onlyMain
   const pair = [
     { backend: main, ...share, probability: 1 - share.probability },
@@ -59,7 +59,11 @@ type CanaryShare = Omit<ServingBackend, 'backend'>
  * Decides by the session affinity cookie, which keeps a client on one backend. Returns `undefined` if the cookie names
  * neither backend.
  */
-function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): CanaryShare | undefined {
+function shareByAffinityCookie(
+  main: Backend,
+  canaryBackend: Backend,
+  request: SimulatedRequest,
+): CanaryShare | undefined {
   if (isPinnedTo(main, request)) return { probability: 0, why: `the affinity cookie names ${main.name}` }
   if (isPinnedTo(canaryBackend, request))
     return { probability: 1, why: `the affinity cookie names ${canaryBackend.name}` }
@@ -72,7 +76,7 @@ function affinityShare(main: Backend, canaryBackend: Backend, request: Simulated
  */
 function isPinnedTo({ name, affinity, endpoints }: Backend, request: SimulatedRequest): boolean {
   if (endpoints.length === 0 || affinity === undefined) return false
-  const cookie = cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
+  const cookie = cookieValue(withRequestDefaults(request).headers.get('cookie'), affinity.cookieName)
   if (cookie === undefined) return false
   const backendHash = /\|(.*)/.exec(cookie)?.[1]
   // Backends whose names would collide get a `~…` suffix. The cookie uses the name without it.
@@ -89,13 +93,13 @@ function md5Hex(text: string): string {
  * Returns the probability that the canary gets the request. `canary-by-header` takes precedence over
  * `canary-by-cookie`, and that over the weight. Returns `undefined` if the backend has no canary settings.
  */
-function canaryShare({ canary }: Backend, request: SimulatedRequest): CanaryShare | undefined {
+function shareByCanaryRules({ canary }: Backend, request: SimulatedRequest): CanaryShare | undefined {
   if (canary === undefined) return undefined
-  const { headers } = fullRequest(request)
+  const { headers } = withRequestDefaults(request)
   // nginx reads the header through a `$http_…` variable, whose name has `_` for each `-`.
   const header = canary.header === undefined ? undefined : headers.get(canary.header.toLowerCase().replaceAll('_', '-'))
   if (canary.header !== undefined && header !== undefined) {
-    const probabilityByHeader = headerDecision(header, canary.headerValue, canary.headerPattern)
+    const probabilityByHeader = shareByHeader(header, canary.headerValue, canary.headerPattern)
     if (probabilityByHeader !== undefined)
       return { probability: probabilityByHeader, why: `the header ${canary.header} says ${header}` }
   }
@@ -111,8 +115,12 @@ function canaryShare({ canary }: Backend, request: SimulatedRequest): CanaryShar
 }
 
 /** Returns 1 for the canary, 0 for the main backend, or `undefined` if the header does not decide. */
-function headerDecision(value: string, wanted: string | undefined, pattern: string | undefined): 0 | 1 | undefined {
-  if (wanted !== undefined) return value === wanted ? 1 : undefined
+function shareByHeader(
+  value: string,
+  expectedValue: string | undefined,
+  pattern: string | undefined,
+): 0 | 1 | undefined {
+  if (expectedValue !== undefined) return value === expectedValue ? 1 : undefined
   if (pattern !== undefined) {
     // If the pattern does not compile, the request goes to the main backend. Such a pattern is reported earlier, when
     // the Ingress is translated.

@@ -5,7 +5,7 @@
 import { escapePath } from '../language/encoding/escape-path.ts'
 import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { RequestOutcome } from './trace.ts'
-import { expand, type RequestState } from './variables.ts'
+import { expandVariables, type RequestState } from './variables.ts'
 
 /**
  * Returns the directive that serves the request, and the outcome.
@@ -14,18 +14,19 @@ import { expand, type RequestState } from './variables.ts'
  * `if` block that applies
  * @param locationText - the path, regex or name of the selected location, without its modifier
  */
-export function contentOf(
+export function runContentPhase(
   levels: readonly (readonly SourceNode[])[],
   locationText: string | undefined,
   state: RequestState,
 ): { readonly node: SourceNode | undefined; readonly outcome: RequestOutcome } {
   // Content handlers are not inherited from `http` or the server, but an `if` block inherits its location's handler.
   const [, , ...locationLevels] = levels
-  const pass =
+  const passDirective =
     effectiveDirectives(locationLevels, 'proxy_pass')[0] ??
     effectiveDirectives(locationLevels, 'grpc_pass')[0] ??
     effectiveDirectives(locationLevels, 'fastcgi_pass')[0]
-  if (pass !== undefined) return { node: pass, outcome: proxyOutcome(pass, levels, locationText, state) }
+  if (passDirective !== undefined)
+    return { node: passDirective, outcome: proxyOutcome(passDirective, levels, locationText, state) }
   for (const name of ['content_by_lua_block', 'stub_status', 'try_files', 'alias', 'root']) {
     // `root` is a setting rather than a handler, so it is inherited from every level.
     const node = effectiveDirectives(name === 'root' ? levels : locationLevels, name)[0]
@@ -41,7 +42,7 @@ export function contentOf(
  * Returns the response headers that `add_header` and `more_set_headers` add. If `status` is `undefined` (unknown), the
  * directives that depend on the status all apply.
  */
-export function addedHeaders(
+export function buildResponseHeaders(
   levels: readonly (readonly SourceNode[])[],
   status: number | undefined,
   state: RequestState,
@@ -50,7 +51,7 @@ export function addedHeaders(
   for (const node of effectiveDirectives(levels, 'add_header')) {
     const [name = '', value = '', always] = node.args
     if (always !== 'always' && status !== undefined && !addHeaderStatuses.has(status)) continue
-    const text = expand(value, state)
+    const text = expandVariables(value, state)
     if (text !== '') headers[name.toLowerCase()] = text
   }
   // Unlike `add_header`, headers-more applies the directives of every level, outermost first.
@@ -78,7 +79,7 @@ function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string
   for (const arg of node.args) {
     const colon = arg.indexOf(':')
     const name = arg.slice(0, colon).trim().toLowerCase()
-    const value = expand(arg.slice(colon + 1), state).trim()
+    const value = expandVariables(arg.slice(colon + 1), state).trim()
     if (colon <= 0) continue
     if (value === '') delete headers[name]
     else headers[name] = value
@@ -86,28 +87,28 @@ function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string
 }
 
 function proxyOutcome(
-  pass: SourceNode,
+  passDirective: SourceNode,
   levels: readonly (readonly SourceNode[])[],
   locationText: string | undefined,
   state: RequestState,
 ): RequestOutcome {
-  const rawTarget = pass.args[0] ?? ''
-  const target = expand(rawTarget, state)
+  const rawTarget = passDirective.args[0] ?? ''
+  const target = expandVariables(rawTarget, state)
   // Splits `scheme://host/uri`, where the scheme and the URI are optional.
   const [, host = target, uri] = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target) ?? []
   // If Lua balances the requests, `host` is a placeholder upstream, and $proxy_upstream_name names the real backend.
   const upstreamName = state.values.get('proxy_upstream_name')
-  const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
+  const headerDirectiveName = passDirective.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
   const headers: { [name: string]: string } = {}
-  for (const node of effectiveDirectives(levels, setHeader)) {
-    headers[(node.args[0] ?? '').toLowerCase()] = expand(node.args[1] ?? '', state)
+  for (const node of effectiveDirectives(levels, headerDirectiveName)) {
+    headers[(node.args[0] ?? '').toLowerCase()] = expandVariables(node.args[1] ?? '', state)
   }
   return {
     kind: 'proxy',
-    by: pass.name,
+    by: passDirective.name,
     target,
     upstream: upstreamName || host,
-    method: expand(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
+    method: expandVariables(effectiveDirectives(levels, 'proxy_method')[0]?.args[0] ?? state.request.method, state),
     path: backendPath(uri, rawTarget, locationText, state),
     headers,
   }

@@ -10,10 +10,10 @@ import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import type { Location } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
-import { oncePerObject } from '../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 import { backendsByName, type ServingBackend, servingBackends } from './canary.ts'
-import { hostName, type SimulatedRequest } from './request.ts'
+import { normalizeHostHeader, type SimulatedRequest } from './request.ts'
 import type { Trace, TraceStep } from './trace.ts'
 
 /** The classified outcome of a request. */
@@ -45,9 +45,9 @@ interface DecisionDetails {
   /** The response status, if the controller responds itself instead of a backend. */
   readonly status: number | undefined
   /** The backends of the matching rule, even if the request does not reach them. */
-  readonly targets: readonly ServingBackend[]
+  readonly ruleBackends: readonly ServingBackend[]
   /** The backends that receive the request over HTTP, including the built-in default backend. */
-  readonly backends: readonly ServingBackend[]
+  readonly receivingBackends: readonly ServingBackend[]
   /** `server` and `location` are `undefined` for a request to a Gateway. */
   readonly server: Server | undefined
   readonly location: Location | undefined
@@ -65,40 +65,40 @@ export function decideRequest(
   problems: readonly Problem[] = [],
 ): Decision {
   const { outcome } = trace
-  const server = trace.isGateway ? undefined : serverFor(model, hostName(request.host))
-  const { location, targets } = hasTag(trace, 'passthrough')
-    ? passthroughRule(model, server)
-    : httpRule(model, server, request, trace)
-  const backends = outcome.kind === 'proxy' ? receivingBackends(model, outcome.upstream, request) : []
-  const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
+  const server = trace.isGateway ? undefined : findServerForHost(model, normalizeHostHeader(request.host))
+  const { location, ruleBackends } = hasTag(trace, 'passthrough')
+    ? matchPassthroughRule(model, server)
+    : matchHttpRule(model, server, request, trace)
+  const receivingBackends = outcome.kind === 'proxy' ? findReceivingBackends(model, outcome.upstream, request) : []
+  const isBuiltIn = receivingBackends.length > 0 && receivingBackends.every(({ backend }) => isBuiltInBackend(backend))
   const builtInStatus = isBuiltIn ? 404 : undefined
   const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
-  const details = { status, targets, backends, server, location }
-  return { ...details, ...outcomeOf(request, trace, details, problems) }
+  const details = { status, ruleBackends, receivingBackends, server, location }
+  return { ...details, ...classifyOutcome(request, trace, details, problems) }
 }
 
 /** The location that matches a request, and its backends. */
-type MatchedRule = Pick<DecisionDetails, 'location' | 'targets'>
+type MatchedRule = Pick<DecisionDetails, 'location' | 'ruleBackends'>
 
 /**
  * With SSL passthrough, a connection reaches no location, so no variables are set. It goes to the backend of `/`, and
  * never to a canary.
  */
-function passthroughRule(model: Model, server: Server | undefined): MatchedRule {
+function matchPassthroughRule(model: Model, server: Server | undefined): MatchedRule {
   const location = server?.locations.find(({ route }) => route.rulePath === '/')
   const backend = backendsByName(model).get(location?.route.backend ?? '')
-  return { location, targets: backend === undefined ? [] : [{ backend, probability: 1 }] }
+  return { location, ruleBackends: backend === undefined ? [] : [{ backend, probability: 1 }] }
 }
 
-function httpRule(model: Model, server: Server | undefined, request: SimulatedRequest, trace: Trace): MatchedRule {
+function matchHttpRule(model: Model, server: Server | undefined, request: SimulatedRequest, trace: Trace): MatchedRule {
   return {
-    location: locationIn(server, trace),
-    targets: servingBackends(model, trace.variables['proxy_upstream_name'], request),
+    location: findTracedLocation(server, trace),
+    ruleBackends: servingBackends(model, trace.variables['proxy_upstream_name'], request),
   }
 }
 
 /** Returns the backend that nginx proxies to, or its canary, or both. */
-function receivingBackends(
+function findReceivingBackends(
   model: Model,
   upstream: string | undefined,
   request: SimulatedRequest,
@@ -114,10 +114,10 @@ export function isBuiltInBackend({ name, service }: Backend): boolean {
 }
 
 /** Determines the outcome. The first check that applies decides. */
-function outcomeOf(
+function classifyOutcome(
   request: SimulatedRequest,
   trace: Trace,
-  { status, backends, server, location }: DecisionDetails,
+  { status, receivingBackends, server, location }: DecisionDetails,
   problems: readonly Problem[],
 ): DecisionOutcome {
   const { outcome } = trace
@@ -126,10 +126,10 @@ function outcomeOf(
   if (outcome.kind === 'refused') return { kind: 'denied', by: 'listener' }
   if (hasTag(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
   // `denied`, here and on a location, marks settings that cannot be applied, so that requests are denied instead.
-  if (clientAuth?.kind === 'denied') return deniedBy(problems, server?.locations ?? [])
+  if (clientAuth?.kind === 'denied') return denialFromProblems(problems, server?.locations ?? [])
   if (hasTag(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
   // A denied location may still redirect, for example to HTTPS, before it would answer 503.
-  if (location?.denied !== undefined && url === undefined) return deniedBy(problems, [location])
+  if (location?.denied !== undefined && url === undefined) return denialFromProblems(problems, [location])
   if (hasTag(trace, 'no-endpoints')) return { kind: 'no-endpoints' }
   if (hasTag(trace, 'address-denied')) return { kind: 'denied', by: 'address' }
   if (hasTag(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
@@ -144,7 +144,7 @@ function outcomeOf(
     return { kind: 'denied', by: status === 404 && location === undefined ? 'no-rule' : 'directive' }
   // The only status left is the 404 of the built-in default backend.
   if (status !== undefined) return { kind: 'denied', by: 'no-rule' }
-  return backends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
+  return receivingBackends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
 }
 
 function hasTag({ steps }: Trace, fact: TraceStep['fact']): boolean {
@@ -152,7 +152,7 @@ function hasTag({ steps }: Trace, fact: TraceStep['fact']): boolean {
 }
 
 /** Explains a denial by the problems of the locations' Ingresses, or else by those of a ConfigMap. */
-function deniedBy(problems: readonly Problem[], locations: readonly Location[]): DecisionOutcome {
+function denialFromProblems(problems: readonly Problem[], locations: readonly Location[]): DecisionOutcome {
   const owners = new Set(locations.flatMap(({ route }) => (route.ingress ? printRef(route.ingress) : [])))
   const denying = problems.filter(({ effect }) => effect === 'denies' || effect === 'rejects')
   const ofIngress = denying.filter(({ object }) => owners.has(printRef(object)))
@@ -163,21 +163,23 @@ function deniedBy(problems: readonly Problem[], locations: readonly Location[]):
   }
 }
 
-/** The lookup tables of `serverFor`, cached per model. `patterns` serves aliases with wildcards or regexes. */
-const serverIndex = oncePerObject(({ servers, wwwRedirects }: Model) => ({
+/** The lookup tables of `findServerForHost`, cached per model. `aliasMatchers` serves aliases with wildcards or regexes. */
+const serverIndex = memoizeByIdentity(({ servers, wwwRedirects }: Model) => ({
   byName: new Map(servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server]))),
-  patterns: servers.flatMap((server) => server.aliases.flatMap(aliasPatterns).map((pattern) => ({ pattern, server }))),
-  redirected: new Set(wwwRedirects.map(({ from }) => from)),
+  aliasMatchers: servers.flatMap((server) =>
+    server.aliases.flatMap(aliasPatterns).map((pattern) => ({ pattern, server })),
+  ),
+  wwwRedirectHosts: new Set(wwwRedirects.map(({ from }) => from)),
 }))
 
 /** Returns the model's server for a host, or `undefined` for a host that only has a www redirect. */
-export function serverFor(model: Model, host: string): Server | undefined {
-  const { byName, patterns, redirected } = serverIndex(model)
-  if (redirected.has(host)) return undefined
+export function findServerForHost(model: Model, host: string): Server | undefined {
+  const { byName, aliasMatchers, wwwRedirectHosts } = serverIndex(model)
+  if (wwwRedirectHosts.has(host)) return undefined
   return (
     byName.get(host) ??
     byName.get(host.replace(/^[^.]+/, '*')) ??
-    patterns.find(({ pattern }) => matchesHost(pattern, host))?.server ??
+    aliasMatchers.find(({ pattern }) => matchesHost(pattern, host))?.server ??
     byName.get(catchAllHost)
   )
 }
@@ -186,7 +188,7 @@ export function serverFor(model: Model, host: string): Server | undefined {
  * Finds the model's location by the nginx variables that name the request's Ingress and path. If no path matches, it
  * returns the first location of that Ingress.
  */
-function locationIn(server: Server | undefined, { variables }: Trace): Location | undefined {
+function findTracedLocation(server: Server | undefined, { variables }: Trace): Location | undefined {
   const ofIngress = server?.locations.filter(
     ({ route: { ingress } }) =>
       ingress !== undefined &&

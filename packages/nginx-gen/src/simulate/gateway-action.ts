@@ -1,17 +1,17 @@
 // Predicts, without running nginx, what the filters of a Gateway API rule (its "action") do to a request. In nginx, Lua
 // applies the filters; this file mirrors lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
 //
-// The simulator calls `beginAction`, evaluates the location's nginx directives, and then calls `finishAction`.
+// The simulator calls `applyFiltersBeforeProxy`, evaluates the location's nginx directives, and then calls `applyFiltersToTrace`.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
 import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
 import { escapePath } from '../language/encoding/escape-path.ts'
 import { compilePattern } from '../language/values/pattern.ts'
 import type { LuaEffect } from './lua-port.ts'
-import { type FullRequest, hostName } from './request.ts'
+import { type FullRequest, normalizeHostHeader } from './request.ts'
 import type { Trace } from './trace.ts'
 import type { RequestState } from './variables.ts'
-import { variable } from './variables.ts'
+import { variableValue } from './variables.ts'
 
 /**
  * Applies an action before the request is proxied. Returns a response if a filter answers the request. Otherwise it
@@ -20,7 +20,7 @@ import { variable } from './variables.ts'
  * @param prefix - the path prefix that the rule matched
  * @param port - the port that the client connected to
  */
-export function beginAction(
+export function applyFiltersBeforeProxy(
   action: ActionEntry,
   prefix: string,
   port: number,
@@ -43,7 +43,7 @@ export function beginAction(
     return { kind: 'answer', status: 400, what: 'the ExternalAuth filter takes no path with a dot segment' }
   if (cors !== undefined && isPreflight(request))
     return { kind: 'answer', status: 204, what: 'the CORS filter answers the preflight' }
-  const target = changedTarget(path, prefix, state)
+  const target = rewriteRequestTarget(path, prefix, state)
   if (redirect !== undefined) {
     const { statusCode = 302 } = redirect
     return {
@@ -57,10 +57,10 @@ export function beginAction(
   }
   // `$gateway_target` is the path and query that `proxy_pass` sends to the backend.
   if (path !== undefined) values.set('gateway_target', target)
-  // A header that nginx sets itself is changed through a variable. `finishAction` applies the other changes.
-  for (const change of requestChanges(action))
+  // A header that nginx sets itself is changed through a variable. `applyFiltersToTrace` applies the other changes.
+  for (const change of requestHeaderChanges(action))
     if (change.variable !== undefined)
-      values.set(change.variable, changedValue(variable(change.variable, state), change))
+      values.set(change.variable, changedHeaderValue(variableValue(change.variable, state), change))
   return undefined
 }
 
@@ -71,7 +71,7 @@ function redirectOrigin(
   { request, values }: RequestState,
 ): string {
   const scheme = redirect.scheme ?? values.get('gateway_forwarded_scheme') ?? request.scheme
-  const { hostname = hostName(request.host) } = redirect
+  const { hostname = normalizeHostHeader(request.host) } = redirect
   const defaultPort = scheme === 'https' ? 443 : 80
   const port = redirect.port ?? (redirect.scheme === undefined ? clientPort : defaultPort)
   return port === defaultPort ? `${scheme}://${hostname}` : `${scheme}://${hostname}:${port}`
@@ -81,27 +81,27 @@ function redirectOrigin(
  * Completes `trace`, the simulated result of the nginx directives, with the header and path changes that Lua makes. A
  * removed header has an empty value.
  */
-export function finishAction(action: ActionEntry, request: FullRequest, trace: Trace): Trace {
+export function applyFiltersToTrace(action: ActionEntry, request: FullRequest, trace: Trace): Trace {
   const { outcome } = trace
   const responseHeaders = { ...trace.responseHeaders, ...(action.cors && corsHeaders(action.cors, request)) }
-  applyChanges(responseHeaders, action.response ?? [])
+  applyHeaderChanges(responseHeaders, action.response ?? [])
   if (outcome.kind !== 'proxy') return { ...trace, responseHeaders }
-  const directChanges = requestChanges(action).filter(({ variable }) => variable === undefined)
+  const directChanges = requestHeaderChanges(action).filter(({ variable }) => variable === undefined)
   // The headers that nginx's directives set take precedence over those that Lua has changed.
-  const headers = { ...applyChanges({}, directChanges, request.headers), ...outcome.headers }
+  const headers = { ...applyHeaderChanges({}, directChanges, request.headers), ...outcome.headers }
   const path = trace.variables['gateway_target'] ?? outcome.path
   return { ...trace, responseHeaders, outcome: { ...outcome, path, headers } }
 }
 
 /** Updates and returns `headers`. A change that adds to a header not yet in it starts from `originalHeaders`. */
-function applyChanges(
+function applyHeaderChanges(
   headers: Record<string, string>,
   changes: readonly HeaderChange[],
   originalHeaders?: FullRequest['headers'],
 ): Record<string, string> {
   for (const change of changes) {
     const name = change.name.toLowerCase()
-    headers[name] = changedValue(headers[name] ?? originalHeaders?.get(name), change)
+    headers[name] = changedHeaderValue(headers[name] ?? originalHeaders?.get(name), change)
   }
   return headers
 }
@@ -111,14 +111,14 @@ function applyChanges(
  * the headers that would be copied from its response are removed. The removals are inserted at index `changesBefore`,
  * which is the number of changes from filters that precede ExternalAuth.
  */
-function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
+function requestHeaderChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(
     (name) => ({ action: 'remove', name, variable: auth?.variables[name] }) as const,
   )
   return request.toSpliced(auth?.changesBefore ?? 0, 0, ...cleared)
 }
 
-function changedValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {
+function changedHeaderValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {
   if (action !== 'add' || !old) return value
   const separator = /^cookie$/i.test(name) ? '; ' : ','
   return `${old}${separator}${value}`
@@ -128,7 +128,7 @@ function changedValue(old: string | undefined, { action, name, value = '' }: Hea
  * Returns the request target after a path change. The part after a replaced prefix keeps the client's encoding. It is
  * taken from the normalized URI instead if the path has a dot segment, or does not literally start with the prefix.
  */
-function changedTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
+function rewriteRequestTarget(change: ActionEntry['path'], prefix: string, { request, uri }: RequestState): string {
   const [, rawPath = '', query = ''] = /^([^?#]*)([^#]*)/.exec(request.target) ?? []
   if (!change?.isPrefix) return (change?.value ?? rawPath) + query
   const keepsEncoding = `${rawPath}/`.startsWith(`${prefix}/`) && !hasDotSegment(rawPath)

@@ -20,27 +20,33 @@ import {
 import { challengeSocket, type MatchEntry, type TargetEntry } from '../generate/routing/gateway-entry.ts'
 import { type GatewayMatch, type GatewayRequest, matchGateway } from '../generate/routing/gateway-match.ts'
 import { hasIngressHost } from '../generate/routing/gateway-problems.ts'
-import { matchRoute, variablesOf } from '../generate/routing/match.ts'
-import { earlyResponses } from '../generate/routing/settings-class.ts'
-import { solverPaths } from '../generate/routing/solver-paths.ts'
+import { computeRouteVariables, matchRoute } from '../generate/routing/match.ts'
+import { earlyResponseVariables } from '../generate/routing/settings-class.ts'
+import { acmeSolverPaths } from '../generate/routing/solver-paths.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
-import { serveTarget } from '../generate/routing/target-features.ts'
-import { challengePath } from '../read/claims/claims.ts'
+import { resolveEffectiveTarget } from '../generate/routing/target-features.ts'
+import { acmeChallengePath } from '../read/claims/claims.ts'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
-import { type GatewayModel, type GatewayPort, socketName } from '../read/model/gateway.ts'
+import { type GatewayModel, type GatewayPort, routerPortKey } from '../read/model/gateway.ts'
 import type { FeatureValues } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
-import { oncePerObject } from '../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { catchAllHost } from '../read/model/server.ts'
-import { beginAction, finishAction } from './gateway-action.ts'
-import { type LuaPort, routedRequest } from './lua-port.ts'
+import { applyFiltersBeforeProxy, applyFiltersToTrace } from './gateway-action.ts'
+import { type LuaPort, routerInputOf } from './lua-port.ts'
 import { modelLua } from './model-lua.ts'
-import { type FullRequest, fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
+import {
+  type FullRequest,
+  normalizeHostHeader,
+  normalizeTarget,
+  type SimulatedRequest,
+  withRequestDefaults,
+} from './request.ts'
 import { applyRouteData } from './route-data.ts'
 import { simulateSource } from './run.ts'
-import { runningConfig } from './running-config.ts'
+import { simulatedConfigOf } from './running-config.ts'
 import type { Trace } from './trace.ts'
-import { type RequestState, variable } from './variables.ts'
+import { type RequestState, variableValue } from './variables.ts'
 
 /** The result of simulating a request to a Gateway. */
 export interface GatewayTrace {
@@ -69,7 +75,7 @@ export interface GatewayBranch {
   readonly isExempt?: boolean
 }
 
-const routesByName = oncePerObject(
+const routesByName = memoizeByIdentity(
   (gateway: GatewayModel) => new Map(gateway.resolution.routes.map((route) => [printRef(route.ref), route])),
 )
 
@@ -83,24 +89,24 @@ const routesByName = oncePerObject(
  */
 export function simulateGateway(model: Model, request: SimulatedRequest, gateway?: string): GatewayTrace | undefined {
   if (!model.gateway?.ports.length) return undefined
-  const withDefaults = fullRequest(request)
+  const withDefaults = withRequestDefaults(request)
   const pathAndQuery = normalizeTarget(withDefaults.target)
   if (pathAndQuery === undefined) return undefined
-  const host = hostName(withDefaults.host)
+  const host = normalizeHostHeader(withDefaults.host)
   const isOnSharedAddress = gateway === undefined && withDefaults.port === (withDefaults.scheme === 'https' ? 443 : 80)
-  const isIngressHost = isOnSharedAddress && isForIngress(model, host, pathAndQuery.uri)
+  const isIngressHost = isOnSharedAddress && ingressOwnsRequest(model, host, pathAndQuery.uri)
   // On the host of an Ingress, a route can serve only ACME challenges.
-  const isChallenge = isIngressHost && challengePath.test(pathAndQuery.uri)
+  const isChallenge = isIngressHost && acmeChallengePath.test(pathAndQuery.uri)
   if (isIngressHost && !isChallenge) return undefined
-  const { table } = runningConfig(model)
+  const { table } = simulatedConfigOf(model)
   const normalized = { ...withDefaults, ...pathAndQuery, host }
   const ports = reachablePorts(model.gateway, normalized, { gateway, isChallenge })
   const [best, ...otherCandidates] = rankListeners(ports, table, normalized, isChallenge).filter(
-    ({ port }) => !isPassedThrough(model, port, host),
+    ({ port }) => !isTakenByTlsPassthrough(model, port, host),
   )
   if (best === undefined) return undefined
   const { port, listener, gatewayMatch } = best
-  if (isOnSharedAddress && isLeftToIngresses(model, table, normalized, gatewayMatch)) return undefined
+  if (isOnSharedAddress && ingressesTakePrecedence(model, table, normalized, gatewayMatch)) return undefined
   const rules = matchedRules(model.gateway, gatewayMatch.matches)
   const branches = traceBranches(model, model.gateway, request, port, rules[0], isChallenge)
   const others = otherCandidates
@@ -113,18 +119,18 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
  * Reports whether a request on the shared address goes to the Ingresses, even though a Gateway listener covers its
  * host.
  */
-function isLeftToIngresses(
+function ingressesTakePrecedence(
   model: Model,
   table: RouteTable,
   request: GatewayRequest & FullRequest,
-  { listener, hostnames }: GatewayMatch,
+  { listenerHostname, routeHostnames }: GatewayMatch,
 ): boolean {
   const { host } = request
-  const hasRoutes = hostnames.length > 0
+  const hasRoutes = routeHostnames.length > 0
   const rejectsUnknown = request.scheme === 'https' && model.settings['ssl-reject-handshake']
   // With `ssl-reject-handshake`, the catch-all server of the Ingresses rejects a name that has no routes.
   if (rejectsUnknown && !hasRoutes) return true
-  const isHostNamed = [listener, ...hostnames].some((name) => name !== anyHostname)
+  const isHostNamed = [listenerHostname, ...routeHostnames].some((name) => name !== anyHostname)
   if (hasRoutes && isHostNamed) return false
   // The host has no routes, or only catch-all ones, so an Ingress's alias or an Ingress without a host takes
   // precedence.
@@ -169,28 +175,29 @@ function traceBranches(
   { features }: GatewayModel,
   request: SimulatedRequest,
   port: GatewayPort,
-  winner: GatewayTrace['rules'][number] | undefined,
+  winningRule: GatewayTrace['rules'][number] | undefined,
   isChallenge: boolean,
 ): GatewayTrace['branches'] {
   const notFound = (): GatewayBranch => ({ probability: 1, trace: traceTarget(model, request, port, undefined, '') })
-  if (winner === undefined) return [notFound()]
-  const { route, rule, match } = winner
+  if (winningRule === undefined) return [notFound()]
+  const { route, rule, match } = winningRule
   const context = { features, policy: port.policy, settings: model.settings }
   const totalWeight = rule.targets.reduce((sum, { weight }) => sum + weight, 0)
   const [first, ...rest] = rule.targets.map((target, index): GatewayBranch => {
-    const stored = match.targets[index]
-    const entry = stored && isChallenge ? { ...stored, action: { ...stored.action, isChallenge } } : stored
+    const tableEntry = match.targets[index]
+    const entry =
+      tableEntry && isChallenge ? { ...tableEntry, action: { ...tableEntry.action, isChallenge } } : tableEntry
     return {
       probability: target.weight / totalWeight,
       trace: traceTarget(model, request, port, entry, match.prefix ?? ''),
-      ...serveTarget(context, route.namespace, rule, target),
+      ...resolveEffectiveTarget(context, route.namespace, rule, target),
     }
   })
   return first === undefined ? [notFound()] : [first, ...rest]
 }
 
 /** Reports whether a TLS passthrough listener takes the connections for a host before they reach this HTTPS port. */
-export function isPassedThrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
+export function isTakenByTlsPassthrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
   if (scheme !== 'https') return false
   const names = coveringHostnames(host)
   for (const { own: ownPorts, hosts } of gateway?.passthrough ?? []) {
@@ -206,11 +213,11 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
 }
 
 /** Maps each Ingress host that has only ACME challenge paths to those paths, and every other host to `undefined`. */
-const solverPathsByHost = oncePerObject(
-  ({ servers }: Model) => new Map(servers.map((server) => [server.host, solverPaths(server)])),
+const solverPathsByHost = memoizeByIdentity(
+  ({ servers }: Model) => new Map(servers.map((server) => [server.host, acmeSolverPaths(server)])),
 )
 
-function isForIngress(model: Model, host: string, uri: string): boolean {
+function ingressOwnsRequest(model: Model, host: string, uri: string): boolean {
   return hasIngressHost(model, host) || (solverPathsByHost(model).get(host)?.includes(uri) ?? false)
 }
 
@@ -225,13 +232,13 @@ function reachablePorts(
 ): readonly GatewayPort[] {
   return ports
     .filter((port) =>
-      isChallenge ? socketName(port) === 'http' : port.port === request.port && port.scheme === request.scheme,
+      isChallenge ? routerPortKey(port) === 'http' : port.port === request.port && port.scheme === request.scheme,
     )
     .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
 }
 
 /** A listener that could get the request, and what the routing table has for the request on its port. */
-interface Candidate {
+interface ListenerCandidate {
   readonly port: GatewayPort
   readonly listener: ResolvedListener
   readonly gatewayMatch: GatewayMatch
@@ -243,18 +250,18 @@ function rankListeners(
   table: RouteTable,
   request: GatewayRequest & FullRequest,
   isChallenge: boolean,
-): readonly Candidate[] {
+): readonly ListenerCandidate[] {
   const names = coveringHostnames(request.host)
   // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path. `names` is ordered most
   // specific first, so a lower rank is better. A listener without routes for the host comes last.
-  const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
-    name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
-  const candidates: Candidate[] = []
+  const rank = ({ listenerHostname, routeHostnames: [name] }: GatewayMatch): number =>
+    name === undefined ? names.length : Math.min(names.indexOf(listenerHostname), names.indexOf(name))
+  const candidates: ListenerCandidate[] = []
   for (const port of ports) {
     // The routing table lists the solver routes separately, under `challengeSocket`.
-    const gatewayMatch = matchGateway(table, isChallenge ? challengeSocket : socketName(port), request)
+    const gatewayMatch = matchGateway(table, isChallenge ? challengeSocket : routerPortKey(port), request)
     if (gatewayMatch === undefined || (isChallenge && gatewayMatch.matches.length === 0)) continue
-    const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch.listener)
+    const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch.listenerHostname)
     if (listener !== undefined) candidates.push({ port, listener, gatewayMatch })
   }
   return candidates.sort((a, b) => rank(a.gatewayMatch) - rank(b.gatewayMatch))
@@ -275,26 +282,26 @@ function traceTarget(
   // Stands in for each Lua block that the request runs: first the router, then the hook of the named location.
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
-    if (port.localPort === undefined && model.settings['use-forwarded-headers']) applySharedOrigin(state)
+    if (port.localPort === undefined && model.settings['use-forwarded-headers']) applyForwardedOrigin(state)
     const clientPort = clientPortOf(port, state)
     const isRouter = code.includes('kubewire.route_')
     if (!isRouter) {
-      const filterResponse = target.action && beginAction(target.action, prefix, clientPort, state)
+      const filterResponse = target.action && applyFiltersBeforeProxy(target.action, prefix, clientPort, state)
       return filterResponse ?? modelLua(model)('kubewire.rewrite()', state)
     }
-    setRouteVariables(target, hostName(request.host), clientPort, state)
+    setRouteVariables(target, normalizeHostHeader(request.host), clientPort, state)
     identityHeaders = identityHeadersOf(target, state)
-    applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
+    applyRouteData(target.data, lookupIn(simulatedConfigOf(model).table), state)
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options
   const nginxPort = port.localPort ?? (request.scheme === 'https' ? httpsPort : httpPort)
   const trace = {
-    ...simulateSource(runningConfig(model).nodes, { ...request, port: nginxPort }, { lua }),
+    ...simulateSource(simulatedConfigOf(model).nodes, { ...request, port: nginxPort }, { lua }),
     isGateway: true,
   }
-  const requestWithIdentity = fullRequest({ ...request, headers: { ...request.headers, ...identityHeaders } })
-  const finished = target?.action === undefined ? trace : finishAction(target.action, requestWithIdentity, trace)
+  const requestWithIdentity = withRequestDefaults({ ...request, headers: { ...request.headers, ...identityHeaders } })
+  const finished = target?.action === undefined ? trace : applyFiltersToTrace(target.action, requestWithIdentity, trace)
   const { outcome } = finished
   if (outcome.kind !== 'proxy') return finished
   return { ...finished, outcome: { ...outcome, headers: { ...identityHeaders, ...outcome.headers } } }
@@ -309,11 +316,15 @@ function clientPortOf(port: GatewayPort, { request, values }: RequestState): num
 
 /** Sets the nginx variables that the router sets for a target. */
 function setRouteVariables(target: TargetEntry, host: string, clientPort: number, state: RequestState): void {
-  const routeVariables = variablesOf({ name: host }, { route: target, lacksSlash: false }, routedRequest(state))
-  // `earlyResponses` names the variables that trigger a trailing-slash redirect and a 413. Both are off by default.
+  const routeVariables = computeRouteVariables(
+    { name: host },
+    { route: target, lacksSlash: false },
+    routerInputOf(state),
+  )
+  // `earlyResponseVariables` names the variables that trigger a trailing-slash redirect and a 413. Both are off by default.
   const variables = {
-    [earlyResponses.slash]: '',
-    [earlyResponses.tooLarge]: '',
+    [earlyResponseVariables.slash]: '',
+    [earlyResponseVariables.tooLarge]: '',
     ...routeVariables,
     pass_port: String(clientPort),
   }
@@ -323,7 +334,7 @@ function setRouteVariables(target: TargetEntry, host: string, clientPort: number
 /** Returns the `ssl-client-*` headers that the router sets for the backend. An empty value removes the header. */
 function identityHeadersOf({ identity }: TargetEntry, state: RequestState): Record<string, string> {
   const headers: Record<string, string> = {}
-  for (const [header, name] of Object.entries(identity ?? {})) headers[header] = name && variable(name, state)
+  for (const [header, name] of Object.entries(identity ?? {})) headers[header] = name && variableValue(name, state)
   return headers
 }
 
@@ -331,9 +342,9 @@ function identityHeadersOf({ identity }: TargetEntry, state: RequestState): Reco
  * On an address shared with Ingresses, takes the client's scheme and port from the `gateway_*_shared` variables. A
  * TypeScript copy of `apply_shared_origin` in lua/kubewire/route.lua.
  */
-function applySharedOrigin(state: RequestState): void {
-  const scheme = variable('gateway_scheme_shared', state)
+function applyForwardedOrigin(state: RequestState): void {
+  const scheme = variableValue('gateway_scheme_shared', state)
   state.values.set('pass_access_scheme', scheme)
   state.values.set('gateway_forwarded_scheme', scheme)
-  state.values.set('gateway_forwarded_port', variable('gateway_port_shared', state))
+  state.values.set('gateway_forwarded_port', variableValue('gateway_port_shared', state))
 }

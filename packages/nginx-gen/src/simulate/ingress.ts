@@ -5,17 +5,17 @@
 // (`what`), and possibly a machine-readable tag (`fact`).
 
 import type { Model } from '../read/model/model.ts'
-import { oncePerObject } from '../read/model/once-per-object.ts'
-import { hostBlock } from './host-block.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
+import { equivalentServerBlock } from './host-block.ts'
 import { isRouterCall, type LuaPort } from './lua-port.ts'
 import { matchLocation } from './match-location.ts'
 import type { ServerMatch } from './match-server.ts'
 import type { SimulatedRequest } from './request.ts'
 import { simulateSource } from './run.ts'
-import { runningConfig } from './running-config.ts'
+import { simulatedConfigOf } from './running-config.ts'
 import type { SourceNode } from './source-tree.ts'
 import type { Trace, TraceStep } from './trace.ts'
-import { unknownPatternSteps } from './unknown-patterns.ts'
+import { unsupportedRegexSteps } from './unknown-patterns.ts'
 
 /**
  * Simulates a request and returns its trace, from whose `server` and `location` callers identify the Ingress.
@@ -24,9 +24,9 @@ import { unknownPatternSteps } from './unknown-patterns.ts'
  * jumps to a named location. All paths with the same settings share that location, so neither block identifies an
  * Ingress. They are therefore replaced by the server and location that the host would have without dynamic routing.
  */
-export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
+export function traceIngressRequest(model: Model, request: SimulatedRequest): Trace {
   // The parsed nginx.conf (`nodes`), and a function that stands in for its Lua blocks (`lua`).
-  const running = runningConfig(model)
+  const running = simulatedConfigOf(model)
   // An error page may send the request through the router again, with another URI.
   const routedUris: string[] = []
   const lua: LuaPort = (code, state) => {
@@ -38,12 +38,16 @@ export function simulateIngress(model: Model, request: SimulatedRequest): Trace 
   if (server === undefined || !hasRouter(server)) return trace
   // The server block that the host would have without dynamic routing. `route_host` names the routing table entry that
   // the router chose.
-  const ownServer = hostBlock(model, request.host, trace.variables['route_host'])
-  if (ownServer === undefined) return trace
-  return withLocations(withServer(trace, ownServer, request), ownServer.server, routedUris)
+  const equivalentServer = equivalentServerBlock(model, request.host, trace.variables['route_host'])
+  if (equivalentServer === undefined) return trace
+  return replaceSharedLocations(
+    replaceSharedServer(trace, equivalentServer, request),
+    equivalentServer.server,
+    routedUris,
+  )
 }
 
-const hasRouter = oncePerObject((server: SourceNode) => server.children.some(callsRouter))
+const hasRouter = memoizeByIdentity((server: SourceNode) => server.children.some(callsRouter))
 
 function callsRouter(location: SourceNode | undefined): boolean {
   return location?.children.some(({ code }) => code !== undefined && isRouterCall(code)) ?? false
@@ -53,13 +57,17 @@ function callsRouter(location: SourceNode | undefined): boolean {
  * Replaces the shared server in a trace by the host's own. The warnings about regexes that cannot be simulated are
  * recomputed too, because the shared server has other regexes than the host's own block.
  */
-function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { path = '/' }: SimulatedRequest): Trace {
+function replaceSharedServer(
+  trace: Trace,
+  { server, serverName, why }: ServerMatch,
+  { path = '/' }: SimulatedRequest,
+): Trace {
   const steps = trace.steps.flatMap((step): readonly TraceStep[] => {
     if (step.fact === 'unknown-regex') return []
     if (step.phase !== 'server' || step.node?.name !== 'server') return [step]
     return [
       { phase: 'server', node: server, what: `server ${serverName}`, why },
-      ...unknownPatternSteps(server, path.split('?')[0] ?? ''),
+      ...unsupportedRegexSteps(server, path.split('?')[0] ?? ''),
     ]
   })
   // The trace of a malformed request has no server.
@@ -70,7 +78,7 @@ function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { pa
  * Replaces the router's `location /` and its jump to a shared named location (`@class-…`) by the location of `server`
  * that matches the same URI. `routedUris` has the URI of each pass through the router, in order.
  */
-function withLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
+function replaceSharedLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
   const uris = [...routedUris]
   const steps: TraceStep[] = []
   let location: readonly SourceNode[] = []
@@ -86,9 +94,9 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
     // to no location.
     const isRouted = trace.steps[index + 1]?.fact === 'enters-class'
     const match = isRouted ? matchLocation(server.children, uri) : undefined
-    const node = match?.path.at(-1)
+    const node = match?.blocks.at(-1)
     if (match === undefined || node === undefined) continue
-    location = match.path
+    location = match.blocks
     steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
   }
   // `trace.location` is the final location, preceded by those that enclose it. It is kept if it is not a shared one.

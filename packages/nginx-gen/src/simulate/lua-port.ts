@@ -3,12 +3,12 @@
 // Lua code. It is a TypeScript copy of the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
-import { earlyResponses } from '../generate/routing/settings-class.ts'
+import { earlyResponseVariables } from '../generate/routing/settings-class.ts'
 import { backendLabel, defaultBackendName, qualifiedBackendName } from '../read/model/backend.ts'
-import { hostName } from './request.ts'
+import { normalizeHostHeader } from './request.ts'
 import { applyRouteData } from './route-data.ts'
 import type { TraceStep } from './trace.ts'
-import { type RequestState, variable } from './variables.ts'
+import { type RequestState, variableValue } from './variables.ts'
 
 /**
  * The effect of a Lua block: it sends a response (`answer`), jumps to a named location (`enter`), or only adds a step
@@ -62,7 +62,7 @@ export interface DataPlaneFacts {
 export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
   return (code, state) => {
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
-    if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
+    if (isRouterCall(code)) return runRouter(dataPlane.routes ?? (() => undefined), state)
     const call = code.trim()
     // The hook of every location that proxies for a rule.
     if (call === 'kubewire.rewrite()') return httpsRedirect(dataPlane, state) ?? chooseBackend(dataPlane, state)
@@ -87,7 +87,7 @@ function chooseBackend(dataPlane: DataPlaneFacts, state: RequestState): LuaEffec
     values.get('service_name') ?? '',
   )
   if (dataPlane.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
-  const backend = variable('proxy_upstream_name', state)
+  const backend = variableValue('proxy_upstream_name', state)
   if (backend === '' || hasEndpoints(backend)) return undefined
   // The substitute is the Service of the `default-backend` annotation. `$substitute_for` has the unqualified name (the
   // "label") of the backend that it may replace.
@@ -110,28 +110,28 @@ export function isRouterCall(code: string): boolean {
 }
 
 /** Extracts the parts of a request that the Lua router reads. */
-export function routedRequest(state: RequestState): RoutedRequest {
+export function routerInputOf(state: RequestState): RoutedRequest {
   return {
-    host: variable('host', state),
+    host: variableValue('host', state),
     uri: state.uri,
     args: state.args,
-    bodyBytes: Number(variable('content_length', state)),
-    variable: (name) => variable(name, state),
+    bodyBytes: Number(variableValue('content_length', state)),
+    variable: (name) => variableValue(name, state),
   }
 }
 
 /** Models the router: looks the request up in the routing table, sets the route's variables, and jumps. */
-function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
-  const match = matchRoute(lookup, routedRequest(state))
+function runRouter(lookup: RouteLookup, state: RequestState): LuaEffect {
+  const match = matchRoute(lookup, routerInputOf(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
-  // `match.set` has the nginx variables of the route, and `earlyResponses` names those that trigger a 413 or a
+  // `match.set` has the nginx variables of the route, and `earlyResponseVariables` names those that trigger a 413 or a
   // trailing-slash redirect. With a location for each path, nginx would send these responses before the location sets
   // its variables. To match that, the router sets only its own `route_` variables for such a response.
-  const isEarly = Object.values(earlyResponses).some((name) => name in match.set)
-  for (const name of Object.values(earlyResponses)) state.values.set(name, '')
+  const hasEarlyResponse = Object.values(earlyResponseVariables).some((name) => name in match.set)
+  for (const name of Object.values(earlyResponseVariables)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))
-    if (!isEarly || name.startsWith('route_')) state.values.set(name, value)
+    if (!hasEarlyResponse || name.startsWith('route_')) state.values.set(name, value)
   // `$route_data` refers to another table entry, with settings of the route such as its source ranges.
   if (!applyRouteData(match.set['route_data'], lookup, state))
     return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
@@ -141,24 +141,24 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
 
 /** Models the redirect to HTTPS. `$ssl_redirect` is `always`, `tls` (only if the host has a certificate) or `off`. */
 function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
-  const redirectMode = variable('ssl_redirect', state)
+  const redirectMode = variableValue('ssl_redirect', state)
   if (redirectMode === '' || redirectMode === 'off') return undefined
-  if (variable('pass_access_scheme', state) !== 'http') return undefined
-  const host = hostName(state.request.host)
+  if (variableValue('pass_access_scheme', state) !== 'http') return undefined
+  const host = normalizeHostHeader(state.request.host)
   const wildcard = host.replace(/^[^.]+/, '*')
   const hasWildcardCertificate = dataPlane.hasCertificate(wildcard) && !dataPlane.isUnderAlias?.(host)
   const hasCertificate = hasWildcardCertificate || dataPlane.hasCertificate(host)
   if (redirectMode === 'tls' && !hasCertificate) return undefined
-  const hostWithPort = variable('best_http_host', state) || state.request.host
+  const hostWithPort = variableValue('best_http_host', state) || state.request.host
   const target = state.request.target
   // As in ingress-nginx, the redirect drops a trailing slash unless `preserve-trailing-slash` is set.
-  const uri = variable('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
-  const port = variable('redirect_port', state)
+  const uri = variableValue('redirect_slash', state) !== 'keep' && target.endsWith('/') ? target.slice(0, -1) : target
+  const port = variableValue('redirect_port', state)
   const hostWithoutPort = /^\[[^\]]*\]|^[^:]*/.exec(hostWithPort)?.[0] ?? hostWithPort
   const authority = port === '' ? hostWithoutPort : `${hostWithoutPort}:${port}`
   return {
     kind: 'answer',
-    status: Number(variable('redirect_code', state) || 308),
+    status: Number(variableValue('redirect_code', state) || 308),
     location: `https://${authority}${uri}`,
     what: redirectMode === 'tls' ? 'the host has a certificate: redirect to https' : 'redirect to https is forced',
   }

@@ -4,12 +4,12 @@
 // Source: nginx ngx_http_core_module location, ngx_http_core_find_location.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
-import { childrenNamed, type SourceNode } from './source-tree.ts'
+import { nodesNamed, type SourceNode } from './source-tree.ts'
 
 /** The selected location, and the reason why it was selected. */
 export interface SelectedLocation {
   /** The location blocks from the outermost to the selected one. */
-  readonly path: readonly SourceNode[]
+  readonly blocks: readonly SourceNode[]
   readonly why: string
   /** The capture groups of the regex locations that matched, by number or name. */
   readonly captures: ReadonlyMap<string, string>
@@ -24,22 +24,22 @@ export interface SelectedLocation {
 export function matchLocation(blockChildren: readonly SourceNode[], uri: string): SelectedLocation | undefined {
   const locations = locationsOf(blockChildren)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
-  if (exact !== undefined) return selection([exact.node], `= ${exact.text} is the URI`)
+  if (exact !== undefined) return selectedLocation([exact.node], `= ${exact.text} is the URI`)
   const withSlash = locations.find((location) => redirectsWithSlash(location, uri))
   const prefix = longestPrefix(locations, uri)
   const isPrefixWholeUri = prefix?.text === uri
   // `/app` is redirected to the location `/app/` only if there is no location `/app`.
   if (withSlash !== undefined && !isPrefixWholeUri) {
     return {
-      ...selection([withSlash.node], `the URI lacks the trailing slash of ${withSlash.text}`),
+      ...selectedLocation([withSlash.node], `the URI lacks the trailing slash of ${withSlash.text}`),
       redirectsToSlash: true,
     }
   }
   const nested = prefix === undefined ? undefined : matchLocation(prefix.node.children, uri)
-  const prefixMatch = prefix && withinPrefix(prefix, nested)
+  const prefixMatch = prefix && selectWithinPrefix(prefix, nested)
   if (nested !== undefined && skipsRegexes(nested)) return prefixMatch
   if (prefix?.modifier === '^~') return prefixMatch
-  return firstRegex(locations, uri) ?? prefixMatch
+  return matchFirstRegex(locations, uri) ?? prefixMatch
 }
 
 const locationCache = new WeakMap<readonly SourceNode[], readonly ParsedLocation[]>()
@@ -47,7 +47,7 @@ const locationCache = new WeakMap<readonly SourceNode[], readonly ParsedLocation
 function locationsOf(blockChildren: readonly SourceNode[]): readonly ParsedLocation[] {
   const cached = locationCache.get(blockChildren)
   if (cached !== undefined) return cached
-  const parsed = childrenNamed(blockChildren, 'location').map(readLocation)
+  const parsed = nodesNamed(blockChildren, 'location').map(readLocation)
   locationCache.set(blockChildren, parsed)
   return parsed
 }
@@ -77,15 +77,15 @@ function longestPrefix(locations: readonly ParsedLocation[], uri: string): Parse
   return best
 }
 
-function firstRegex(locations: readonly ParsedLocation[], uri: string): SelectedLocation | undefined {
+function matchFirstRegex(locations: readonly ParsedLocation[], uri: string): SelectedLocation | undefined {
   for (const { node, modifier, text } of locations) {
     if (modifier !== '~' && modifier !== '~*') continue
     const match = compilePattern(text, modifier === '~*')?.exec(uri)
     if (!match) continue
     const nested = matchLocation(node.children, uri)
-    const path = [node, ...(nested?.path ?? [])]
+    const path = [node, ...(nested?.blocks ?? [])]
     const why = `${modifier} ${text} is the first regex that matches`
-    return { ...selection(path, why), captures: new Map([...capturesOf(match), ...(nested?.captures ?? [])]) }
+    return { ...selectedLocation(path, why), captures: new Map([...capturesOf(match), ...(nested?.captures ?? [])]) }
   }
   return undefined
 }
@@ -97,17 +97,17 @@ function redirectsWithSlash(location: ParsedLocation, uri: string): boolean {
   return location.node.children.some((child) => /^(?:proxy|grpc|fastcgi|uwsgi|scgi|memcached)_pass$/.test(child.name))
 }
 
-function withinPrefix(prefix: ParsedLocation, nested: SelectedLocation | undefined): SelectedLocation {
-  if (nested === undefined) return selection([prefix.node], `${prefix.text} is the longest prefix of the URI`)
-  return { ...nested, path: [prefix.node, ...nested.path] }
+function selectWithinPrefix(prefix: ParsedLocation, nested: SelectedLocation | undefined): SelectedLocation {
+  if (nested === undefined) return selectedLocation([prefix.node], `${prefix.text} is the longest prefix of the URI`)
+  return { ...nested, blocks: [prefix.node, ...nested.blocks] }
 }
 
 /** Reports whether a nested match skips the regexes of the enclosing block. Here any match with a modifier does. */
 function skipsRegexes(match: SelectedLocation): boolean {
-  const { modifier } = readLocation(match.path.at(-1) as SourceNode)
+  const { modifier } = readLocation(match.blocks.at(-1) as SourceNode)
   return modifier !== ''
 }
 
-function selection(path: readonly SourceNode[], why: string): SelectedLocation {
-  return { path, why, captures: new Map(), redirectsToSlash: false }
+function selectedLocation(blocks: readonly SourceNode[], why: string): SelectedLocation {
+  return { blocks, why, captures: new Map(), redirectsToSlash: false }
 }

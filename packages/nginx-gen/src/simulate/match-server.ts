@@ -3,8 +3,8 @@
 // Source: nginx "How nginx processes a request", ngx_http_core_module server_name.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
-import { type FullRequest, hostName } from './request.ts'
-import { childrenNamed, type SourceNode } from './source-tree.ts'
+import { type FullRequest, normalizeHostHeader } from './request.ts'
+import { nodesNamed, type SourceNode } from './source-tree.ts'
 
 /** The selected server, and the reason why it was selected. */
 export interface ServerMatch {
@@ -18,16 +18,16 @@ export interface ServerMatch {
 
 /** Selects the server among the children of the `http` block. Returns `undefined` if none listens on the port. */
 export function matchServer(http: readonly SourceNode[], request: FullRequest): ServerMatch | undefined {
-  const listener = listenerOn(http, request.port)
-  if (listener === undefined) return undefined
-  const host = hostName(request.host)
-  const exact = listener.exact.get(host)
-  if (exact !== undefined) return matchOf(exact.server, `server_name ${exact.name} is the host`)
-  const matched = matchWildcardName(listener.wildcards, host) ?? matchRegexName(listener.regexes, host)
+  const portServers = serversOnPort(http, request.port)
+  if (portServers === undefined) return undefined
+  const host = normalizeHostHeader(request.host)
+  const exact = portServers.exact.get(host)
+  if (exact !== undefined) return serverMatchOf(exact.server, `server_name ${exact.name} is the host`)
+  const matched = matchWildcardName(portServers.wildcards, host) ?? matchRegexName(portServers.regexes, host)
   if (matched !== undefined) return matched
-  const { server, isDefault } = listener.fallback
+  const { server, isDefault } = portServers.fallback
   const why = isDefault ? 'no name matches; it is the default server' : 'no name matches; it is the first'
-  return matchOf(server, why)
+  return serverMatchOf(server, why)
 }
 
 interface NamedServer {
@@ -36,7 +36,7 @@ interface NamedServer {
 }
 
 /** The servers of one port, grouped by the kind of their names. */
-interface Listener {
+interface PortServers {
   readonly exact: ReadonlyMap<string, NamedServer>
   readonly wildcards: readonly NamedServer[]
   readonly regexes: readonly NamedServer[]
@@ -45,21 +45,21 @@ interface Listener {
 }
 
 // Like nginx's hash tables, this index is built once per configuration and not for each request.
-const listeners = new WeakMap<readonly SourceNode[], Map<number, Listener | undefined>>()
+const portServersCache = new WeakMap<readonly SourceNode[], Map<number, PortServers | undefined>>()
 
-function listenerOn(http: readonly SourceNode[], port: number): Listener | undefined {
-  const byPort = listeners.get(http) ?? new Map<number, Listener | undefined>()
-  listeners.set(http, byPort)
-  if (!byPort.has(port)) byPort.set(port, readListener(http, port))
+function serversOnPort(http: readonly SourceNode[], port: number): PortServers | undefined {
+  const byPort = portServersCache.get(http) ?? new Map<number, PortServers | undefined>()
+  portServersCache.set(http, byPort)
+  if (!byPort.has(port)) byPort.set(port, indexPortServers(http, port))
   return byPort.get(port)
 }
 
-function readListener(http: readonly SourceNode[], port: number): Listener | undefined {
-  const servers = childrenNamed(http, 'server').filter((server) => listensOn(server, port))
+function indexPortServers(http: readonly SourceNode[], port: number): PortServers | undefined {
+  const servers = nodesNamed(http, 'server').filter((server) => listensOn(server, port))
   const [first] = servers
   if (first === undefined) return undefined
   const defaultServer = servers.find((server) => isDefault(server, port))
-  const named = servers.flatMap((server) => namesOf(server).map((name): NamedServer => ({ server, name })))
+  const named = servers.flatMap((server) => serverNamesOf(server).map((name): NamedServer => ({ server, name })))
   const exact = new Map<string, NamedServer>()
   for (const candidate of named) {
     // A name such as `.example.org` also matches `example.org` itself. Wildcards and regexes need not be filtered out,
@@ -76,23 +76,23 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
 }
 
 /** Returns the first `server_name`, or the empty string. */
-function firstName(server: SourceNode): string {
-  return namesOf(server)[0] ?? ''
+function firstServerName(server: SourceNode): string {
+  return serverNamesOf(server)[0] ?? ''
 }
 
-function namesOf(server: SourceNode): readonly string[] {
-  return childrenNamed(server.children, 'server_name').flatMap((node) => node.args)
+function serverNamesOf(server: SourceNode): readonly string[] {
+  return nodesNamed(server.children, 'server_name').flatMap((node) => node.args)
 }
 
 function listensOn(server: SourceNode, port: number): boolean {
-  const listens = childrenNamed(server.children, 'listen')
+  const listens = nodesNamed(server.children, 'listen')
   // A server without `listen` listens on port 80, if nginx runs as root.
   if (listens.length === 0) return port === 80
   return listens.some((listen) => listenPort(listen) === port)
 }
 
 function isDefault(server: SourceNode, port: number): boolean {
-  return childrenNamed(server.children, 'listen').some(
+  return nodesNamed(server.children, 'listen').some(
     (listen) =>
       listenPort(listen) === port && (listen.args.includes('default_server') || listen.args.includes('default')),
   )
@@ -110,7 +110,7 @@ export function listenPort(listen: SourceNode): number | undefined {
 // Returns the longest matching name that starts with an asterisk, or else the longest that ends with one.
 function matchWildcardName(names: readonly NamedServer[], host: string): ServerMatch | undefined {
   const best = longestMatch(names, host, matchesLeadingWildcard) ?? longestMatch(names, host, matchesTrailingWildcard)
-  return best && matchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
+  return best && serverMatchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
 }
 
 function longestMatch(
@@ -151,11 +151,11 @@ function matchRegexName(names: readonly NamedServer[], host: string): ServerMatc
   for (const { server, name } of names) {
     // nginx matches regex server names case-insensitively.
     const match = compilePattern(name.slice(1), true)?.exec(host)
-    if (match) return { ...matchOf(server, `server_name ${name} matches`), captures: capturesOf(match) }
+    if (match) return { ...serverMatchOf(server, `server_name ${name} matches`), captures: capturesOf(match) }
   }
   return undefined
 }
 
-function matchOf(server: SourceNode, why: string): ServerMatch {
-  return { server, why, serverName: firstName(server), captures: new Map() }
+function serverMatchOf(server: SourceNode, why: string): ServerMatch {
+  return { server, why, serverName: firstServerName(server), captures: new Map() }
 }

@@ -2,7 +2,7 @@
 // imitates that code in TypeScript. This file gives it the data that a running nginx would have in shared memory, taken
 // from a `Model`: the hosts, backends and certificates computed from the cluster's objects.
 
-import { namesUnderAliases } from '../generate/routing/listed-names.ts'
+import { namesUnderWildcardAliases } from '../generate/routing/listed-names.ts'
 import type { RouteLookup } from '../generate/routing/match.ts'
 import type { Model } from '../read/model/model.ts'
 import { servingBackends } from './canary.ts'
@@ -29,7 +29,7 @@ function createLua(model: Model, routes?: RouteLookup): LuaPort {
   const endpointCounts = new Map(model.backends.map((backend) => [backend.name, backend.endpoints.length]))
   // If one Ingress has the `server-alias` `*.example.org`, another's host `shop.example.org` must not use the alias's
   // certificate. These are such hosts.
-  const underAliases = new Set(namesUnderAliases(model))
+  const underAliases = new Set(namesUnderWildcardAliases(model))
   return kubewireLua({
     isUnderAlias: (host) => underAliases.has(host),
     hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),

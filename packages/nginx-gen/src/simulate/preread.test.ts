@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { shop } from '../testing/shop.ts'
+import { renderShop } from '../testing/shop.ts'
 import { simulateRequest } from './run.ts'
 
 const passing = { 'ssl-passthrough': 'true', 'allowlist-source-range': '10.0.0.0/8' }
@@ -41,7 +41,7 @@ it.each([
   ],
   ['a connection to another port is refused', { annotations: passing }, { port: 444 }, { kind: 'refused' }],
 ])('with --enable-ssl-passthrough, %s', (_, test, request, expected) => {
-  const { tree } = shop({ ...test, options: { sslPassthrough: true } })
+  const { tree } = renderShop({ ...test, options: { sslPassthrough: true } })
   const { outcome } = simulateRequest(tree, {
     scheme: 'https',
     host: 'tea.example',
@@ -57,14 +57,14 @@ it.each([
   [{ 'use-forwarded-headers': 'true', 'use-proxy-protocol': 'true' }, 'proxy'],
 ])('with SSL passthrough and %o, a client in the allow list gets the outcome %s', (configMap, kind) => {
   const annotations = { 'allowlist-source-range': '10.0.0.0/8' }
-  const { tree } = shop({ annotations, configMap, options: { sslPassthrough: true } })
+  const { tree } = renderShop({ annotations, configMap, options: { sslPassthrough: true } })
   const { outcome } = simulateRequest(tree, { scheme: 'https', host: 'tea.example', clientAddress: '10.0.0.1' })
   expect(outcome.kind).toBe(kind)
 })
 
 it('with SSL passthrough, an allow list of 127.0.0.1 does not admit external clients', () => {
   const annotations = { 'allowlist-source-range': '127.0.0.1/32' }
-  const { tree } = shop({
+  const { tree } = renderShop({
     annotations,
     configMap: { 'use-forwarded-headers': 'true' },
     options: { sslPassthrough: true },

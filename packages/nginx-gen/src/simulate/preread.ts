@@ -7,43 +7,46 @@
 
 import { compilePattern } from '../language/values/pattern.ts'
 import { listenPort } from './match-server.ts'
-import { type FullRequest, hostName } from './request.ts'
-import { childrenNamed, type SourceNode } from './source-tree.ts'
+import { type FullRequest, normalizeHostHeader } from './request.ts'
+import { nodesNamed, type SourceNode } from './source-tree.ts'
 
 /**
  * Where the stream server sends a connection: to a local HTTPS port (`terminated`), or directly to a backend
  * (`passed`). `node` is the map entry that decided it.
  */
-export type Preread =
+export type PrereadResult =
   | { readonly kind: 'terminated'; readonly node: SourceNode; readonly port: number }
   | { readonly kind: 'passed'; readonly node: SourceNode; readonly target: string }
 
 /**
  * Follows an HTTPS request through the stream server on its port. Returns `undefined` for plain HTTP, if no such
- * server routes by SNI name, or if `entryFor` finds no map entry.
+ * server routes by SNI name, or if `findMapEntry` finds no map entry.
  */
-export function followPreread(nodes: readonly SourceNode[], request: FullRequest): Preread | undefined {
+export function simulateSslPreread(nodes: readonly SourceNode[], request: FullRequest): PrereadResult | undefined {
   if (request.scheme !== 'https') return undefined
-  const stream = childrenNamed(nodes, 'stream').flatMap(({ children }) => children)
-  const targetVariable = proxyPassOf(stream, (listen) => listenPort(listen) === request.port)
-  const map = childrenNamed(stream, 'map').find(
+  const stream = nodesNamed(nodes, 'stream').flatMap(({ children }) => children)
+  const targetVariable = findProxyPassTarget(stream, (listen) => listenPort(listen) === request.port)
+  const map = nodesNamed(stream, 'map').find(
     ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === targetVariable,
   )
-  const node = map && entryFor(map.children, hostName(request.host))
+  const node = map && findMapEntry(map.children, normalizeHostHeader(request.host))
   const [mapTarget] = node?.args ?? []
   if (node === undefined || mapTarget === undefined) return undefined
   const port = /^127\.0\.0\.1:(\d+)$/.exec(mapTarget)?.[1]
   if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
   // The map may name another stream server, which then forwards to the backend.
-  const finalTarget = proxyPassOf(stream, ({ args }) => args[0] === mapTarget) ?? mapTarget
+  const finalTarget = findProxyPassTarget(stream, ({ args }) => args[0] === mapTarget) ?? mapTarget
   // A variable gets its value only at run time, so the target is then described in words.
   return { kind: 'passed', node, target: finalTarget.startsWith('$') ? 'the backend' : finalTarget }
 }
 
-/** Returns the `proxy_pass` target of the first stream server that has a `listen` directive that `isWanted` accepts. */
-function proxyPassOf(stream: readonly SourceNode[], isWanted: (listen: SourceNode) => boolean): string | undefined {
-  for (const { children } of childrenNamed(stream, 'server'))
-    if (childrenNamed(children, 'listen').some(isWanted)) return childrenNamed(children, 'proxy_pass')[0]?.args[0]
+/** Returns the `proxy_pass` target of the first stream server that has a `listen` directive that `matchesListen` accepts. */
+function findProxyPassTarget(
+  stream: readonly SourceNode[],
+  matchesListen: (listen: SourceNode) => boolean,
+): string | undefined {
+  for (const { children } of nodesNamed(stream, 'server'))
+    if (nodesNamed(children, 'listen').some(matchesListen)) return nodesNamed(children, 'proxy_pass')[0]?.args[0]
   return undefined
 }
 
@@ -55,11 +58,11 @@ function proxyPassOf(stream: readonly SourceNode[], isWanted: (listen: SourceNod
  * @param http - the directives of the `http` block
  * @param port - the local HTTPS port to which the stream server sent the connection
  */
-export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
-  const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
+export function requestAfterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
+  const header = nodesNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''
   // These `geo` blocks exist only if the configuration restores the client's address from the PROXY protocol header.
   // `$kubewire_is_hop` is 1 for a connection that comes from the stream server.
-  const hasProxyProtocolGeo = childrenNamed(http, 'geo').some(
+  const hasProxyProtocolGeo = nodesNamed(http, 'geo').some(
     ({ args }) => args[0] === '$proxy_protocol_addr' || args[0] === '$kubewire_is_hop',
   )
   const readsProxyProtocol = header === 'proxy_protocol' || hasProxyProtocolGeo
@@ -71,11 +74,11 @@ export function afterPreread(http: readonly SourceNode[], request: FullRequest, 
  * Returns the map entry for a host: an exact name, else the first matching regex, else `default`. Returns `undefined`
  * for a map with the `hostnames` flag, which is not simulated.
  */
-function entryFor(entries: readonly SourceNode[], host: string): SourceNode | undefined {
-  if (childrenNamed(entries, 'hostnames').length > 0) return undefined
+function findMapEntry(entries: readonly SourceNode[], host: string): SourceNode | undefined {
+  if (nodesNamed(entries, 'hostnames').length > 0) return undefined
   return (
     entries.find(({ name }) => name.toLowerCase() === host) ??
     entries.find(({ name }) => name.startsWith('~') && compilePattern(name.replace(/^~\*?/, ''), true)?.exec(host)) ??
-    childrenNamed(entries, 'default')[0]
+    nodesNamed(entries, 'default')[0]
   )
 }

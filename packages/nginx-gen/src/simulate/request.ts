@@ -40,7 +40,7 @@ export interface FullRequest {
 }
 
 /** Applies the defaults to a request, and adds its Host header. */
-export function fullRequest(request: SimulatedRequest): FullRequest {
+export function withRequestDefaults(request: SimulatedRequest): FullRequest {
   const scheme = request.scheme ?? 'http'
   const headers = new Map<string, string>([['host', request.host]])
   for (const [name, value] of Object.entries(request.headers ?? {})) headers.set(name.toLowerCase(), value)
@@ -93,7 +93,7 @@ function resolveDotSegments(path: string): string | undefined {
 /**
  * Normalizes a Host header as nginx does before it compares server names: lower case, without a port or a trailing dot.
  */
-export function hostName(host: string): string {
+export function normalizeHostHeader(host: string): string {
   // An IPv6 address in brackets contains colons, so it cannot be cut at the first one.
   const bare = /^\[[^\]]*\]/.exec(host)?.[0] ?? host.split(':')[0] ?? ''
   return bare.toLowerCase().replace(/\.$/, '')

@@ -1,11 +1,11 @@
 // Simulates what nginx's rewrite module does to one request, without running nginx. The directives `set`, `if`,
-// `return`, `rewrite` and `break` run in the order in which they are written. `expand` substitutes the request's
+// `return`, `rewrite` and `break` run in the order in which they are written. `expandVariables` substitutes the request's
 // variables and regex captures in a directive's argument.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
 import type { SourceNode } from './source-tree.ts'
-import { expand, type RequestState } from './variables.ts'
+import { expandVariables, type RequestState } from './variables.ts'
 
 /** The result of running the rewrite directives of one block: the request either continues or gets a response. */
 export type RewriteResult =
@@ -33,14 +33,14 @@ export function runRewrite(
   state: RequestState,
   recordStep: RecordStep,
 ): RewriteResult {
-  const progress: Progress = { uriChanged: false, stopped: false, ifBlocks: [] }
+  const progress: RewriteProgress = { uriChanged: false, stopped: false, ifBlocks: [] }
   const response = runDirectives(directiveNodes, state, recordStep, progress)
   const { ifBlocks, uriChanged } = progress
   return response === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...response, ifBlocks }
 }
 
 /** What the directives of one block have done so far. After `break` or `last`, `stopped` skips the remaining ones. */
-interface Progress {
+interface RewriteProgress {
   uriChanged: boolean
   stopped: boolean
   readonly ifBlocks: SourceNode[]
@@ -52,7 +52,7 @@ function runDirectives(
   directiveNodes: readonly SourceNode[],
   state: RequestState,
   recordStep: RecordStep,
-  progress: Progress,
+  progress: RewriteProgress,
 ): RewriteResponse | undefined {
   for (const node of directiveNodes) {
     if (progress.stopped) return undefined
@@ -64,11 +64,11 @@ function runDirectives(
       if (response !== undefined) return response
     } else if (node.name === 'set') {
       // Variables are stored without their leading `$`.
-      state.values.set((node.args[0] ?? '').slice(1), expand(node.args[1] ?? '', state))
+      state.values.set((node.args[0] ?? '').slice(1), expandVariables(node.args[1] ?? '', state))
     } else if (node.name === 'break') {
       progress.stopped = true
     } else if (node.name === 'return') {
-      return returnOf(node, state)
+      return evaluateReturn(node, state)
     } else if (node.name === 'rewrite') {
       const response = rewriteUri(node, state, recordStep, progress)
       if (response !== undefined) return response
@@ -77,11 +77,11 @@ function runDirectives(
   return undefined
 }
 
-function returnOf(node: SourceNode, state: RequestState): RewriteResponse {
+function evaluateReturn(node: SourceNode, state: RequestState): RewriteResponse {
   const [first = '', second] = node.args
   // `return URL;` without a status is a 302 redirect.
-  if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expand(first, state), node }
-  const text = second === undefined ? undefined : expand(second, state)
+  if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expandVariables(first, state), node }
+  const text = second === undefined ? undefined : expandVariables(second, state)
   return { kind: 'return', status: Number(first), text, node }
 }
 
@@ -89,7 +89,7 @@ function rewriteUri(
   node: SourceNode,
   state: RequestState,
   recordStep: RecordStep,
-  progress: Progress,
+  progress: RewriteProgress,
 ): RewriteResponse | undefined {
   const [pattern = '', replacement = '', flag] = node.args
   // The regex of `rewrite` is case-sensitive, hence `false`.
@@ -122,9 +122,9 @@ function expandReplacement(
   state: RequestState,
 ): { readonly path: string; readonly query: string } {
   const [path = '', ...rest] = replacement.replace(/\?$/, '').split('?')
-  const newQuery = expand(rest.join('?'), state)
+  const newQuery = expandVariables(rest.join('?'), state)
   const oldQuery = replacement.endsWith('?') ? '' : state.args
-  return { path: expand(path, state), query: [newQuery, oldQuery].filter((query) => query !== '').join('&') }
+  return { path: expandVariables(path, state), query: [newQuery, oldQuery].filter((query) => query !== '').join('&') }
 }
 
 /** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */
@@ -132,10 +132,10 @@ function isConditionTrue(node: SourceNode, state: RequestState): boolean {
   const [left = '', operator, right = ''] = node.args
   if (left.startsWith('-')) return false
   if (left.startsWith('!-')) return true
-  const value = expand(left, state)
+  const value = expandVariables(left, state)
   if (operator === undefined) return value !== '' && value !== '0'
-  if (operator === '=') return value === expand(right, state)
-  if (operator === '!=') return value !== expand(right, state)
+  if (operator === '=') return value === expandVariables(right, state)
+  if (operator === '!=') return value !== expandVariables(right, state)
   // The remaining operators are `~`, `~*`, `!~` and `!~*`. Those with `*` ignore case.
   const match = compilePattern(right, operator.endsWith('*'))?.exec(value)
   if (match) storeCaptures(match, state)

@@ -8,18 +8,24 @@
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
-import { addedHeaders, contentOf } from './content.ts'
+import { buildResponseHeaders, runContentPhase } from './content.ts'
 import type { LuaEffect, LuaPort } from './lua-port.ts'
 import { matchLocation, readLocation } from './match-location.ts'
 import { matchServer } from './match-server.ts'
-import { afterPreread, followPreread } from './preread.ts'
-import { type FullRequest, fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
+import { requestAfterPreread, simulateSslPreread } from './preread.ts'
+import {
+  type FullRequest,
+  normalizeHostHeader,
+  normalizeTarget,
+  type SimulatedRequest,
+  withRequestDefaults,
+} from './request.ts'
 import { type RewriteResult, runRewrite } from './rewrite.ts'
-import { childrenNamed, effectiveDirectives, httpLevel, type SourceNode, sourceTree } from './source-tree.ts'
+import { effectiveDirectives, httpDirectives, nodesNamed, type SourceNode, sourceTree } from './source-tree.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
-import { unknownPatternSteps } from './unknown-patterns.ts'
+import { unsupportedRegexSteps } from './unknown-patterns.ts'
 import { unreadIncludeSteps } from './unread-includes.ts'
-import { expand, type RequestState } from './variables.ts'
+import { expandVariables, type RequestState } from './variables.ts'
 
 /** The options of `simulateRequest`. */
 export interface SimulateOptions {
@@ -48,18 +54,18 @@ export function simulateSource(
   request: SimulatedRequest,
   options: SimulateOptions = {},
 ): Trace {
-  const original = fullRequest(request)
+  const original = withRequestDefaults(request)
   // With SSL passthrough, a `stream` server first reads the SNI name (`ssl_preread`). It either passes the connection
   // to a backend or hands it to the HTTP server.
-  const preread = followPreread(nodes, original)
+  const preread = simulateSslPreread(nodes, original)
   if (preread?.kind === 'passed') {
     const what =
       'the TLS connection is passed through by its server name, so no path, header or access rule of HTTP applies'
     const outcome = { kind: 'other', by: `${preread.target}, through SSL passthrough` } as const
-    return emptyTrace([{ phase: 'listen', node: preread.node, what, fact: 'passthrough' }], outcome)
+    return earlyExitTrace([{ phase: 'listen', node: preread.node, what, fact: 'passthrough' }], outcome)
   }
-  const http = httpLevel(nodes)
-  const httpRequest = preread === undefined ? original : afterPreread(http, original, preread.port)
+  const http = httpDirectives(nodes)
+  const httpRequest = preread === undefined ? original : requestAfterPreread(http, original, preread.port)
   const steps: TraceStep[] = []
   if (httpRequest.clientAddress !== original.clientAddress)
     steps.push({
@@ -80,20 +86,20 @@ function simulateHttp(
   const matched = matchServer(http, request)
   if (matched === undefined) {
     steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${request.port}` })
-    return emptyTrace(steps, { kind: 'refused' })
+    return earlyExitTrace(steps, { kind: 'refused' })
   }
   const { server } = matched
   steps.push({ phase: 'server', node: server, what: `server ${matched.serverName || '""'}`, why: matched.why })
   const [rejection] = effectiveDirectives([http, server.children], 'ssl_reject_handshake')
   if (request.scheme === 'https' && rejection?.args[0] === 'on') {
     steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
-    return emptyTrace(steps, { kind: 'refused' })
+    return earlyExitTrace(steps, { kind: 'refused' })
   }
   // Warns about the server's regexes that the simulator cannot evaluate.
-  steps.push(...unknownPatternSteps(server, request.target.split('?')[0] ?? ''))
+  steps.push(...unsupportedRegexSteps(server, request.target.split('?')[0] ?? ''))
   const mergesSlashes = effectiveDirectives([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
   const target = normalizeTarget(request.target, mergesSlashes)
-  if (target === undefined) return emptyTrace(steps, { kind: 'answer', status: 400 })
+  if (target === undefined) return earlyExitTrace(steps, { kind: 'answer', status: 400 })
   const state: RequestState = {
     request,
     http,
@@ -109,7 +115,7 @@ function simulateHttp(
 }
 
 /** The state of one simulation. */
-interface Run {
+interface SimulationRun {
   readonly state: RequestState
   readonly http: readonly SourceNode[]
   readonly server: SourceNode
@@ -122,7 +128,7 @@ interface Run {
 }
 
 /** Takes a request that a server has accepted through the remaining phases, and returns the complete trace. */
-function runPhases(run: Run): Trace {
+function runPhases(run: SimulationRun): Trace {
   const { state, server, steps } = run
   const outcome = applyErrorPages(run, runServer(run))
   // Warns about `include` directives, whose files the simulator has not read.
@@ -133,21 +139,21 @@ function runPhases(run: Run): Trace {
     server,
     location: run.location,
     outcome,
-    responseHeaders: addedHeaders(run.levels, status, state),
+    responseHeaders: buildResponseHeaders(run.levels, status, state),
     variables: Object.fromEntries([...state.values].sort()),
     unknownVariables: [...state.unknown].sort(),
   }
 }
 
-function runServer(run: Run): RequestOutcome {
-  const result = rewriteLevel(run, run.server.children)
-  if (result.kind === 'return') return responseOf(run, result)
+function runServer(run: SimulationRun): RequestOutcome {
+  const result = runBlockRewrites(run, run.server.children)
+  if (result.kind === 'return') return recordReturn(run, result)
   return runLocations(run)
 }
 
 // Runs the rewrite directives of a block. The last `if` whose condition is true acts as a nested location, so its
 // settings apply from then on.
-function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
+function runBlockRewrites(run: SimulationRun, level: readonly SourceNode[]): RewriteResult {
   const result = runRewrite(level, run.state, (node, what) => run.steps.push({ phase: 'rewrite', node, what }))
   const lastIf = result.ifBlocks.at(-1)
   if (lastIf !== undefined) run.levels = [...run.levels, lastIf.children]
@@ -157,17 +163,17 @@ function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
 // nginx answers 500 after ten internal redirects to another location.
 const maxRewrites = 10
 
-function runLocations(run: Run): RequestOutcome {
+function runLocations(run: SimulationRun): RequestOutcome {
   for (let round = 0; round <= maxRewrites; round++) {
     const match = matchLocation(run.server.children, run.state.uri)
     if (match === undefined) {
       run.steps.push({ phase: 'location', node: run.server, what: 'no location matches; the server answers' })
-      return runContent(run, undefined)
+      return runRemainingPhases(run, undefined)
     }
-    const node = match.path.at(-1) as SourceNode
-    enterLocation(run, match.path)
+    const node = match.blocks.at(-1) as SourceNode
+    enterLocation(run, match.blocks)
     run.steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
-    const internal = childrenNamed(node.children, 'internal')[0]
+    const internal = nodesNamed(node.children, 'internal')[0]
     // An `internal` location is reachable only through a rewrite or an error page.
     if (internal !== undefined && !run.state.wasRewritten) {
       run.steps.push({ phase: 'location', node: internal, what: 'answers 404: clients do not reach this location' })
@@ -182,14 +188,14 @@ function runLocations(run: Run): RequestOutcome {
       // Named groups also become variables.
       for (const [name, text] of match.captures) if (!/^\d/.test(name)) run.state.values.set(name, text)
     }
-    const result = rewriteLevel(run, node.children)
-    if (result.kind === 'return') return responseOf(run, result)
-    if (!result.uriChanged) return runContent(run, node)
+    const result = runBlockRewrites(run, node.children)
+    if (result.kind === 'return') return recordReturn(run, result)
+    if (!result.uriChanged) return runRemainingPhases(run, node)
   }
   return { kind: 'answer', status: 500 }
 }
 
-function enterLocation(run: Run, path: readonly SourceNode[]): void {
+function enterLocation(run: SimulationRun, path: readonly SourceNode[]): void {
   run.location = path
   run.levels = [run.http, run.server.children, ...path.map((node) => node.children)]
 }
@@ -197,7 +203,7 @@ function enterLocation(run: Run, path: readonly SourceNode[]): void {
 /**
  * Runs the phases that follow the rewrite directives: the Lua rewrite hook, the access checks and the content handler.
  */
-function runContent(run: Run, location: SourceNode | undefined): RequestOutcome {
+function runRemainingPhases(run: SimulationRun, location: SourceNode | undefined): RequestOutcome {
   const { state, steps, levels } = run
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
   const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
@@ -220,7 +226,7 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
     return { kind: 'answer', status: deferredResponse.status, ...locationHeader(deferredResponse.location) }
   }
   const locationPath = location === undefined ? undefined : readLocation(location).text
-  const { node, outcome } = contentOf(levels, locationPath, state)
+  const { node, outcome } = runContentPhase(levels, locationPath, state)
   steps.push({
     phase: 'content',
     node,
@@ -240,7 +246,7 @@ function traceTagOf(effect: LuaEffect): TraceStep['fact'] {
 
 // Applies `error_page`: a matching status is served again by the named location or URI. Error pages are not applied
 // recursively.
-function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
+function applyErrorPages(run: SimulationRun, outcome: RequestOutcome): RequestOutcome {
   if (outcome.kind !== 'answer' || outcome.status < 300) return outcome
   for (const node of effectiveDirectives(run.levels, 'error_page')) {
     const target = node.args.at(-1) ?? ''
@@ -248,7 +254,7 @@ function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
     if (!codes.includes(String(outcome.status))) continue
     const statusOverride = node.args.find((arg) => arg.startsWith('='))
     run.steps.push({ phase: 'error-page', node, what: `${outcome.status} is answered by ${target}` })
-    const pageOutcome = errorPageOutcome(run, expand(target, run.state), outcome)
+    const pageOutcome = serveErrorPage(run, expandVariables(target, run.state), outcome)
     // Without an `=` argument, a successful error page keeps the original status.
     const isSuccess = pageOutcome.kind === 'answer' && pageOutcome.status < 300
     if (isSuccess && statusOverride === undefined) return { ...pageOutcome, status: outcome.status }
@@ -258,7 +264,7 @@ function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
 }
 
 /** Serves an error page from a named location, a URL (by redirect) or a URI. If the URI gives 404, `outcome` stays. */
-function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): RequestOutcome {
+function serveErrorPage(run: SimulationRun, target: string, outcome: RequestOutcome): RequestOutcome {
   if (target.startsWith('@')) return enterNamedLocation(run, target)
   if (!target.startsWith('/')) return { kind: 'answer', status: 302, location: target }
   run.state.uri = target.split('?')[0] ?? target
@@ -267,18 +273,18 @@ function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): Re
   return pageOutcome.kind === 'answer' && pageOutcome.status === 404 ? outcome : pageOutcome
 }
 
-function enterNamedLocation(run: Run, name: string): RequestOutcome {
-  const named = childrenNamed(run.server.children, 'location').find((node) => node.args[0] === name)
+function enterNamedLocation(run: SimulationRun, name: string): RequestOutcome {
+  const named = nodesNamed(run.server.children, 'location').find((node) => node.args[0] === name)
   if (named === undefined) return { kind: 'answer', status: 500 }
   enterLocation(run, [named])
-  const result = rewriteLevel(run, named.children)
-  if (result.kind === 'return') return responseOf(run, result)
-  return runContent(run, named)
+  const result = runBlockRewrites(run, named.children)
+  if (result.kind === 'return') return recordReturn(run, result)
+  return runRemainingPhases(run, named)
 }
 
 /** Converts the result of `return` or of a redirecting `rewrite`. Its `text` is a redirect's URL, or else the body. */
-function responseOf(
-  run: Run,
+function recordReturn(
+  run: SimulationRun,
   result: { readonly status: number; readonly text: string | undefined; readonly node: SourceNode },
 ): RequestOutcome {
   run.steps.push({ phase: 'rewrite', node: result.node, what: `answers ${result.status}` })
@@ -291,13 +297,15 @@ function responseOf(
 
 // Makes a redirect to a path absolute, as ngx_http_header_filter does. By default it prepends the scheme, the
 // normalized host, and the port unless that is the scheme's default.
-function absoluteUrl({ state, levels }: Run, target: string): string {
+function absoluteUrl({ state, levels }: SimulationRun, target: string): string {
   const isOff = (name: string): boolean => effectiveDirectives(levels, name)[0]?.args[0] === 'off'
   if (!target.startsWith('/') || isOff('absolute_redirect')) return target
   const { scheme, port, host } = state.request
   const isDefaultPort = port === (scheme === 'https' ? 443 : 80)
   const name =
-    effectiveDirectives(levels, 'server_name_in_redirect')[0]?.args[0] === 'on' ? state.serverName : hostName(host)
+    effectiveDirectives(levels, 'server_name_in_redirect')[0]?.args[0] === 'on'
+      ? state.serverName
+      : normalizeHostHeader(host)
   const authority = isDefaultPort || isOff('port_in_redirect') ? name : `${name}:${port}`
   return `${scheme}://${authority}${target}`
 }
@@ -306,6 +314,6 @@ function locationHeader(location: string | undefined): { readonly location?: str
   return location === undefined ? {} : { location }
 }
 
-function emptyTrace(steps: readonly TraceStep[], outcome: RequestOutcome): Trace {
+function earlyExitTrace(steps: readonly TraceStep[], outcome: RequestOutcome): Trace {
   return { steps, server: undefined, location: [], outcome, responseHeaders: {}, variables: {}, unknownVariables: [] }
 }

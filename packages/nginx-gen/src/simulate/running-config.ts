@@ -8,7 +8,7 @@ import type { HostEntry } from '../generate/routing/route.ts'
 import { lookupIn, type RouteTable } from '../generate/routing/table.ts'
 import { withRouteData } from '../read/flags/form.ts'
 import type { Model } from '../read/model/model.ts'
-import { oncePerObject } from '../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { LuaPort } from './lua-port.ts'
 import { dynamicRoutingLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'
@@ -27,7 +27,7 @@ export interface SimulatedConfig {
  * Renders a model as ingress-ts would with the same options, that is, with hosts in the Lua routing table where
  * possible. The result is cached per model.
  */
-export const runningConfig: (model: Model) => SimulatedConfig = oncePerObject((model: Model) => {
+export const simulatedConfigOf: (model: Model) => SimulatedConfig = memoizeByIdentity((model: Model) => {
   // Like the controller, `withRouteData` puts per-route settings, such as timeouts, in the table too.
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
   return { nodes: sourceTree(tree), table, lua: dynamicRoutingLua(model, cachedLookup(table)) }

@@ -1,14 +1,14 @@
 import { ingress } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
-import { type ShopOptions, shop } from '../testing/shop.ts'
+import { renderShop, type ShopOptions } from '../testing/shop.ts'
 import { explainRequest } from './explain.ts'
 import { effectiveArgument } from './host-block.ts'
 import type { SimulatedRequest } from './request.ts'
 import { simulateController } from './simulate-controller.ts'
 
 function ask(options: ShopOptions, request: Partial<SimulatedRequest> = {}) {
-  const { value: model } = shop(options).translation
+  const { value: model } = renderShop(options).translation
   return { model, ...simulateController(model, { host: 'tea.example', ...request }).branches[0] }
 }
 
@@ -42,7 +42,7 @@ it('expands $subdomain in the rewrite-target of a wildcard host', () => {
 
 it('redirects /cups to the path /cups/ without selecting a location or backend', () => {
   const { decision } = ask({ path: '/cups/' }, { path: '/cups' })
-  expect(decision).toMatchObject({ kind: 'redirected', location: undefined, targets: [] })
+  expect(decision).toMatchObject({ kind: 'redirected', location: undefined, ruleBackends: [] })
 })
 
 it('names the server in the trace of a malformed request that gets 400', () => {

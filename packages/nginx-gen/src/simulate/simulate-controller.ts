@@ -6,7 +6,7 @@ import type { Problem } from '@kubewire/kube-model'
 import type { Model } from '../read/model/model.ts'
 import { type Decision, decideRequest } from './decide.ts'
 import { type GatewayBranch, type GatewayTrace, simulateGateway } from './gateway.ts'
-import { simulateIngress } from './ingress.ts'
+import { traceIngressRequest } from './ingress.ts'
 import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
@@ -18,9 +18,9 @@ export interface RequestBranch extends GatewayBranch {
 }
 
 /** The result of simulating a request. */
-export interface ControllerResult {
+export interface ControllerSimulation {
   /** Set if a Gateway's listener receives the request. */
-  readonly gateway: GatewayTrace | undefined
+  readonly gatewayTrace: GatewayTrace | undefined
   /**
    * One branch for each weighted backend of a route. An Ingress has a single branch, whose decision lists any canary.
    */
@@ -37,18 +37,18 @@ export interface ControllerResult {
 export function simulateController(
   model: Model,
   request: SimulatedRequest,
-  gateway?: string,
-  traceIngresses: () => Trace = () => simulateIngress(model, request),
-): ControllerResult {
-  const gatewayTrace = simulateGateway(model, request, gateway)
+  gatewayKey?: string,
+  traceIngresses: () => Trace = () => traceIngressRequest(model, request),
+): ControllerSimulation {
+  const gatewayTrace = simulateGateway(model, request, gatewayKey)
   if (gatewayTrace === undefined)
-    return { gateway: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
+    return { gatewayTrace: undefined, branches: [ingressBranch(model, request, traceIngresses())] }
   const withDecision = (branch: GatewayBranch): RequestBranch => ({
     ...branch,
     decision: decideRequest(model, request, branch.trace),
   })
   const [first, ...others] = gatewayTrace.branches
-  return { gateway: gatewayTrace, branches: [withDecision(first), ...others.map(withDecision)] }
+  return { gatewayTrace, branches: [withDecision(first), ...others.map(withDecision)] }
 }
 
 /**
@@ -57,12 +57,12 @@ export function simulateController(
  *
  * @param problems - the translation's problems, which explain why a location denies requests
  */
-export function simulateIngresses(
+export function simulateIngressesOnly(
   model: Model,
   request: SimulatedRequest,
   problems?: readonly Problem[],
 ): RequestBranch {
-  return ingressBranch(model, request, simulateIngress(model, request), problems)
+  return ingressBranch(model, request, traceIngressRequest(model, request), problems)
 }
 
 function ingressBranch(

@@ -47,21 +47,21 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
 
 // Each block's children are indexed by name on first use, because many requests are simulated against one tree. Lists
 // of nodes never change, so the list itself is the cache key.
-const levelIndexes = new WeakMap<readonly SourceNode[], ReadonlyMap<string, readonly SourceNode[]>>()
+const nameIndexCache = new WeakMap<readonly SourceNode[], ReadonlyMap<string, readonly SourceNode[]>>()
 // Scanning a list up to this length is faster than indexing it.
-const fewNodes = 12
+const maxNodesToScan = 12
 // One shared empty list, so that a lookup without a result allocates nothing.
-const none: readonly SourceNode[] = []
+const noNodes: readonly SourceNode[] = []
 
 /** Returns the nodes that have this name, in order. */
-export function childrenNamed(nodes: readonly SourceNode[], name: string): readonly SourceNode[] {
-  if (nodes.length <= fewNodes) return nodes.filter((node) => node.name === name)
-  let index = levelIndexes.get(nodes)
+export function nodesNamed(nodes: readonly SourceNode[], name: string): readonly SourceNode[] {
+  if (nodes.length <= maxNodesToScan) return nodes.filter((node) => node.name === name)
+  let index = nameIndexCache.get(nodes)
   if (index === undefined) {
     index = indexByName(nodes)
-    levelIndexes.set(nodes, index)
+    nameIndexCache.set(nodes, index)
   }
-  return index.get(name) ?? none
+  return index.get(name) ?? noNodes
 }
 
 function indexByName(nodes: readonly SourceNode[]): ReadonlyMap<string, readonly SourceNode[]> {
@@ -75,8 +75,8 @@ function indexByName(nodes: readonly SourceNode[]): ReadonlyMap<string, readonly
 }
 
 /** Returns the children of the `http` block. If there are several such blocks, their children are concatenated. */
-export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
-  const [first = none, ...more] = childrenNamed(nodes, 'http').map((node) => node.children)
+export function httpDirectives(nodes: readonly SourceNode[]): readonly SourceNode[] {
+  const [first = noNodes, ...more] = nodesNamed(nodes, 'http').map((node) => node.children)
   return more.length === 0 ? first : [first, ...more].flat()
 }
 
@@ -88,7 +88,7 @@ export function httpLevel(nodes: readonly SourceNode[]): readonly SourceNode[] {
  */
 export function effectiveDirectives(levels: readonly (readonly SourceNode[])[], name: string): readonly SourceNode[] {
   for (let depth = levels.length - 1; depth >= 0; depth--) {
-    const found = childrenNamed(levels[depth] ?? [], name)
+    const found = nodesNamed(levels[depth] ?? [], name)
     if (found.length > 0) return found
   }
   return []

@@ -2,24 +2,24 @@
 // that a simulated request took) mentions them, because in a real nginx they may change the outcome.
 
 import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
-import { oncePerObject } from '../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import type { SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 
-interface UsedPattern {
+interface RegexUse {
   readonly node: SourceNode
   readonly pattern: string
   /** Whether the PCRE pattern has a JavaScript equivalent. */
-  readonly isCompiled: boolean
+  readonly isSupported: boolean
 }
 
 /**
  * Returns a trace step for each regex in a block that has no JavaScript equivalent, or that may backtrack too much on
- * `target`, the request's path. The path is used for every regex, even for an `if` that tests another variable.
+ * `requestPath`, the request's path. The path is used for every regex, even for an `if` that tests another variable.
  */
-export function unknownPatternSteps(block: SourceNode, target: string): readonly TraceStep[] {
-  return patternsOf(block)
-    .filter(({ pattern, isCompiled }) => !isCompiled || mayHitMatchLimit(pattern, target))
+export function unsupportedRegexSteps(block: SourceNode, requestPath: string): readonly TraceStep[] {
+  return regexesInBlock(block)
+    .filter(({ pattern, isSupported }) => !isSupported || mayHitMatchLimit(pattern, requestPath))
     .map(({ node, pattern }) => ({
       phase: 'server',
       fact: 'unknown-regex',
@@ -29,13 +29,13 @@ export function unknownPatternSteps(block: SourceNode, target: string): readonly
 }
 
 /** Returns the regexes of all `location`, `if` and `rewrite` directives in a block, at any depth. */
-const patternsOf: (block: SourceNode) => readonly UsedPattern[] = oncePerObject((block: SourceNode) =>
+const regexesInBlock: (block: SourceNode) => readonly RegexUse[] = memoizeByIdentity((block: SourceNode) =>
   block.children.flatMap((node) => {
-    const inner = node.children.length === 0 ? [] : patternsOf(node)
+    const inner = node.children.length === 0 ? [] : regexesInBlock(node)
     const regex = regexOf(node)
     if (regex === undefined) return inner
-    const isCompiled = compilePattern(regex.pattern, regex.ignoresCase) !== undefined
-    return [{ node, pattern: regex.pattern, isCompiled }, ...inner]
+    const isSupported = compilePattern(regex.pattern, regex.ignoresCase) !== undefined
+    return [{ node, pattern: regex.pattern, isSupported }, ...inner]
   }),
 )
 

@@ -1,16 +1,16 @@
 // Finds the `include` directives that apply to a simulated request. The simulator does not read included files, so the
 // trace lists them, because they may change the outcome.
 
-import { childrenNamed, type SourceNode } from './source-tree.ts'
+import { nodesNamed, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 
 /** Matches the standard files that ship with nginx, which neither route nor deny requests. */
-const harmless = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
+const standardIncludeFiles = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
-/** Returns a trace step for each `include` in the blocks that the request entered, except for the `harmless` files. */
+/** Returns a trace step for each `include` in the blocks that the request entered, except for the `standardIncludeFiles` files. */
 export function unreadIncludeSteps(levels: readonly (readonly SourceNode[])[]): readonly TraceStep[] {
   return levels
-    .flatMap((level) => childrenNamed(level, 'include'))
-    .filter(({ args }) => !harmless.test(args[0] ?? ''))
+    .flatMap((level) => nodesNamed(level, 'include'))
+    .filter(({ args }) => !standardIncludeFiles.test(args[0] ?? ''))
     .map((node) => ({ phase: 'server', node, what: `the included file ${node.args[0]} was not read` }))
 }

@@ -4,9 +4,9 @@
 
 import { contains, parseIp } from '@kubewire/kube-model'
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
-import { addressRange } from './address.ts'
-import { type FullRequest, hostName } from './request.ts'
-import { childrenNamed, type SourceNode } from './source-tree.ts'
+import { parseAddressRange } from './address.ts'
+import { type FullRequest, normalizeHostHeader } from './request.ts'
+import { nodesNamed, type SourceNode } from './source-tree.ts'
 
 /** The mutable state of one simulated request. */
 export interface RequestState {
@@ -35,40 +35,40 @@ export interface RequestState {
 }
 
 /** Replaces each `$name` and `${name}` in a text by the variable's value. */
-export function expand(text: string, state: RequestState): string {
+export function expandVariables(text: string, state: RequestState): string {
   if (!text.includes('$')) return text
   return text.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) =>
-    variable(braced ?? bare ?? '', state),
+    variableValue(braced ?? bare ?? '', state),
   )
 }
 
 /** Returns the value of a variable. An unknown variable is empty, and is added to `state.unknown`. */
-export function variable(name: string, state: RequestState): string {
+export function variableValue(name: string, state: RequestState): string {
   if (/^\d+$/.test(name)) return state.captures.get(name) ?? ''
-  const known = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtIn(name, state)
-  if (known !== undefined) return known
+  const value = state.values.get(name) ?? mapOrGeoValue(name, state) ?? builtInValue(name, state)
+  if (value !== undefined) return value
   state.unknown.add(name)
   return ''
 }
 
-function builtIn(name: string, state: RequestState): string | undefined {
+function builtInValue(name: string, state: RequestState): string | undefined {
   const { request } = state
-  const simple = Object.hasOwn(simpleVariables, name) ? simpleVariables[name] : undefined
+  const simple = Object.hasOwn(fixedNameVariables, name) ? fixedNameVariables[name] : undefined
   if (simple !== undefined) return simple(state)
   if (name.startsWith('http_')) return request.headers.get(name.slice('http_'.length).replaceAll('_', '-')) ?? ''
   if (name.startsWith('arg_')) return queryParameter(name.slice('arg_'.length), state.args)
-  if (name.startsWith('cookie_')) return cookie(name.slice('cookie_'.length), request.headers.get('cookie') ?? '')
+  if (name.startsWith('cookie_')) return cookieValue(name.slice('cookie_'.length), request.headers.get('cookie') ?? '')
   return undefined
 }
 
 /** The built-in variables with a fixed name. Those that the simulator has no input for get a placeholder. */
-const simpleVariables: { readonly [name: string]: (state: RequestState) => string } = {
+const fixedNameVariables: { readonly [name: string]: (state: RequestState) => string } = {
   args: (state) => state.args,
   binary_remote_addr: (state) => state.request.clientAddress,
   content_length: (state) => state.request.headers.get('content-length') ?? '',
   content_type: (state) => state.request.headers.get('content-type') ?? '',
   document_uri: (state) => state.uri,
-  host: (state) => hostName(state.request.host) || state.serverName,
+  host: (state) => normalizeHostHeader(state.request.host) || state.serverName,
   hostname: () => 'nginx',
   https: (state) => (state.request.scheme === 'https' ? 'on' : ''),
   is_args: (state) => (state.args === '' ? '' : '?'),
@@ -95,7 +95,7 @@ const simpleVariables: { readonly [name: string]: (state: RequestState) => strin
   ssl_client_s_dn: () => '',
   ssl_client_i_dn: () => '',
   ssl_client_escaped_cert: () => '',
-  ssl_server_name: (state) => (state.request.scheme === 'https' ? hostName(state.request.host) : ''),
+  ssl_server_name: (state) => (state.request.scheme === 'https' ? normalizeHostHeader(state.request.host) : ''),
   uri: (state) => state.uri,
 }
 
@@ -107,7 +107,7 @@ function queryParameter(name: string, args: string): string {
   return ''
 }
 
-function cookie(name: string, header: string): string {
+function cookieValue(name: string, header: string): string {
   for (const pair of header.split(/[;,]\s*/)) {
     const [key = '', ...value] = pair.split('=')
     if (key.trim().toLowerCase() === name.toLowerCase()) return value.join('=')
@@ -116,10 +116,10 @@ function cookie(name: string, header: string): string {
 }
 
 function mapOrGeoValue(name: string, state: RequestState): string | undefined {
-  for (const map of childrenNamed(state.http, 'map')) {
+  for (const map of nodesNamed(state.http, 'map')) {
     if (map.args[1] === `$${name}`) return mapValue(map, state)
   }
-  for (const geo of childrenNamed(state.http, 'geo')) {
+  for (const geo of nodesNamed(state.http, 'geo')) {
     if (geo.args.at(-1) === `$${name}`) return geoValue(geo, state)
   }
   return undefined
@@ -129,15 +129,17 @@ function mapOrGeoValue(name: string, state: RequestState): string | undefined {
 // in order, and finally the default.
 function mapValue(map: SourceNode, state: RequestState): string {
   const hasHostnames = map.children.some((entry) => entry.name === 'hostnames')
-  const source = expand(map.args[0] ?? '', state)
+  const source = expandVariables(map.args[0] ?? '', state)
   const key = hasHostnames ? source.replace(/\.$/, '') : source
   const lowerKey = key.toLowerCase()
   // Each line of the map is parsed as a directive: its `name` is the key, and its first argument is the value.
   const entries = map.children.filter((entry) => !mapKeywords.has(entry.name))
-  const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === lowerKey)
-  if (exact !== undefined && exact.name !== 'default') return expand(exact.args[0] ?? '', state)
+  const exact = entries.find(
+    (entry) => !entry.name.startsWith('~') && unescapeMapKey(entry.name).toLowerCase() === lowerKey,
+  )
+  if (exact !== undefined && exact.name !== 'default') return expandVariables(exact.args[0] ?? '', state)
   const wildcard = hasHostnames ? wildcardEntry(entries, lowerKey) : undefined
-  if (wildcard !== undefined) return expand(wildcard.args[0] ?? '', state)
+  if (wildcard !== undefined) return expandVariables(wildcard.args[0] ?? '', state)
   for (const entry of entries) {
     if (!entry.name.startsWith('~')) continue
     const ignoresCase = entry.name.startsWith('~*')
@@ -145,7 +147,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
     if (match) return expandWithCaptures(entry.args[0] ?? '', capturesOf(match), state)
   }
   const fallback = entries.find((entry) => entry.name === 'default')
-  return fallback === undefined ? '' : expand(fallback.args[0] ?? '', state)
+  return fallback === undefined ? '' : expandVariables(fallback.args[0] ?? '', state)
 }
 
 /**
@@ -156,7 +158,7 @@ function expandWithCaptures(text: string, captures: ReadonlyMap<string, string>,
   for (const [group, captured] of captures) if (!/^\d/.test(group)) state.values.set(group, captured)
   const savedCaptures = state.captures
   state.captures = captures
-  const value = expand(text, state)
+  const value = expandVariables(text, state)
   state.captures = savedCaptures
   return value
 }
@@ -177,18 +179,18 @@ function wildcardEntry(entries: readonly SourceNode[], host: string): SourceNode
 }
 
 // Removes the backslash that stops a key from being read as a keyword or a regex.
-function plainKey(name: string): string {
+function unescapeMapKey(name: string): string {
   return name.startsWith('\\') ? name.slice(1) : name
 }
 
 /** Evaluates a `geo` block: the smallest range that contains the address wins. */
 function geoValue(geo: SourceNode, state: RequestState): string {
   // `geo $address $result` tests `$address`, and `geo $result` tests the client's address.
-  const source = geo.args.length > 1 ? expand(geo.args[0] ?? '', state) : state.request.clientAddress
+  const source = geo.args.length > 1 ? expandVariables(geo.args[0] ?? '', state) : state.request.clientAddress
   const address = parseIp(source)
   let best: { readonly size: bigint; readonly value: string } | undefined
   for (const entry of geo.children) {
-    const range = addressRange(entry.name)
+    const range = parseAddressRange(entry.name)
     if (address === undefined || range === undefined) continue
     if (!contains(range, address)) continue
     const size = range.last - range.first

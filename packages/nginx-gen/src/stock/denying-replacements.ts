@@ -4,38 +4,45 @@
 
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import type { Unread } from '@kubewire/kube-model/internal/input'
-import { unselectedProblems } from '../generate/unselected-problems.ts'
-import { denialOf, effectOfDenial, strictDenialOf } from '../read/translate/denial.ts'
+import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
+import { unselectedIngressProblems } from '../generate/unselected-problems.ts'
+import { buildDenialIfProtected, buildStrictDenial, describeDenialEffect } from '../read/translate/denial.ts'
 import type { ReadContext } from '../read/translate/drafts.ts'
 import { ownClass, selectIngresses } from '../read/translate/select.ts'
-import { type Salvaged, type SalvagedRule, salvageIngress } from './salvage-ingress.ts'
+import { type SalvagedIngress, type SalvagedRule, salvageIngress } from './salvage-ingress.ts'
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
 /** A denial and the problem that made it necessary. The denial has the dropped Ingress's name, if that is free. */
-export interface Replacement {
+export interface DenyingReplacement {
   readonly denial: Ingress
   readonly problem: Problem
 }
 
 /**
- * Returns the denials for the objects that could not be parsed (`unread`), and for the Ingresses in the snapshot that
+ * Returns the denials for the objects that could not be parsed (`unparsedObjects`), and for the Ingresses in the snapshot that
  * are invalid or have a mistyped class.
  */
-export function denyingReplacements(unread: readonly Unread[], context: Context): readonly Replacement[] {
+export function buildDenyingReplacements(
+  unparsedObjects: readonly UnreadableInput[],
+  context: Context,
+): readonly DenyingReplacement[] {
   const { snapshot, options } = context
-  const { value: served, problems: invalid } = selectIngresses(snapshot, options)
+  const { value: served, problems: invalidFieldProblems } = selectIngresses(snapshot, options)
   const hasMistypedClass = createMistypedClassTest(context)
-  // `unselectedProblems` reports the Ingresses that are ignored, for example because of their class.
-  const unselected = withIngresses(unselectedProblems(snapshot, options), context)
+  // `unselectedIngressProblems` reports the Ingresses that are ignored, for example because of their class.
+  const unselected = pairWithIngresses(unselectedIngressProblems(snapshot, options), context)
   const mistyped = unselected.filter(({ source }) => hasMistypedClass(source))
-  const candidates: readonly Unread[] = [...unread, ...withIngresses(invalid, context), ...mistyped]
+  const candidates: readonly UnreadableInput[] = [
+    ...unparsedObjects,
+    ...pairWithIngresses(invalidFieldProblems, context),
+    ...mistyped,
+  ]
   if (candidates.length === 0) return []
   const usedKeys = new Set(served.map(keyOf))
   const hasOwnClass = ownClass(snapshot, options)
   const servedIndex = indexServed(served)
-  const replacements: Replacement[] = []
+  const replacements: DenyingReplacement[] = []
   for (const candidate of candidates) {
     const { problem } = candidate
     // Recovers the annotations, hosts and paths as far as possible. Unknown `hosts` or `paths` are `undefined`.
@@ -45,17 +52,20 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     // Skip an Ingress that clearly belongs to another controller.
     const mayHaveOwnClass = hasOwnClass(ingress) || hasMistypedClass(ingress)
     if (classOf(ingress) && !mayHaveOwnClass) continue
-    const denial = denialFor(withFreeName(salvaged, usedKeys), servedIndex, context)
+    const denial = buildDenial(reserveUniqueName(salvaged, usedKeys), servedIndex, context)
     if (denial === undefined) continue
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
-    const effect = `${effectOfDenial(denial)} (${hosts})`
+    const effect = `${describeDenialEffect(denial)} (${hosts})`
     replacements.push({ denial, problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` } })
   }
   return replacements
 }
 
 /** Pairs each problem with the Ingress that it is about, and skips it if there is no such Ingress. */
-function withIngresses(problems: readonly Problem[], { snapshot }: Context): { source: Ingress; problem: Problem }[] {
+function pairWithIngresses(
+  problems: readonly Problem[],
+  { snapshot }: Context,
+): { source: Ingress; problem: Problem }[] {
   return problems.flatMap((problem) => {
     const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
     return source === undefined ? [] : { source, problem }
@@ -93,15 +103,15 @@ function isInvalidClassField(field: string, ingress: Ingress, ownClassName: stri
  * Reports whether `name` looks like a typo of `own`, as `ngnix` does for `nginx`. Names that differ in a number or
  * short word (`nginx2`, or `nginx-a` and `nginx-b`) are taken to be separate classes.
  */
-function isTypo(name: string, own: string): boolean {
+function isTypo(name: string, ownClassName: string): boolean {
   const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? []
   const words = wordsOf(name)
-  const ownWords = wordsOf(own)
+  const ownWords = wordsOf(ownClassName)
   // The names differ at most in letter case and punctuation.
-  if (words.join('') === ownWords.join('')) return name !== own
+  if (words.join('') === ownWords.join('')) return name !== ownClassName
   const firstDifferingWord = ownWords.find((word, index) => word !== words[index]) ?? ''
   const differsInLongWord = /^[a-z]{4}/.test(firstDifferingWord)
-  return differsInLongWord && isOneEditAway(name.trim().toLowerCase(), own)
+  return differsInLongWord && isOneEditAway(name.trim().toLowerCase(), ownClassName)
 }
 
 /** The Ingresses that are served, by namespace, and their rules by host. The host `''` is the catch-all. */
@@ -125,7 +135,7 @@ function indexServed(served: readonly Ingress[]): ServedIngresses {
  * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, if it
  * is a canary, or if all its annotations were readable and none is an access rule.
  */
-function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context): Ingress | undefined {
+function buildDenial(salvaged: SalvagedIngress, served: ServedIngresses, context: Context): Ingress | undefined {
   const { options } = context
   const { ingress, hasAllAnnotations } = salvaged
   const rules = rulesToDeny(salvaged, served, context)
@@ -137,20 +147,24 @@ function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
-  // `denialOf` returns `undefined` if it finds no access rule. `strictDenialOf` does not need one.
-  const pathDenial = denialOf(withOwnClass, context)
+  // `buildDenialIfProtected` returns `undefined` if it finds no access rule. `buildStrictDenial` does not need one.
+  const pathDenial = buildDenialIfProtected(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
   // If some annotations or paths are unknown, block the hosts entirely. `client-certificates` selects the denial used
   // for hosts that require client certificates, because it answers every request for the host with 403. Unlike the
   // `server-snippet` denial, it works regardless of the host's other Ingresses.
-  return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
+  return deniesWholeHosts ? buildStrictDenial(withOwnClass, context, 'client-certificates') : pathDenial
 }
 
 type DeniedRule = { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }
 
 /** Returns the recovered rules as they are if their host and class are certain, and a cautious guess otherwise. */
-function rulesToDeny({ ingress, rules }: Salvaged, served: ServedIngresses, context: Context): readonly DeniedRule[] {
+function rulesToDeny(
+  { ingress, rules }: SalvagedIngress,
+  served: ServedIngresses,
+  context: Context,
+): readonly DeniedRule[] {
   const hasOwnClass = ownClass(context.snapshot, context.options)(ingress)
   const inSameNamespace = served.byNamespace.get(ingress.metadata?.namespace) ?? []
   return rules.flatMap(({ hosts, paths }) => {
@@ -164,12 +178,12 @@ function rulesToDeny({ ingress, rules }: Salvaged, served: ServedIngresses, cont
 /**
  * Returns the rules to deny when the host or class of an Ingress is uncertain. Hosts that no served Ingress matches are
  * skipped, because nothing can be exposed there. Paths that a served Ingress defines are skipped so that a guess does
- * not block them. Unknown `paths` give a rule without paths, for which `denialFor` blocks the whole host.
+ * not block them. Unknown `paths` give a rule without paths, for which `buildDenial` blocks the whole host.
  */
 function guessedRules({ hosts = [], paths }: SalvagedRule, { byHost }: ServedIngresses): readonly DeniedRule[] {
   const rules: DeniedRule[] = []
   for (const host of new Set(hosts)) {
-    if (!patternsFor(host).some((pattern) => byHost.has(pattern))) continue
+    if (!coveringRuleHosts(host).some((pattern) => byHost.has(pattern))) continue
     if (paths === undefined) {
       rules.push({ host, http: { paths: [] } })
       continue
@@ -186,13 +200,13 @@ function hostsOf({ spec }: Ingress): readonly string[] {
 }
 
 /** Returns the rule hosts that could match requests for `host`: the catch-all, the host itself, and its wildcards. */
-function patternsFor(host: string): readonly string[] {
+function coveringRuleHosts(host: string): readonly string[] {
   const wildcards = [...host.matchAll(/\./g)].map((dot) => `*${host.slice(dot.index)}`)
   return ['', host, ...wildcards]
 }
 
 /** Renames the Ingress until its name is unique. A guessed name must not replace a served Ingress or another denial. */
-function withFreeName(salvaged: Salvaged, usedKeys: Set<string>): Salvaged {
+function reserveUniqueName(salvaged: SalvagedIngress, usedKeys: Set<string>): SalvagedIngress {
   let { ingress } = salvaged
   while (usedKeys.has(keyOf(ingress)))
     ingress = { ...ingress, metadata: { ...ingress.metadata, name: `${ingress.metadata?.name}-${usedKeys.size}` } }

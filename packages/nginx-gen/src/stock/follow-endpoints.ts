@@ -7,19 +7,23 @@ import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { errorHandling } from '../read/annotations/default-backend.ts'
 import { featureOf } from '../read/model/annotation.ts'
 import type { Model } from '../read/model/model.ts'
-import { withEndpoints } from '../read/translate/backends.ts'
-import { indexSlices } from '../read/translate/endpoints.ts'
+import { withCurrentEndpoints } from '../read/translate/backends.ts'
+import { indexEndpointSlices } from '../read/translate/endpoints.ts'
 
 /**
- * Updates `model`, which was built from `before`, with the EndpointSlices of `snapshot`. Returns `undefined` if the
+ * Updates `model`, which was built from `previousSnapshot`, with the EndpointSlices of `snapshot`. Returns `undefined` if the
  * change may affect more than endpoints, so that a full translation is needed.
  */
-export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot: ClusterSnapshot): Model | undefined {
+export function updateModelEndpoints(
+  model: Model,
+  previousSnapshot: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
+): Model | undefined {
   const { options } = model
-  const { gone, added } = changedObjects(before.endpointSlices, snapshot.endpointSlices)
+  const { removed, added } = changedObjects(previousSnapshot.endpointSlices, snapshot.endpointSlices)
   // The `namespace/name` of each Service whose EndpointSlices changed.
-  const changed = new Set<string>(
-    [...gone, ...added].map(({ metadata }) =>
+  const changedServices = new Set<string>(
+    [...removed, ...added].map(({ metadata }) =>
       objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
     ),
   )
@@ -27,22 +31,23 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
   if (options.tcpServices || options.udpServices || options.sslPassthrough) return undefined
   // The Service of a `default-backend` annotation is used only while it has endpoints and the main backend has none.
   const defaultBackendServices = defaultBackendServicesIn(model)
-  if ([options.defaultBackendService ?? '', ...defaultBackendServices].some((key) => changed.has(key))) return undefined
+  if ([options.defaultBackendService ?? '', ...defaultBackendServices].some((key) => changedServices.has(key)))
+    return undefined
 
-  const slicesOf = indexSlices(snapshot)
+  const slicesOf = indexEndpointSlices(snapshot)
   const backends = [...model.backends]
-  for (const [at, old] of model.backends.entries()) {
-    if (old.service === undefined || !changed.has(objectKey(old.service.namespace, old.service.name))) continue
-    const updated = withEndpoints(old, { snapshot, options }, slicesOf)
+  for (const [index, old] of model.backends.entries()) {
+    if (old.service === undefined || !changedServices.has(objectKey(old.service.namespace, old.service.name))) continue
+    const updated = withCurrentEndpoints(old, { snapshot, options }, slicesOf)
     const hadEndpoints = old.endpoints.length > 0
     const hasEndpoints = updated.endpoints.length > 0
     // Gaining the first endpoint or losing the last may switch a path from or to its `default-backend` Service.
     if (defaultBackendServices.size > 0 && hadEndpoints !== hasEndpoints) return undefined
-    // With the `service-upstream` annotation, a backend's only endpoint is its Service's cluster IP. So `withEndpoints`
+    // With the `service-upstream` annotation, a backend's only endpoint is its Service's cluster IP. So `withCurrentEndpoints`
     // returns a backend unchanged if its first endpoint is that IP. But if an EndpointSlice listed the address, the
     // annotation may be absent, and only a full translation can tell.
-    if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
-    backends[at] = updated
+    if (updated === old && listsAddress(previousSnapshot, old.endpoints[0]?.address ?? '')) return undefined
+    backends[index] = updated
   }
   return { ...model, backends }
 }

@@ -11,7 +11,12 @@ import {
   quoteFound,
 } from '@kubewire/kube-model'
 import { copyKnownOptions } from '@kubewire/kube-model/internal'
-import { completeProblems, indexObjects, type ReadObjects, readObjects } from '@kubewire/kube-model/internal/input'
+import {
+  addWarningsAndPositions,
+  indexObjects,
+  type ReadObjectsResult,
+  readObjects,
+} from '@kubewire/kube-model/internal/input'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
 import { createRenderer, type Renderer } from '../generate/nginx-conf/render.ts'
 import type { Translation } from '../generate/translate-cluster.ts'
@@ -19,14 +24,14 @@ import { printConfig } from '../language/syntax/print.ts'
 import type { NginxProblemCode } from '../problem-codes.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { ConfigFile } from '../read/model/tls.ts'
-import { followEndpoints } from './follow-endpoints.ts'
-import { blankAccessRules, misspeltAnnotations, optionNames, optionProblems } from './misspelt.ts'
+import { updateModelEndpoints } from './follow-endpoints.ts'
+import { blankAccessRuleWarnings, knownOptionNames, misspeltAnnotationWarnings, optionProblems } from './misspelt.ts'
 import { createProtectionFinder } from './protections.ts'
-import { inputProblems, readInput, type StockInput } from './read-input.ts'
+import { mergeInputProblems, prepareStockInput, type StockInput } from './read-input.ts'
 import { withoutHeadersMore } from './response-headers.ts'
-import { standalone } from './standalone.ts'
+import { removeControllerParts } from './standalone.ts'
 import { translateForStock } from './translate-for-stock.ts'
-import { unservedProblems, withCertificateEffect } from './unserved.ts'
+import { correctCertificateFallback, unsupportedFeatureWarnings } from './unserved.ts'
 
 /**
  * The options of `generateNginx`. Most correspond to flags of ingress-nginx and have the same defaults. Objects are
@@ -98,17 +103,17 @@ export interface GeneratedNginx {
 }
 
 /** The intermediate results that a later call reuses through the `previous` option. */
-interface CachedResult extends Translated {
+interface CachedResult extends TranslatedInput {
   readonly flags: Partial<ControllerOptions>
-  /** The objects that could be parsed, and the ones that could not (`unread`). */
-  readonly parsed: ReadObjects
-  /** The parsed objects by kind, before `readInput` adds any, such as an assumed IngressClass. */
-  readonly indexed: ClusterSnapshot
+  /** The objects that could be parsed, and the ones that could not (`unreadableInputs`). */
+  readonly parsed: ReadObjectsResult
+  /** The parsed objects by kind, before `prepareStockInput` adds any, such as an assumed IngressClass. */
+  readonly parsedSnapshot: ClusterSnapshot
   readonly renderer: Renderer
 }
 
 /** The result of translating the objects into the model of servers and backends (`translation.value`). */
-interface Translated {
+interface TranslatedInput {
   /** The objects that were translated. Unusable ones have been replaced by objects that deny their requests. */
   readonly input: StockInput
   readonly translation: Translation
@@ -141,7 +146,7 @@ const cachedResults = new WeakMap<GeneratedNginx, CachedResult>()
  */
 export function generateNginx(objects: ObjectSource, options: GenerateNginxOptions = {}): GeneratedNginx {
   const { previous, ...rest } = options
-  const { resolvers = [], ...flags } = copyKnownOptions(rest, optionNames)
+  const { resolvers = [], ...flags } = copyKnownOptions(rest, knownOptionNames)
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (!isPortNumber(port)) throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const cached = previous && cachedResults.get(previous)
@@ -155,21 +160,21 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     { findProtections: createProtectionFinder(flags.annotationsPrefix) },
     reusable?.parsed,
   )
-  const indexed = indexObjects(parsed.objects, reusable?.indexed)
-  const updated = reusable && withNewEndpoints(reusable, parsed, indexed)
+  const parsedSnapshot = indexObjects(parsed.objects, reusable?.parsedSnapshot)
+  const updated = reusable && withNewEndpoints(reusable, parsed, parsedSnapshot)
   const { input, translation, warnings } = updated ?? translate(parsed, flags)
   const renderer = reusable?.renderer ?? createRenderer()
   const model = translation.value
   const files = renderFiles(model, renderer, resolvers)
-  const problems = completeProblems(parsed, [
-    ...inputProblems(parsed, input),
+  const problems = addWarningsAndPositions(parsed, [
+    ...mergeInputProblems(parsed, input),
     ...optionProblems(options),
-    ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
+    ...translation.problems.map((problem) => correctCertificateFallback(problem, model)),
     ...warnings,
-    ...unservedProblems(parsed.objects, translation, resolvers),
+    ...unsupportedFeatureWarnings(parsed.objects, translation, resolvers),
   ])
-  const result = { files: files.map(toWritable), problems }
-  cachedResults.set(result, { flags, parsed, indexed, renderer, input, translation, warnings })
+  const result = { files: files.map(toOutputFile), problems }
+  cachedResults.set(result, { flags, parsed, parsedSnapshot, renderer, input, translation, warnings })
   return result
 }
 
@@ -192,7 +197,7 @@ function renderFiles(
     resolvers,
   }
   // Renders the controller's configuration, and then removes what needs the controller and the headers-more module.
-  const tree = withoutHeadersMore(standalone(renderer.render(model, paths), model, certificate.name))
+  const tree = withoutHeadersMore(removeControllerParts(renderer.render(model, paths), model, certificate.name))
   return [
     ...model.files,
     ...(model.tls.defaultCertificate === undefined ? [] : [{ ...certificate, content: String(certificate.content) }]),
@@ -205,39 +210,57 @@ function isPortNumber(value: unknown): boolean {
   return value >= 1 && value <= 65_535
 }
 
-function translate(parsed: ReadObjects, flags: Partial<ControllerOptions>): Translated {
-  const input = readInput(parsed, flags)
+function translate(parsed: ReadObjectsResult, flags: Partial<ControllerOptions>): TranslatedInput {
+  const input = prepareStockInput(parsed, flags)
   const translation = translateForStock(input.snapshot, input.flags)
   const served = translation.accepted.flatMap(
     ({ name, namespace }) => input.snapshot.ingresses.get(name, namespace) ?? [],
   )
   const prefix = translation.value.options.annotationsPrefix
-  return { input, translation, warnings: [...misspeltAnnotations(served, prefix), ...blankAccessRules(served, prefix)] }
+  return {
+    input,
+    translation,
+    warnings: [...misspeltAnnotationWarnings(served, prefix), ...blankAccessRuleWarnings(served, prefix)],
+  }
 }
 
 /** The kinds for which a change needs a full translation. */
-const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespaces', 'secrets', 'services'] as const
+const kindsNeedingRetranslation = [
+  'configMaps',
+  'ingressClasses',
+  'ingresses',
+  'namespaces',
+  'secrets',
+  'services',
+] as const
 
 /**
  * Updates the previous translation if only EndpointSlices have changed. Returns `undefined` if a full translation is
  * needed.
  */
 function withNewEndpoints(
-  reusable: CachedResult,
-  { unread }: ReadObjects,
-  indexed: ClusterSnapshot,
-): Translated | undefined {
-  if (translatedKinds.some((kind) => indexed[kind] !== reusable.indexed[kind])) return undefined
-  const unreadBefore = reusable.parsed.unread
-  if (unread.length !== unreadBefore.length || unread.some((object, index) => object !== unreadBefore[index]))
+  previousResult: CachedResult,
+  { unreadableInputs }: ReadObjectsResult,
+  parsedSnapshot: ClusterSnapshot,
+): TranslatedInput | undefined {
+  if (kindsNeedingRetranslation.some((kind) => parsedSnapshot[kind] !== previousResult.parsedSnapshot[kind]))
     return undefined
-  const model = followEndpoints(reusable.translation.value, reusable.indexed, indexed)
+  const unreadBefore = previousResult.parsed.unreadableInputs
+  if (
+    unreadableInputs.length !== unreadBefore.length ||
+    unreadableInputs.some((object, index) => object !== unreadBefore[index])
+  )
+    return undefined
+  const model = updateModelEndpoints(previousResult.translation.value, previousResult.parsedSnapshot, parsedSnapshot)
   if (model === undefined) return undefined
-  const input = { ...reusable.input, snapshot: { ...reusable.input.snapshot, endpointSlices: indexed.endpointSlices } }
-  return { input, translation: { ...reusable.translation, value: model }, warnings: reusable.warnings }
+  const input = {
+    ...previousResult.input,
+    snapshot: { ...previousResult.input.snapshot, endpointSlices: parsedSnapshot.endpointSlices },
+  }
+  return { input, translation: { ...previousResult.translation, value: model }, warnings: previousResult.warnings }
 }
 
-function toWritable({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {
+function toOutputFile({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {
   // Password files must be readable by the workers, which may run as another user. Only the master process reads the
   // other files.
   const mode = isSecret && !name.startsWith('passwd-') ? 0o600 : 0o644

@@ -4,9 +4,9 @@
 // `generateNginx` has none.
 
 import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
-import { isAccessRule } from '@kubewire/kube-model/internal'
-import type { ReadObjects, Unread } from '@kubewire/kube-model/internal/input'
-import { parseSettings, settingOf } from '../read/config-map/parse.ts'
+import { isAccessControlKey } from '@kubewire/kube-model/internal'
+import type { ReadObjectsResult, UnreadableInput } from '@kubewire/kube-model/internal/input'
+import { findSettingDefinition, parseSettings } from '../read/config-map/parse.ts'
 import { entriesOf, isMapping, scalarText } from './unread-values.ts'
 
 /** The ConfigMap to translate: the user's, possibly repaired, or one that denies every request. */
@@ -33,15 +33,15 @@ const failOpenKeys: readonly string[] = [
 ]
 
 /** Reports whether a ConfigMap key is defined as an access restriction (`protective`) or is one of `failOpenKeys`. */
-export function decidesAccess(key: string): boolean {
-  return settingOf(key)?.protective === true || failOpenKeys.includes(key)
+export function settingAffectsAccess(key: string): boolean {
+  return findSettingDefinition(key)?.protective === true || failOpenKeys.includes(key)
 }
 
 /**
  * Returns the main ConfigMap to translate. If the user's ConfigMap has numbers or booleans instead of strings, they are
  * read as text. `reference` is the option `configMap`, which should be `namespace/name`.
  */
-export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
+export function resolveMainConfigMap(input: ReadObjectsResult, reference: unknown): MainConfigMap {
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
   const object = { kind: 'ConfigMap', namespace, name: name ?? 'unnamed' }
   const isMainConfigMap = ({ kind, metadata }: ConfigMap): boolean => {
@@ -54,23 +54,23 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
   const parsed = input.objects.find(isMainConfigMap)
   if (parsed !== undefined) return checkValues(object, parsed, [])
   // Look among the objects that could not be parsed (`unread`).
-  const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
+  const unread = input.unreadableInputs.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
   if (unread === undefined)
     return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')
-  return repair(object, unread)
+  return repairConfigMap(object, unread)
 }
 
 /** Reads what it can of a malformed ConfigMap. If an access restriction would be lost, it denies every request. */
-function repair(object: ObjectRef, unread: Unread): MainConfigMap {
+function repairConfigMap(object: ObjectRef, unread: UnreadableInput): MainConfigMap {
   const { data } = unread.source as ConfigMap
   // Pairs of key and text. The text is `undefined` if the value is not a scalar. A key whose value is `undefined`
-  // counts as absent, unless it configures an IP allow list or authentication (`isAccessRule`).
+  // counts as absent, unless it configures an IP allow list or authentication (`isAccessControlKey`).
   const entries = entriesOf(data)
-    .filter(([key, value]) => value !== undefined || isAccessRule(key))
+    .filter(([key, value]) => value !== undefined || isAccessControlKey(key))
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
-  const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
-  // `misplaced` lists the access restrictions that were found outside `data` or under a misspelled field.
-  const mayLoseProtection = hasUnreadProtection || Boolean(unread.protections?.misplaced.length)
+  const hasUnreadProtection = entries.some(([key, text]) => text === undefined && settingAffectsAccess(key))
+  // `misplacedProtections` lists the access restrictions that were found outside `data` or under a misspelled field.
+  const mayLoseProtection = hasUnreadProtection || Boolean(unread.protectionCheck?.misplacedProtections.length)
   if (!isMapping(data) || mayLoseProtection) return denyAllFor(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
   const readable = Object.fromEntries(entries.flatMap(([key, text]) => (text === undefined ? [] : [[key, text]])))
@@ -87,7 +87,7 @@ function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly 
   )
   if (failOpenProblems.length > 0) return denyAllFor(object, [...problems, ...failOpenProblems])
   const blankValueWarnings = Object.entries(data ?? {})
-    .filter(([key, text]) => isAccessRule(key) && decidesAccess(key) && text.trim() === '')
+    .filter(([key, text]) => isAccessControlKey(key) && settingAffectsAccess(key) && text.trim() === '')
     .map(
       ([key]): Problem => ({
         code: 'NGX_SETTING_VALUE',
@@ -110,12 +110,12 @@ function missingConfigMap(object: ObjectRef, message: string): MainConfigMap {
 function denyAllFor(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
   return {
     configMap: denyAllConfigMap(object),
-    problems: causes.map((cause) => ({ ...cause, severity: 'error', effect: 'denies', fallback: allDenied })),
+    problems: causes.map((cause) => ({ ...cause, severity: 'error', effect: 'denies', fallback: denyAllEffectText })),
   }
 }
 
 /** Describes the effect of `denyAllConfigMap`, for messages. */
-export const allDenied = 'every request gets 503'
+export const denyAllEffectText = 'every request gets 503'
 
 /** Returns a replacement for an unusable main ConfigMap, which makes every server return 503. */
 export function denyAllConfigMap(object: ObjectRef): ConfigMap {

@@ -3,7 +3,7 @@
 // nothing. In a warning, `fallback` tells the user what happens instead.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
-import { isAccessRule, misspeltOptions } from '@kubewire/kube-model/internal'
+import { isAccessControlKey, misspeltOptionWarnings } from '@kubewire/kube-model/internal'
 import { annotations } from '../read/annotations/registry.ts'
 import { retiredAnnotations } from '../read/annotations/retired.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
@@ -13,8 +13,8 @@ import { defaultExtendedOptions } from '../read/model/extended-options.ts'
  * Returns a warning for each unknown annotation under `prefix`, and for each access-restricting annotation that is set
  * only under a similar but wrong prefix.
  */
-export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
-  const known = annotations.flatMap(({ names }) => names)
+export function misspeltAnnotationWarnings(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
+  const knownNames = annotations.flatMap(({ names }) => names)
   // A `protective` annotation is one that restricts access.
   const accessNames = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
   const problems: Problem[] = []
@@ -23,13 +23,13 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
     for (const key of Object.keys(ingressAnnotations)) {
       const name = key.slice(key.lastIndexOf('/') + 1)
       const keyPrefix = key.slice(0, -`/${name}`.length)
-      const isKnownName = known.includes(name) || retiredAnnotations.includes(name)
+      const isKnownName = knownNames.includes(name) || retiredAnnotations.includes(name)
       const isUnknown = key.startsWith(`${prefix}/`) && !isKnownName
       const isSetUnderPrefix = `${prefix}/${name}` in ingressAnnotations
-      const hasWrongPrefix = accessNames.includes(name) && !isSetUnderPrefix && isLikePrefix(keyPrefix, prefix)
+      const hasWrongPrefix = accessNames.includes(name) && !isSetUnderPrefix && resemblesPrefix(keyPrefix, prefix)
       if (!isUnknown && !hasWrongPrefix) continue
       // The closest known name that is at most three edits away.
-      const suggestion = nearestWord(name, known, 3)
+      const suggestion = nearestWord(name, knownNames, 3)
       problems.push({
         code: 'NGX_ANNOTATION_UNKNOWN',
         severity: 'warning',
@@ -45,22 +45,22 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
 }
 
 /**
- * Reports whether `found` looks like a mistake for `prefix`. Unrelated prefixes do not count, because other controllers
+ * Reports whether `keyPrefix` looks like a mistake for `prefix`. Unrelated prefixes do not count, because other controllers
  * use the same names, such as `alb.ingress.kubernetes.io/auth-type`.
  */
-function isLikePrefix(found: string, prefix: string): boolean {
-  return found.includes('nginx') || prefix.endsWith(found) || nearestWord(found, [prefix]) !== undefined
+function resemblesPrefix(keyPrefix: string, prefix: string): boolean {
+  return keyPrefix.includes('nginx') || prefix.endsWith(keyPrefix) || nearestWord(keyPrefix, [prefix]) !== undefined
 }
 
 /**
  * Returns a warning for each allow list or authentication setting that is blank or incomplete and so, as in
  * ingress-nginx, restricts nothing.
  */
-export function blankAccessRules(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
-  return ingresses.flatMap((ingress) => blankAccessRulesOf(ingress, prefix))
+export function blankAccessRuleWarnings(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
+  return ingresses.flatMap((ingress) => blankRuleWarningsOf(ingress, prefix))
 }
 
-function blankAccessRulesOf(ingress: Ingress, prefix: string): readonly Problem[] {
+function blankRuleWarningsOf(ingress: Ingress, prefix: string): readonly Problem[] {
   const ingressAnnotations = ingress.metadata?.annotations ?? {}
   const problems: Problem[] = []
   const warn = (name: string, message: string): void => {
@@ -85,7 +85,7 @@ function blankAccessRulesOf(ingress: Ingress, prefix: string): readonly Problem[
     alreadyReported.push('auth-type')
   }
   for (const [key, text] of Object.entries(ingressAnnotations)) {
-    if (!key.startsWith(`${prefix}/`) || !isAccessRule(key) || text?.trim() !== '') continue
+    if (!key.startsWith(`${prefix}/`) || !isAccessControlKey(key) || text?.trim() !== '') continue
     const name = key.slice(`${prefix}/`.length)
     if (alreadyReported.includes(name)) continue
     warn(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank')
@@ -94,7 +94,7 @@ function blankAccessRulesOf(ingress: Ingress, prefix: string): readonly Problem[
 }
 
 /** The option names that cause no warning. The list adds the controller's options that the defaults object lacks. */
-export const optionNames: readonly string[] = [
+export const knownOptionNames: readonly string[] = [
   ...Object.keys(defaultExtendedOptions),
   ...`isPreview resolvers previous keyMatches nginxVersion allowedLocalPorts allowsUnsafeSnippets backlog hostOwnership
   hostOwnersConfigMap maxServerBlocks maxPasswordCost`.split(/\s+/),
@@ -114,5 +114,5 @@ export function optionProblems(options: Partial<ControllerOptions>): readonly Pr
         fallback: 'the option is ignored',
       }),
     )
-  return [...misspeltOptions(options, optionNames, 'NGX_NEEDS_OPTION'), ...unqualified]
+  return [...misspeltOptionWarnings(options, knownOptionNames, 'NGX_NEEDS_OPTION'), ...unqualified]
 }

@@ -3,31 +3,31 @@
 // uses these checks to deny such an object's paths.
 //
 // A "protection" is an access rule, such as an allow list or authentication. Each mistake is reported with a message
-// and `steps`, the path to its field (together an `UnusableObject`). A field is "lost" if the object lacks it because
+// and `steps`, the path to its field (together an `FieldPathError`). A field is "lost" if the object lacks it because
 // it is misspelled or misplaced.
 //
 // The checks get two views of an object: `rawObject` as the caller passed it, and `decoded`, which has the validated
-// `object`, its `unknown` fields, and its values of the wrong type (`misfits`).
+// `object`, its `unknown` fields, and its values of the wrong type (`typeErrors`).
 
 import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
-import { isAccessRule } from '@kubewire/kube-model/internal'
+import { isAccessControlKey } from '@kubewire/kube-model/internal'
 import {
   type DecodedFields,
+  type FieldPathError,
   type FindProtections,
-  lostProtections,
-  meantField,
-  type UnusableObject,
+  findMisplacedProtections,
+  suggestFieldName,
 } from '@kubewire/kube-model/internal/input'
 import { annotations } from '../read/annotations/registry.ts'
 import { settings } from '../read/config-map/registry.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
 import { isAccessAnnotation } from '../read/translate/denial.ts'
-import { decidesAccess } from './main-config-map.ts'
+import { settingAffectsAccess } from './main-config-map.ts'
 import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
 
 /**
  * Returns a function that checks one input object. It reports whether the object has access rules (`isProtected`),
- * which of them are `misplaced`, and which other `mistakes` would admit more clients. It returns `undefined` for kinds
+ * which of them are `misplacedProtections`, and which other `accessWideningErrors` would admit more clients. It returns `undefined` for kinds
  * other than Ingress and ConfigMap.
  */
 export function createProtectionFinder(
@@ -35,7 +35,10 @@ export function createProtectionFinder(
 ): FindProtections {
   const prefix = `${annotationsPrefix}/`
   const accessNames = annotations.flatMap(({ protective, names }) => (protective ? names : []))
-  const accessKeys = [...accessNames.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
+  const accessKeys = [
+    ...accessNames.map((name) => prefix + name),
+    ...Object.keys(settings).filter(settingAffectsAccess),
+  ]
   const keys = { prefix, accessKeys }
   return (decoded, rawObject) => {
     const { kind }: KubeObject = decoded.object
@@ -53,9 +56,9 @@ interface KnownKeys {
 
 function checkConfigMap(decoded: DecodedFields, rawObject: unknown, keys: KnownKeys): ReturnType<FindProtections> {
   const data = (decoded.object as ConfigMap).data ?? {}
-  const misplaced = misplacedRules(decoded, ['data'], data, keys)
-  const mistakes = undefinedRules(rawObject, ['data'], isAccessRule)
-  return { isProtected: Object.keys(data).some(decidesAccess), misplaced, mistakes }
+  const misplacedProtections = findMisplacedAccessRules(decoded, ['data'], data, keys)
+  const accessWideningErrors = findUndefinedAccessRules(rawObject, ['data'], isAccessControlKey)
+  return { isProtected: Object.keys(data).some(settingAffectsAccess), misplacedProtections, accessWideningErrors }
 }
 
 const annotationsPath: readonly string[] = ['metadata', 'annotations']
@@ -63,28 +66,37 @@ const annotationsPath: readonly string[] = ['metadata', 'annotations']
 function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKeys): ReturnType<FindProtections> {
   const { prefix } = keys
   const ingress: Ingress = decoded.object
-  const entries = ingress.metadata?.annotations ?? {}
-  const misplacedAccess = misplacedRules(decoded, annotationsPath, entries, keys)
-  const undefinedValues = undefinedRules(
+  const ingressAnnotations = ingress.metadata?.annotations ?? {}
+  const misplacedAccess = findMisplacedAccessRules(decoded, annotationsPath, ingressAnnotations, keys)
+  const undefinedValues = findUndefinedAccessRules(
     rawObject,
     annotationsPath,
-    (key) => key.startsWith(prefix) && isAccessRule(key),
+    (key) => key.startsWith(prefix) && isAccessControlKey(key),
   )
   const isProtected =
     undefinedValues.length > 0 ||
-    Object.entries(entries).some(
+    Object.entries(ingressAnnotations).some(
       ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
     )
   const isMeantToBeProtected = isProtected || misplacedAccess.length > 0
-  const lost = lostFields(decoded, ingress).filter(
+  const lostFieldErrors = lostFields(decoded, ingress).filter(
     ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
   )
-  const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
-  const misplaced =
+  const accessWideningErrors = [
+    ...undefinedValues,
+    ...lostFieldErrors,
+    ...(isProtected ? findUnmatchablePaths(ingress) : []),
+  ]
+  const misplacedProtections =
     isProtected && misplacedAccess.length === 0
       ? misplacedRoutingAnnotations(decoded, ingress, prefix)
       : misplacedAccess
-  return { isProtected, misplaced, mistakes, lostFields: lost.map(({ field }) => field) }
+  return {
+    isProtected,
+    misplacedProtections,
+    accessWideningErrors,
+    misplacedFieldNames: lostFieldErrors.map(({ field }) => field),
+  }
 }
 
 /**
@@ -95,40 +107,44 @@ function misplacedRoutingAnnotations(
   decoded: DecodedFields,
   { spec }: Ingress,
   prefix: string,
-): readonly UnusableObject[] {
+): readonly FieldPathError[] {
   const classKeys = spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']
-  return lostProtections(decoded, annotationsPath, [`${prefix}use-regex`, `${prefix}rewrite-target`, ...classKeys])
+  return findMisplacedProtections(decoded, annotationsPath, [
+    `${prefix}use-regex`,
+    `${prefix}rewrite-target`,
+    ...classKeys,
+  ])
 }
 
 /**
  * Returns the access rules that are under `labels` and not also in `entries`, the content of the field at
  * `expectedPath`. If there are none, it returns those that are misspelled or elsewhere outside `expectedPath`.
  */
-function misplacedRules(
+function findMisplacedAccessRules(
   decoded: DecodedFields,
   expectedPath: readonly string[],
   entries: { readonly [key: string]: string },
   { prefix, accessKeys }: KnownKeys,
-): readonly UnusableObject[] {
+): readonly FieldPathError[] {
   const { metadata }: KubeObject = decoded.object
   const inLabels = Object.keys(metadata?.labels ?? {})
-    .filter((key) => key.startsWith(prefix) && isAccessRule(key) && !entries[key])
-    .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
-  return inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, accessKeys)
+    .filter((key) => key.startsWith(prefix) && isAccessControlKey(key) && !entries[key])
+    .map((key) => ({ fieldPath: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
+  return inLabels.length > 0 ? inLabels : findMisplacedProtections(decoded, expectedPath, accessKeys)
 }
 
 /**
  * Returns the access rules under `path` whose value is `undefined`, such as an unset variable in the caller's code.
  * They would otherwise be dropped silently.
  */
-function undefinedRules(
+function findUndefinedAccessRules(
   rawObject: unknown,
   path: readonly string[],
   isRuleKey: (key: string) => boolean,
-): readonly UnusableObject[] {
+): readonly FieldPathError[] {
   return entriesOf(path.reduce<unknown>(fieldOf, rawObject))
     .filter(([key, value]) => value === undefined && isRuleKey(key))
-    .map(([key]) => ({ steps: [...path, key], message: 'expected string, got undefined' }))
+    .map(([key]) => ({ fieldPath: [...path, key], message: 'expected string, got undefined' }))
 }
 
 /** Fields that narrow which requests an Ingress matches. Losing one is a mistake even without access rules. */
@@ -141,8 +157,8 @@ const narrowingFields: readonly string[] = ['host', 'path', 'pathType', 'ingress
 function lostFields(
   decoded: DecodedFields,
   ingress: Ingress,
-): readonly (UnusableObject & { readonly field: string })[] {
-  const unknown = [...decoded.unknown, ...fieldsInMetadata(decoded, ingress)]
+): readonly (FieldPathError & { readonly field: string })[] {
+  const unknown = [...decoded.unknownFields, ...fieldsMisplacedInMetadata(decoded, ingress)]
   if (unknown.length === 0) return []
   const { spec } = ingress
   const rules = spec?.rules ?? []
@@ -159,14 +175,14 @@ function lostFields(
     pathType: paths.some(({ pathType }) => pathType === undefined),
   }
   return unknown.flatMap((unknownField) => {
-    // The unknown field is either a typo of a missing one (`meantField`), or a missing one at the wrong level.
-    const field = [meantField(unknownField), unknownField.name].find((name) => isMissing[name ?? ''] === true)
+    // The unknown field is either a typo of a missing one (`suggestFieldName`), or a missing one at the wrong level.
+    const field = [suggestFieldName(unknownField), unknownField.name].find((name) => isMissing[name ?? ''] === true)
     if (field === undefined || unknownField.value === null) return []
     // A missing `pathType` means Prefix, so only a lost `Exact` matters.
     if (field === 'pathType' && unknownField.value !== 'Exact') return []
     const message =
       field === unknownField.name ? 'the field does not belong here' : `unknown field, did you mean ${field}?`
-    return { field, steps: [...unknownField.steps, unknownField.name], message }
+    return { field, fieldPath: [...unknownField.parentPath, unknownField.name], message }
   })
 }
 
@@ -175,12 +191,15 @@ function lostFields(
  * and an entry named `path` whose value starts with `/`. An annotation named `path` counts only if the Ingress has a
  * path entry that lacks `path` and whose type is not `ImplementationSpecific`.
  */
-function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
+function fieldsMisplacedInMetadata(
+  { typeErrors }: DecodedFields,
+  { metadata, spec }: Ingress,
+): DecodedFields['unknownFields'] {
   // No field is defined in labels or annotations, so there are no known names to suggest.
-  const known = new Map()
+  const declaredFields = new Map()
   // For example, a `rules` list that was indented under `annotations`.
-  const fields = misfits.flatMap(({ steps, key, value }) =>
-    key === undefined ? [] : { steps, name: key, value, known },
+  const fields = typeErrors.flatMap(({ path, mapKey, value }) =>
+    mapKey === undefined ? [] : { parentPath: path, name: mapKey, value, declaredFields },
   )
   const needsPath = spec?.rules?.some(({ http }) =>
     http?.paths?.some(({ path, pathType }) => !path && pathType !== 'ImplementationSpecific'),
@@ -188,7 +207,7 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
   for (const map of ['labels', 'annotations'] as const) {
     if (map === 'annotations' && !needsPath) continue
     const value = String(metadata?.[map]?.['path'])
-    if (value.startsWith('/')) fields.push({ steps: ['metadata', map], name: 'path', value, known })
+    if (value.startsWith('/')) fields.push({ parentPath: ['metadata', map], name: 'path', value, declaredFields })
   }
   return fields
 }
@@ -197,15 +216,18 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
  * Returns an error for each `http` without paths, and each path that can match no request. An API server rejects these;
  * here the requests would go to another Ingress.
  */
-function unmatchedPaths({ spec }: Ingress): readonly UnusableObject[] {
-  const errors: UnusableObject[] = []
+function findUnmatchablePaths({ spec }: Ingress): readonly FieldPathError[] {
+  const errors: FieldPathError[] = []
   for (const [ruleIndex, { http }] of (spec?.rules ?? []).entries()) {
-    const steps = ['spec', 'rules', ruleIndex, 'http', 'paths']
+    const fieldPath = ['spec', 'rules', ruleIndex, 'http', 'paths']
     const paths = http?.paths ?? []
-    if (http !== undefined && paths.length === 0) errors.push({ steps, message: 'expected a path, got none' })
+    if (http !== undefined && paths.length === 0) errors.push({ fieldPath, message: 'expected a path, got none' })
     for (const [pathIndex, { path, pathType }] of paths.entries()) {
       if (!matchesNoRequest(String(path), pathType)) continue
-      errors.push({ steps: [...steps, pathIndex, 'path'], message: 'expected a path without //, /./, /../ or %2f' })
+      errors.push({
+        fieldPath: [...fieldPath, pathIndex, 'path'],
+        message: 'expected a path without //, /./, /../ or %2f',
+      })
     }
   }
   return errors

@@ -14,13 +14,13 @@ import {
   refOf,
 } from '@kubewire/kube-model'
 import { assumeClasses } from '@kubewire/kube-model/infer'
-import { indexObjects, type ReadObjects, withDefaultClass } from '@kubewire/kube-model/internal/input'
-import { unselectedProblems } from '../generate/unselected-problems.ts'
+import { indexObjects, type ReadObjectsResult, withDefaultIngressClass } from '@kubewire/kube-model/internal/input'
+import { unselectedIngressProblems } from '../generate/unselected-problems.ts'
 import { parseSettings } from '../read/config-map/parse.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { defaultExtendedOptions } from '../read/model/extended-options.ts'
-import { denyingReplacements } from './denying-replacements.ts'
-import { mainConfigMap } from './main-config-map.ts'
+import { buildDenyingReplacements } from './denying-replacements.ts'
+import { resolveMainConfigMap } from './main-config-map.ts'
 
 /** The snapshot and options to translate, and the problems found while preparing them. */
 export interface StockInput {
@@ -33,24 +33,25 @@ export interface StockInput {
  * Builds the snapshot. It adds the controller's IngressClass if that is missing, and denying replacements for an
  * unusable main ConfigMap and for unreadable Ingresses with access rules.
  */
-export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOptions>): StockInput {
-  const mainConfig = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
+export function prepareStockInput(input: ReadObjectsResult, callerFlags: Partial<ControllerOptions>): StockInput {
+  const mainConfig =
+    (callerFlags.configMap ?? '') === '' ? undefined : resolveMainConfigMap(input, callerFlags.configMap)
   // If the `configMap` option is not a valid `namespace/name`, `mainConfig` is a replacement with another name. The
   // option must then refer to that replacement.
-  const flags = mainConfig === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(mainConfig.configMap) }
+  const flags = mainConfig === undefined ? callerFlags : { ...callerFlags, configMap: keyOf(mainConfig.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
   // `assumeClasses` adds the IngressClass only if there is an Ingress, so pass it an empty Ingress too. The denying
   // replacements need the IngressClass even if no Ingress could be read.
-  const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
-  // `withDefaultClass` gives Ingresses without a class the default IngressClass, as the API server does on creation.
-  const parsed = indexObjects([...withDefaultClass(input.objects), ...classes])
+  const assumedClasses = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
+  // `withDefaultIngressClass` gives Ingresses without a class the default IngressClass, as the API server does on creation.
+  const parsed = indexObjects([...withDefaultIngressClass(input.objects), ...assumedClasses])
   const snapshot = {
     ...parsed,
     configMaps: indexWithReplacements(parsed.configMaps, mainConfig ? [mainConfig.configMap] : []).configMaps,
   }
-  // `input.unread` lists the objects that could not be parsed.
-  const replacements = denyingReplacements(input.unread, {
+  // `input.unreadableInputs` lists the objects that could not be parsed.
+  const replacements = buildDenyingReplacements(input.unreadableInputs, {
     snapshot,
     options,
     settings: parseSettings(mainConfig?.configMap.data).value,
@@ -62,21 +63,21 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
     replacements.map(({ denial }) => denial),
   )
   const problems = [
-    ...assumedClassProblems(input.objects, classes),
+    ...assumedClassProblems(input.objects, assumedClasses),
     // Warnings for Ingresses that are ignored because they name no class, or their IngressClass or Namespace is
     // missing.
-    ...unselectedProblems(snapshot, options),
+    ...unselectedIngressProblems(snapshot, options),
     ...replacementProblems,
   ]
   return { snapshot: { ...snapshot, ingresses }, flags, problems }
 }
 
 /**
- * Merges the problems of parsing with those of `readInput`. If both have the same problem, that of `readInput` is kept,
+ * Merges the problems of parsing with those of `prepareStockInput`. If both have the same problem, that of `prepareStockInput` is kept,
  * because it states the final effect.
  */
-export function inputProblems(parsed: ReadObjects, { problems }: StockInput): readonly Problem[] {
-  return [...new Map([...parsed.problems, ...problems].map((problem) => [causeOf(problem), problem])).values()]
+export function mergeInputProblems(parsed: ReadObjectsResult, { problems }: StockInput): readonly Problem[] {
+  return [...new Map([...parsed.problems, ...problems].map((problem) => [problemKeyOf(problem), problem])).values()]
 }
 
 /** Indexes objects of one kind. Objects in `added` replace those of the same name. */
@@ -85,7 +86,7 @@ function indexWithReplacements(objects: Iterable<KubeObject>, added: readonly Ku
 }
 
 /**
- * Warns about each IngressClass that `readInput` added and that an Ingress names. If the input has no IngressClasses at
+ * Warns about each IngressClass that `prepareStockInput` added and that an Ingress names. If the input has no IngressClasses at
  * all, there is no warning, because the user probably omitted that kind on purpose.
  */
 function assumedClassProblems(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
@@ -103,6 +104,6 @@ function assumedClassProblems(objects: readonly Ingress[], assumed: readonly Kub
 }
 
 /** Identifies a problem by where it is and what is wrong, ignoring its severity and its effect (`fallback`). */
-function causeOf({ object, path, message, position }: Problem): string {
+function problemKeyOf({ object, path, message, position }: Problem): string {
   return JSON.stringify([printRef(object), path, message, position])
 }

@@ -15,7 +15,7 @@ import {
 } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
 import { type PlainNode, plainTree } from '../language/syntax/plain.ts'
-import { oncePerObjectAndInput } from '../read/model/once-per-object.ts'
+import { memoizeByIdentityAndInput } from '../read/model/once-per-object.ts'
 
 /** A response header. An empty value removes the header. */
 interface Header {
@@ -24,11 +24,11 @@ interface Header {
 }
 
 /** What a block inherits from the blocks that enclose it. */
-interface Inherited {
+interface HeaderInheritance {
   /** The headers that their headers-more directives set or remove. */
   readonly headers: readonly Header[]
   /** The `add_header` and `*_hide_header` directives that the block inherits in the original tree. */
-  readonly native: ConfigTree
+  readonly nativeNodes: ConfigTree
 }
 
 const headersMoreDirectives = ['more_set_headers', 'more_clear_headers']
@@ -41,7 +41,7 @@ const writtenByNginx = /^(?:server|date|content-length|connection|transfer-encod
  * Reports whether `withoutHeadersMore` can replace a directive. Every argument must be `Name` or `Name: value`, because
  * the module's options (`-s 404`) and wildcards (`X-*`) have no equivalent.
  */
-export function hasStockForm({ name, args }: PlainNode): boolean {
+export function isReplaceableHeadersMore({ name, args }: PlainNode): boolean {
   return headersMoreDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
 }
 
@@ -50,25 +50,25 @@ export function hasStockForm({ name, args }: PlainNode): boolean {
  * nginx writes itself, such as `Server`, are dropped.
  */
 export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
-  return tree.map((node) => (isScope(node) ? rewriteBlock(node, { headers: [], native: [] }) : node))
+  return tree.map((node) => (isHeaderContext(node) ? rewriteBlock(node, { headers: [], nativeNodes: [] }) : node))
 }
 
 /** Caches the result for each server block, as long as what it inherits is the same. */
-const rewriteServer = oncePerObjectAndInput(rewriteBlock)
+const rewriteServer = memoizeByIdentityAndInput(rewriteBlock)
 
 /** Rewrites one block and the blocks inside it. */
-function rewriteBlock(scope: Block, inherited: Inherited): Block {
+function rewriteBlock(scope: Block, inherited: HeaderInheritance): Block {
   // A `raw` node is the text of a snippet, which may contain headers-more directives too.
   const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
   const ownHeaders = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
   const ownNative = directivesNamed(children, nativeDirectives)
-  const repeated = stillInherited(inherited.native, ownNative)
-  const forChildren = { headers, native: [...repeated, ...ownNative] }
+  const directivesToRepeat = stillInherited(inherited.nativeNodes, ownNative)
+  const forChildren = { headers, nativeNodes: [...directivesToRepeat, ...ownNative] }
   const otherChildren = children
     .filter((node) => !isNamed(node, headersMoreDirectives))
     .map((node) => {
-      if (!isScope(node)) return node
+      if (!isHeaderContext(node)) return node
       return node.name === 'server' ? rewriteServer(node, forChildren) : rewriteBlock(node, forChildren)
     })
 
@@ -77,7 +77,7 @@ function rewriteBlock(scope: Block, inherited: Inherited): Block {
   if (ownHeaders.length + ownNative.length + headersOfIfBlocks.length === 0)
     return { ...scope, children: otherChildren }
 
-  const generated = [...repeated, ...nativeDirectivesFor(headers, ownHeaders, headersOfIfBlocks)]
+  const generated = [...directivesToRepeat, ...nativeDirectivesFor(headers, ownHeaders, headersOfIfBlocks)]
   // nginx allows `add_header` in an `if` block, but not `*_hide_header`.
   const allowedHere = scope.name === 'if' ? directivesNamed(generated, ['add_header']) : generated
   return { ...scope, children: [...allowedHere, ...otherChildren] }
@@ -98,7 +98,7 @@ function stillInherited(inherited: ConfigTree, own: ConfigTree): ConfigTree {
  */
 function headersOfProxyingIfBlocks(nodes: ConfigTree): readonly Header[] {
   return nodes
-    .filter(isScope)
+    .filter(isHeaderContext)
     .filter((node) => node.name === 'if' && directivesNamed(node.children, ['return']).length === 0)
     .flatMap((node) => headersIn(node.children))
 }
@@ -140,7 +140,7 @@ function lastOfEachName(headers: readonly Header[]): readonly Header[] {
   return [...new Map(headers.map((header) => [header.name.toLowerCase(), header])).values()]
 }
 
-function isScope(node: ConfigNode): node is Block {
+function isHeaderContext(node: ConfigNode): node is Block {
   return node.kind === 'block' && ['http', 'server', 'location', 'if'].includes(node.name)
 }
 

@@ -2,9 +2,9 @@
 // them to deny the requests that the Ingress was meant to protect.
 
 import type { Ingress, IngressPath, KubeObject } from '@kubewire/kube-model'
-import { isAccessRule, isOtherGroup } from '@kubewire/kube-model/internal'
-import type { Unread } from '@kubewire/kube-model/internal/input'
-import { inspect } from '../read/translate/select.ts'
+import { isAccessControlKey, isCustomWithBuiltInKind } from '@kubewire/kube-model/internal'
+import type { UnreadableInput } from '@kubewire/kube-model/internal/input'
+import { findInvalidField } from '../read/translate/select.ts'
 import { entriesOf, fieldOf, isMapping, itemsOf, jsonText, matchesNoRequest, scalarText } from './unread-values.ts'
 
 /**
@@ -18,7 +18,7 @@ export interface SalvagedRule {
 /**
  * A recovered Ingress. `ingress` has its metadata, class and TLS entries, and `rules` has what is known of its rules.
  */
-export interface Salvaged {
+export interface SalvagedIngress {
   readonly ingress: Ingress
   readonly rules: readonly SalvagedRule[]
   /** Whether all annotations could be read. If not, the Ingress may have access rules that were not found. */
@@ -27,55 +27,62 @@ export interface Salvaged {
 
 /**
  * Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress.
- * `source` is the object, or the text of its document. `protections` records what was written under a wrong name or in
- * a wrong place: access restrictions in `misplaced`, and other fields in `lostFields`.
+ * `source` is the object, or the text of its document. `protectionCheck` records what was written under a wrong name or in
+ * a wrong place: access restrictions in `misplacedProtections`, and other fields in `misplacedFieldNames`.
  */
-export function salvageIngress({ source, kind: intendedKind, protections }: Unread): Salvaged | undefined {
+export function salvageIngress({
+  source,
+  intendedKind,
+  protectionCheck,
+}: UnreadableInput): SalvagedIngress | undefined {
   if (typeof source === 'string') return salvageDocument(source)
   const metadata = fieldOf(source, 'metadata')
   const spec = fieldOf(source, 'spec')
   const kind = intendedKind ?? (typeof source.kind === 'string' ? source.kind : '')
   // Without a kind, an object with `spec.rules` counts as an Ingress. An Ingress of another API group does not.
   const isIngress = kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress'
-  if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
+  if (!isIngress || isCustomWithBuiltInKind({ ...source, kind: 'Ingress' })) return undefined
 
   const annotations = fieldOf(metadata, 'annotations') ?? {}
   // Every value becomes text. An annotation without a value is dropped, unless it is an access rule (an IP allow list
   // or authentication), whose key alone shows that the Ingress was meant to be protected.
   const texts = entriesOf(annotations)
-    .filter(([key, value]) => value !== undefined || isAccessRule(key))
+    .filter(([key, value]) => value !== undefined || isAccessControlKey(key))
     .map(([key, value]) => [key, scalarText(value ?? '') ?? jsonText(value)])
   const tls = itemsOf(fieldOf(spec, 'tls')).map((entry) => ({
-    hosts: hostsIn(fieldOf(entry, 'hosts')),
+    hosts: extractHostNames(fieldOf(entry, 'hosts')),
     secretName: scalarText(fieldOf(entry, 'secretName')) ?? '',
   }))
   const className = fieldOf(spec, 'ingressClassName')
   const { creationTimestamp } = source.metadata ?? {}
-  const areAnnotationsReadable = isMapping(metadata) && isMapping(annotations) && !hasUnreadSnippet(annotations)
+  const areAnnotationsReadable = isMapping(metadata) && isMapping(annotations) && !hasNonStringSnippet(annotations)
   return {
     ingress: {
       kind: 'Ingress',
       metadata: {
         ...(creationTimestamp && { creationTimestamp }),
-        name: nameIn(fieldOf(metadata, 'name')) ?? 'unnamed',
-        namespace: nameIn(fieldOf(metadata, 'namespace')) ?? 'default',
+        name: extractObjectName(fieldOf(metadata, 'name')) ?? 'unnamed',
+        namespace: extractObjectName(fieldOf(metadata, 'namespace')) ?? 'default',
         annotations: Object.fromEntries(texts),
       },
       spec: { tls, ...(typeof className === 'string' && { ingressClassName: className }) },
     },
-    rules: salvageRules(source, protections?.lostFields ?? []),
-    hasAllAnnotations: areAnnotationsReadable && !protections?.misplaced.length,
+    rules: salvageRules(source, protectionCheck?.misplacedFieldNames ?? []),
+    hasAllAnnotations: areAnnotationsReadable && !protectionCheck?.misplacedProtections.length,
   }
 }
 
 const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
 
 /**
- * Recovers the rules. `lost` names the fields that are missing because they were misspelled or misplaced. `apiVersion`
+ * Recovers the rules. `lostFields` names the fields that are missing because they were misspelled or misplaced. `apiVersion`
  * is dropped, so that its domain name is not taken for a host.
  */
-function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly string[]): readonly SalvagedRule[] {
-  const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
+function salvageRules(
+  { apiVersion: _, ...source }: KubeObject,
+  lostFields: readonly string[],
+): readonly SalvagedRule[] {
+  const hasLost = (...fields: string[]): boolean => fields.some((field) => lostFields.includes(field))
   if (hasLost('spec', 'rules', 'host')) return [{ hosts: hostsAnywhereIn(source), paths: undefined }]
   const spec = fieldOf(source, 'spec')
   const rules = isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule]
@@ -87,14 +94,17 @@ function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly s
  * because they contain domain names that are not hosts.
  */
 function hostsAnywhereIn(source: KubeObject): SalvagedRule['hosts'] {
-  const hosts = hostsIn({ ...source, metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] } })
+  const hosts = extractHostNames({
+    ...source,
+    metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] },
+  })
   return hosts.length > 0 ? hosts : undefined
 }
 
 function salvageRule(rule: unknown): SalvagedRule {
   if (!isMapping(rule)) return unknownRule
   const host = fieldOf(rule, 'host') ?? ''
-  const hosts = typeof host === 'string' && isValidRule({ host }) ? [host] : hostsIn(host)
+  const hosts = typeof host === 'string' && isValidRule({ host }) ? [host] : extractHostNames(host)
 
   return { hosts: hosts.length > 0 ? hosts : undefined, paths: salvagePaths(fieldOf(rule, 'http')) }
 }
@@ -120,9 +130,9 @@ function salvagePath(entry: unknown): IngressPath | undefined {
  * Recovers an Ingress from a document that is not valid YAML or has no kind. Only its hosts can be determined; if the
  * text names none, the catch-all host is assumed.
  */
-function salvageDocument(text: string): Salvaged | undefined {
+function salvageDocument(text: string): SalvagedIngress | undefined {
   if (!/\brules"?\s*:/.test(text) || !/\b(?:Ingress|paths)\b/.test(text)) return undefined
-  const hosts = hostsIn([...text.matchAll(/\bhost"?\s*:\s*([^\s,]+)/g)].map(([, value]) => value))
+  const hosts = extractHostNames([...text.matchAll(/\bhost"?\s*:\s*([^\s,]+)/g)].map(([, value]) => value))
   return {
     ingress: { kind: 'Ingress', metadata: { name: 'unnamed', namespace: 'default' } },
     rules: [{ hosts: hosts.length > 0 ? hosts : [''], paths: undefined }],
@@ -131,23 +141,23 @@ function salvageDocument(text: string): Salvaged | undefined {
 }
 
 /** Reports whether a snippet annotation is not a string, in which case any access rules in it cannot be found. */
-function hasUnreadSnippet(annotations: unknown): boolean {
+function hasNonStringSnippet(annotations: unknown): boolean {
   return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof (value ?? '') !== 'string')
 }
 
 /** Returns the domain names that occur anywhere in a value, such as `a.example` in `[https://a.example/]`. */
-function hostsIn(value: unknown): readonly string[] {
+function extractHostNames(value: unknown): readonly string[] {
   // Replace JSON escapes such as `\n`, whose letter would otherwise become part of a name.
   const text = jsonText(value).replaceAll(/\\[a-z]/g, ' ')
   return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []
 }
 
 /** Returns the first part of a value that looks like an object name. */
-function nameIn(value: unknown): string | undefined {
+function extractObjectName(value: unknown): string | undefined {
   return jsonText(value).match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
 }
 
 /** Reports whether a rule's host and paths pass the controller's validation. */
 function isValidRule(rule: NonNullable<NonNullable<Ingress['spec']>['rules']>[number]): boolean {
-  return inspect({ spec: { rules: [rule] } }, { deepInspect: true }) === undefined
+  return findInvalidField({ spec: { rules: [rule] } }, { deepInspect: true }) === undefined
 }

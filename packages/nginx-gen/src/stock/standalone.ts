@@ -8,21 +8,21 @@
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
 import type { Model } from '../read/model/model.ts'
-import { oncePerObjectAndInput } from '../read/model/once-per-object.ts'
+import { memoizeByIdentityAndInput } from '../read/model/once-per-object.ts'
 
 /**
  * Returns the tree without the parts that depend on the controller. `tree` must have been rendered from `model`.
  *
  * @param defaultCertificate - the path by which the tree refers to the default certificate, even if the model has none
  */
-export function standalone(tree: ConfigTree, model: Model, defaultCertificate: string): ConfigTree {
+export function removeControllerParts(tree: ConfigTree, model: Model, defaultCertificatePath: string): ConfigTree {
   const context: ServerContext = {
     statusAddress: `127.0.0.1:${model.options.statusPort}`,
-    missingCertificate: model.tls.defaultCertificate === undefined ? defaultCertificate : undefined,
+    missingCertificatePath: model.tls.defaultCertificate === undefined ? defaultCertificatePath : undefined,
     hasCertificates: model.tls.certificates.length > 0,
   }
   const adaptIfServer = (node: ConfigNode): ConfigNode | [] =>
-    node.kind === 'block' && node.name === 'server' ? standaloneServer(node, context) : node
+    node.kind === 'block' && node.name === 'server' ? adaptServer(node, context) : node
   return withoutNamed(tree, 'load_module', 'stream').map((node) => {
     if (node.kind !== 'block') return node
     if (node.name === 'events') return { ...node, children: withoutNamed(node.children, 'use') }
@@ -36,16 +36,16 @@ interface ServerContext {
   /**
    * The path of the default certificate if the model has none, so that the file does not exist. Otherwise `undefined`.
    */
-  readonly missingCertificate: string | undefined
+  readonly missingCertificatePath: string | undefined
   readonly hasCertificates: boolean
 }
 
 /** Adapts one server, or returns `[]` to drop the status server. The result is cached for each server and context. */
-const standaloneServer = oncePerObjectAndInput((server: Block, context: ServerContext): Block | [] => {
+const adaptServer = memoizeByIdentityAndInput((server: Block, context: ServerContext): Block | [] => {
   if (server.children.some((node) => hasArgument(node, 'listen', context.statusAddress))) return []
-  return context.missingCertificate === undefined
+  return context.missingCertificatePath === undefined
     ? server
-    : withoutDefaultCertificate(server, context, context.missingCertificate)
+    : withoutDefaultCertificate(server, context, context.missingCertificatePath)
 })
 
 /**

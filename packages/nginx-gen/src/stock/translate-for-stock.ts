@@ -14,17 +14,22 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { predictSnippetFaults } from '../control/admission/snippet-faults.ts'
-import { type Translation, translateWith } from '../generate/translate-cluster.ts'
-import { snippetNode } from '../language/syntax/set-misc.ts'
-import { nestedDirectives, snippetDirectives } from '../language/syntax/snippet.ts'
+import { type Translation, translateWithSteps } from '../generate/translate-cluster.ts'
+import { renderUserSnippet } from '../language/syntax/set-misc.ts'
+import { flattenDirectives, snippetDirectives } from '../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
-import { denialOf, effectOfDenial, hostGuardOf, strictDenialOf } from '../read/translate/denial.ts'
-import { allDenied, denyAllConfigMap } from './main-config-map.ts'
-import { hasStockForm } from './response-headers.ts'
+import {
+  buildDenialIfProtected,
+  buildStrictDenial,
+  describeDenialEffect,
+  hostProtectionOf,
+} from '../read/translate/denial.ts'
+import { denyAllConfigMap, denyAllEffectText } from './main-config-map.ts'
+import { isReplaceableHeadersMore } from './response-headers.ts'
 
 /** Matches the names of directives that add-on modules define. */
-const addedModuleDirective =
+const addOnModuleDirective =
   /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
 const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|global-auth)-snippet$/
 
@@ -33,7 +38,7 @@ const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|glob
  * problem's `fallback` describes what happens instead.
  */
 export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<ControllerOptions>): Translation {
-  const translation = translateWith(snapshot, { ...flags, balancing: 'static', metrics: false })
+  const translation = translateWithSteps(snapshot, { ...flags, balancing: 'static', metrics: false })
   const errors = [...missingModuleErrors(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
   if (errors.length === 0) return translation
 
@@ -46,13 +51,13 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
     if (ingress === undefined) {
       // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
       configMaps.push(denyAllConfigMap(object))
-      problems.push(...objectErrors.map((error) => ({ ...error, fallback: allDenied })))
+      problems.push(...objectErrors.map((error) => ({ ...error, fallback: denyAllEffectText })))
       continue
     }
     const denial = denyingReplacement(ingress, objectErrors, translation.value)
     if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
-    problems.push(...objectErrors.map((error) => ({ ...error, fallback: effectOf(denial) })))
+    problems.push(...objectErrors.map((error) => ({ ...error, fallback: describeRemoval(denial) })))
   }
   // Of two ConfigMaps with the same name, the later one wins, so the replacement takes effect.
   const remaining = snapshotOf([...ingresses.values(), ...configMaps])
@@ -79,11 +84,13 @@ function missingModuleErrors(
   }
   const checkSnippets = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
-      // `snippetNode` rewrites directives of the set-misc module to `set_by_lua`, so those are found too.
-      const directives = nestedDirectives(snippetDirectives(snippetNode(String(text)).text))
-      // `hasStockForm` is true for the headers-more directives that response-headers.ts can replace.
-      const found = directives.find((one) => addedModuleDirective.test(one.name) && !hasStockForm(one))
-      if (found !== undefined) report(object, `${field}["${key}"]`, found.name)
+      // `renderUserSnippet` rewrites directives of the set-misc module to `set_by_lua`, so those are found too.
+      const directives = flattenDirectives(snippetDirectives(renderUserSnippet(String(text)).text))
+      // `isReplaceableHeadersMore` is true for the headers-more directives that response-headers.ts can replace.
+      const addOnDirective = directives.find(
+        (one) => addOnModuleDirective.test(one.name) && !isReplaceableHeadersMore(one),
+      )
+      if (addOnDirective !== undefined) report(object, `${field}["${key}"]`, addOnDirective.name)
     }
   }
   checkSnippets(configMap, 'data', Object.entries(settings))
@@ -103,20 +110,20 @@ function missingModuleErrors(
 
 /**
  * Returns the denial for a faulty Ingress, or `undefined` if it needs none. If the Ingress only needs missing modules,
- * it is denied only if it has access rules. After any other snippet error, `strictDenialOf` assumes that it has some,
+ * it is denied only if it has access rules. After any other snippet error, `buildStrictDenial` assumes that it has some,
  * because the snippet may contain a misspelled `deny`.
  */
 function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
   const snippetErrors = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
-  if (snippetErrors.length === 0) return denialOf(ingress, model)
+  if (snippetErrors.length === 0) return buildDenialIfProtected(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
   const isHostWide = snippetErrors.some(({ path }) => path === serverSnippet)
   // The whole host is denied if the Ingress protects it with client certificates or a `server-snippet`. A faulty
   // `server-snippet` counts as a protection.
-  const hostProtection = hostGuardOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
-  return strictDenialOf(ingress, model, hostProtection)
+  const hostProtection = hostProtectionOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
+  return buildStrictDenial(ingress, model, hostProtection)
 }
 
-function effectOf(denial: Ingress | undefined): string {
-  return `the Ingress is not served${denial === undefined ? '' : `, and ${effectOfDenial(denial)}`}`
+function describeRemoval(denial: Ingress | undefined): string {
+  return `the Ingress is not served${denial === undefined ? '' : `, and ${describeDenialEffect(denial)}`}`
 }

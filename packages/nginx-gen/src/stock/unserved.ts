@@ -15,7 +15,7 @@ import { defaultCertificateId } from '../read/model/tls.ts'
  * Returns a warning for each unsupported feature that `objects` use. The second argument is the result of converting
  * them: the model of nginx.conf, and the objects that were accepted. `resolvers` lists the DNS servers for nginx.
  */
-export function unservedProblems(
+export function unsupportedFeatureWarnings(
   objects: readonly KubeObject[],
   { value: model, accepted }: Translation,
   resolvers: readonly string[],
@@ -28,7 +28,7 @@ export function unservedProblems(
     .filter(({ kind, metadata }) => kind === 'Ingress' && metadata?.annotations)
     .filter((ingress) => served.has(printRef(refOf(ingress))))
   return [
-    ...routes.map((route) => needsModule(refOf(route), 'Gateway API', 'the route is not served')),
+    ...routes.map((route) => missingModuleWarning(refOf(route), 'Gateway API', 'the route is not served')),
     ...model.backends.flatMap(backendProblems),
     ...Object.entries(model.settings).flatMap(([key, value]) =>
       settingProblems({ kind: 'ConfigMap', namespace, name }, key, String(value), resolvers),
@@ -43,7 +43,7 @@ export function unservedProblems(
  * Corrects the stated effect of a certificate problem. Without a default certificate, ingress-ts falls back to a
  * self-signed one, but stock nginx has none.
  */
-export function withCertificateEffect(problem: Problem, { tls }: Model): Problem {
+export function correctCertificateFallback(problem: Problem, { tls }: Model): Problem {
   const rejectsHttps = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
   return rejectsHttps ? { ...problem, fallback: 'a host without a certificate rejects HTTPS connections' } : problem
 }
@@ -52,13 +52,14 @@ function backendProblems(backend: Backend): readonly Problem[] {
   const { service, affinity, balancing, endpoints } = backend
   if (service === undefined) return []
   const problems: Problem[] = []
-  if (affinity !== undefined) problems.push(needsModule(service, 'cookie affinity', 'sessions are not sticky'))
-  if (balancing.kind === 'ewma') problems.push(needsModule(service, 'load-balance: ewma', 'round robin is used'))
+  if (affinity !== undefined) problems.push(missingModuleWarning(service, 'cookie affinity', 'sessions are not sticky'))
+  if (balancing.kind === 'ewma')
+    problems.push(missingModuleWarning(service, 'load-balance: ewma', 'round robin is used'))
   if (balancing.kind === 'hash' && balancing.subsetSize !== undefined)
-    problems.push(needsModule(service, 'upstream-hash-by-subset', 'each key has one endpoint'))
+    problems.push(missingModuleWarning(service, 'upstream-hash-by-subset', 'each key has one endpoint'))
   // `staticEndpoints` leaves out the DNS names, which only ExternalName Services have.
   if (staticEndpoints(backend).length < endpoints.length)
-    problems.push(needsModule(service, 'resolving an ExternalName', 'requests get 503'))
+    problems.push(missingModuleWarning(service, 'resolving an ExternalName', 'requests get 503'))
   return problems
 }
 
@@ -78,10 +79,14 @@ function settingProblems(
   // These values leave the feature off.
   if (value === '' || value === 'false') return []
   if (['ssl-passthrough', 'stream-snippet', 'enable-ocsp'].includes(key))
-    return [needsModule(object, key, 'it is ignored')]
+    return [missingModuleWarning(object, key, 'it is ignored')]
   if (key === 'auth-signin' || key === 'global-auth-signin')
     return [
-      needsModule(object, `escaping the return address of ${key}`, 'the sign-in page loses what follows the first &'),
+      missingModuleWarning(
+        object,
+        `escaping the return address of ${key}`,
+        'the sign-in page loses what follows the first &',
+      ),
     ]
   // A URL needs a resolver unless its host is an IP address.
   const needsDns =
@@ -124,14 +129,14 @@ function redirectProblems({ host, aliases, certificate, locations }: Server, { t
     : 'HTTP is served; list the host under tls'
   return [host, ...aliases]
     .filter((name) => hasCertificate(name) !== serverRedirects)
-    .map((name) => needsModule(ingress, `deciding on ssl-redirect for the name ${name}`, fallback))
+    .map((name) => missingModuleWarning(ingress, `deciding on ssl-redirect for the name ${name}`, fallback))
 }
 
 function firstIngressOf(locations: Server['locations']): ObjectRef | undefined {
   return locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
 }
 
-function needsModule(object: ObjectRef, feature: string, fallback: string): Problem {
+function missingModuleWarning(object: ObjectRef, feature: string, fallback: string): Problem {
   return warning('NGX_NEEDS_MODULE', object, `${feature} needs a module that stock nginx lacks`, fallback)
 }
 

@@ -34,9 +34,9 @@ export function describeRequests(
       test(title, () => {
         const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
         // One outcome satisfies several answers, such as `302 /login` and `302`. The most specific comes first.
-        const found = expectationTextsOf(trace.outcome)
-        if (found.includes(answer)) return
-        throw new Error(`expected ${answer}, found ${found[0]}\n${printExplanation(explainRequest(trace))}`)
+        const actualAnswers = expectationTextsOf(trace.outcome)
+        if (actualAnswers.includes(answer)) return
+        throw new Error(`expected ${answer}, found ${actualAnswers[0]}\n${printExplanation(explainRequest(trace))}`)
       })
     }
   })

@@ -6,7 +6,7 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Rejection } from '../control/quarantine/isolate.ts'
 import type { CandidateConfig } from '../control/sync/sync-port.ts'
-import { rejectionOf, SyncSimulation } from './sync-simulation.ts'
+import { fakeNginxTest, SyncSimulation } from './sync-simulation.ts'
 
 const stepMs = 250
 
@@ -19,16 +19,16 @@ const stepMs = 250
  * - `disk`: no new file can be written, so `nginx -t` and reloads fail too.
  * - `socket`: reloads fail, and no data can be pushed to nginx.
  */
-export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
+export const outageKinds = ['names', 'memory', 'fork', 'disk', 'socket'] as const
 
 /**
- * A `SyncSimulation` with the outages in `failing`. Each `nginx -t` takes one step, so an outage can begin or end at
+ * A `SyncSimulation` with the outages in `activeOutages`. Each `nginx -t` takes one step, so an outage can begin or end at
  * any point of the search for an invalid object.
  */
 export class FailingMachine extends SyncSimulation {
-  readonly failing: Set<(typeof outages)[number]> = new Set()
+  readonly activeOutages: Set<(typeof outageKinds)[number]> = new Set()
   /** How often the synchronizer has called `nginx -t`. */
-  tests = 0
+  configTestCount = 0
   /** The time at which the synchronizer has asked to be woken. */
   #wakeMs = 0
   /** Resolvers that let the waiting `nginx -t` calls finish. */
@@ -40,15 +40,15 @@ export class FailingMachine extends SyncSimulation {
     // fail.
     const { port } = this
     const { writeFiles, reload, pushAll, pushChange } = port
-    const failIfDown = async (...parts: readonly (typeof outages)[number][]): Promise<void> => {
-      for (const part of parts) if (this.failing.has(part)) throw new Error(`${part} failed`)
+    const failIfDown = async (...parts: readonly (typeof outageKinds)[number][]): Promise<void> => {
+      for (const part of parts) if (this.activeOutages.has(part)) throw new Error(`${part} failed`)
     }
     const replaced: Partial<typeof port> = {
       wakeAt: (atMs) => {
         this.#wakeMs = atMs
       },
       test: async (candidate) => {
-        this.tests++
+        this.configTestCount++
         await new Promise<void>((resolve) => this.#pendingTests.push(resolve))
         await failIfDown('disk', 'fork')
         return this.#rejectionOf(candidate)
@@ -65,7 +65,7 @@ export class FailingMachine extends SyncSimulation {
   }
 
   /** Advances the clock by this many seconds, and lets the synchronizer work in each step. */
-  async pass(seconds: number): Promise<this> {
+  async advanceSeconds(seconds: number): Promise<this> {
     for (let elapsedMs = 0; elapsedMs < 1000 * seconds; elapsedMs += stepMs) {
       // The base class blocks the synchronizer's calls. `runPushes` releases those that send data to nginx, and
       // `run(1)` releases the next call of any kind.
@@ -80,15 +80,15 @@ export class FailingMachine extends SyncSimulation {
   }
 
   /** Returns the sorted keys of the quarantined Ingresses and ConfigMap settings. */
-  quarantined(): readonly string[] {
+  quarantinedKeys(): readonly string[] {
     const { quarantine } = this.pipeline
     return [...quarantine.list('ingress'), ...quarantine.list('setting')].map(({ key }) => key).sort()
   }
 
   /** Returns the error of `nginx -t`, if any. An outage takes precedence over an error in the configuration itself. */
   #rejectionOf(candidate: CandidateConfig): Rejection | undefined {
-    if (this.failing.has('memory')) return { message: 'out of memory' }
-    const name = this.failing.has('names') ? /\w+\.example\.test/.exec(candidate.text) : null
-    return name === null ? rejectionOf(candidate) : { message: `host not found in "${name}"` }
+    if (this.activeOutages.has('memory')) return { message: 'out of memory' }
+    const name = this.activeOutages.has('names') ? /\w+\.example\.test/.exec(candidate.text) : null
+    return name === null ? fakeNginxTest(candidate) : { message: `host not found in "${name}"` }
   }
 }

@@ -3,7 +3,7 @@
 
 import { type AnyObject, keyOf, type Problem } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { definedOptions, objectsUnderTest } from '@kubewire/kube-model/internal'
+import { normalizeMatcherInput, withoutUndefined } from '@kubewire/kube-model/internal'
 import { translateCluster } from '../generate/translate-cluster.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { offlineGatewayOptions } from '../read/flags/gateway-options.ts'
@@ -55,7 +55,7 @@ export function ingressOf(
   options: Partial<ControllerOptions> = {},
   isAlone: boolean = options.ingressClass !== undefined,
 ): IngressUnderTest {
-  const inferred = manifestSnapshot(objectsUnderTest(objects), options)
+  const inferred = manifestSnapshot(normalizeMatcherInput(objects), options)
   const {
     value: model,
     problems,
@@ -63,7 +63,7 @@ export function ingressOf(
     refused: rejected,
   } = translateCluster(inferred.snapshot, {
     gateway: offlineGatewayOptions,
-    ...definedOptions(options),
+    ...withoutUndefined(options),
   })
   return {
     model,

@@ -28,12 +28,12 @@ function toServe(
   const request = readRequest(requestInput)
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
-  const wanted = normalizeExpectation(controller, answer)
+  const expected = normalizeExpectation(controller, answer)
   // `undefined` lets the host select the Gateway. The callback simulates the Ingresses.
   const simulation = simulateController(controller.model, request, undefined, () => controller.request(request))
   // Each outcome is the list of all expectations that would match it.
   const outcomes = simulation.branches.flatMap((branch) => matchingExpectations(controller, branch))
-  const pass = outcomes.some((expectations) => expectations.includes(wanted))
+  const pass = outcomes.some((expectations) => expectations.includes(expected))
   throwIfInconclusive(controller, request, simulation, pass)
   // If the objects have no creation times, the result must be the same in every order of creation.
   if (controller.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
@@ -41,9 +41,9 @@ function toServe(
       'the answer is not known: the older of several Ingresses or routes wins, and they have no creationTimestamp',
     )
   const message = (): string => {
-    const found = outcomes.map(describeOutcome).join('; ')
-    const summary = `expected ${pass ? 'anything but ' : ''}${answer}, found ${found}`
-    return `${summary}\n${explain(controller, simulation.branches[0].trace)}`.trimEnd()
+    const actual = outcomes.map(describeOutcome).join('; ')
+    const summary = `expected ${pass ? 'anything but ' : ''}${answer}, found ${actual}`
+    return `${summary}\n${printTraceAndProblems(controller, simulation.branches[0].trace)}`.trimEnd()
   }
   return { pass, message }
 }
@@ -56,7 +56,7 @@ function toServe(
 function throwIfInconclusive(
   controller: IngressUnderTest,
   request: SimulatedRequest,
-  { gateway: gatewayTrace, branches }: ReturnType<typeof simulateController>,
+  { gatewayTrace, branches }: ReturnType<typeof simulateController>,
   pass: boolean,
 ): void {
   const [{ trace: firstTrace, decision }] = branches
@@ -86,7 +86,7 @@ function describeOutcome([first, second]: readonly string[]): string | undefined
 }
 
 /** Prints the last steps of a trace, and the problems that may explain it. */
-function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
+function printTraceAndProblems({ problems = [] }: IngressUnderTest, trace: Trace): string {
   const { steps = [] } = explainRequest(trace)
   const lastSteps = steps.filter(({ kind }) => kind !== 'detail').slice(-4)
   const { namespace, ingress_name: name } = trace.variables
@@ -129,13 +129,13 @@ function normalizeExpectation(controller: IngressUnderTest, answer: ExpectedAnsw
 function resolveService({ model, servicePorts = [] }: IngressUnderTest, name: string, port: string): string {
   const withoutPort = (servicePort: string): string => servicePort.replace(/:.*/, '')
   const serviceNames = servicePorts.flat().flatMap((servicePort) => [servicePort, withoutPort(servicePort)])
-  const known = [...serviceNames, ...model.backends.flatMap(namesOf)]
-  if (known.includes(`${name}${port}`)) return `${name}${port}`
+  const knownNames = [...serviceNames, ...model.backends.flatMap(backendNamesOf)]
+  if (knownNames.includes(`${name}${port}`)) return `${name}${port}`
   // A name without a namespace is accepted if only one namespace has it.
-  const inAnyNamespace = [...new Set(known)].filter((knownName) => knownName.endsWith(`/${name}${port}`))
+  const inAnyNamespace = [...new Set(knownNames)].filter((knownName) => knownName.endsWith(`/${name}${port}`))
   if (inAnyNamespace.length === 1) return inAnyNamespace[0] as string
-  const portsOfService = known.filter((knownName) => knownName.startsWith(`${name}:`))
-  const allServices = known.filter((knownName) => /^[^:]+\/[^:]+$/.test(knownName))
+  const portsOfService = knownNames.filter((knownName) => knownName.startsWith(`${name}:`))
+  const allServices = knownNames.filter((knownName) => /^[^:]+\/[^:]+$/.test(knownName))
   const suggestions = [...new Set(portsOfService.length > 0 ? portsOfService : allServices)].sort()
   throw new Error(
     `Service ${name}${port} is not in the input; there is ${suggestions.slice(0, 8).join(', ') || 'none'}`,
@@ -143,7 +143,7 @@ function resolveService({ model, servicePorts = [] }: IngressUnderTest, name: st
 }
 
 /** Returns the names by which a test may refer to a backend: `shop/api`, `shop/api:80`, and its upstream name. */
-function namesOf({ name, service, port, servicePort }: Backend): readonly string[] {
+function backendNamesOf({ name, service, port, servicePort }: Backend): readonly string[] {
   if (service === undefined) return [name]
   const key = `${service.namespace}/${service.name}`
   return [key, `${key}:${servicePort?.port ?? port}`, name]
@@ -155,10 +155,10 @@ function matchingExpectations(
   { trace, decision }: RequestBranch,
 ): readonly (readonly string[])[] {
   const { outcome } = trace
-  const { backends: serving } = decision
+  const { receivingBackends: serving } = decision
   if (outcome.kind !== 'proxy' || serving.length === 0) return [expectationTextsOf(outcome)]
   return serving.map(({ backend }) => {
-    const names = namesOf(backend)
+    const names = backendNamesOf(backend)
     const [, nameWithPort = ''] = names
     // Each item of `servicePorts` lists the names of one Service port: by number and by name.
     const portAliases = controller.servicePorts?.find((aliases) => aliases.includes(nameWithPort)) ?? []

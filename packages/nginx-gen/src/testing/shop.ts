@@ -26,7 +26,7 @@ export interface ShopOptions {
  * What the controller makes of the fixture: its model of servers and backends (`translation`), the warnings and errors
  * (`problems`), and nginx.conf as a syntax `tree` and as `text`.
  */
-export interface Shop {
+export interface RenderedShop {
   readonly translation: Translation
   readonly problems: readonly Problem[]
   readonly tree: ConfigTree
@@ -34,51 +34,63 @@ export interface Shop {
 }
 
 /** Translates and renders the fixture. Annotation names are given without their prefix. */
-export function shop(test: ShopOptions = {}): Shop {
-  const { host = 'tea.example', path = '/', pathType = 'Prefix' } = test
+export function renderShop(overrides: ShopOptions = {}): RenderedShop {
+  const { host = 'tea.example', path = '/', pathType = 'Prefix' } = overrides
   const annotations = Object.fromEntries(
-    Object.entries(test.annotations ?? {}).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
+    Object.entries(overrides.annotations ?? {}).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
   )
   const backend = { service: { name: 'tea', port: { number: 80 } } }
   const objects: KubeObject[] = [
     service('shop/tea', { clusterIP: '10.96.0.7' }),
     endpointSlice('shop/tea', ['10.244.1.5']),
     ingress('shop/front', { rules: [{ host, http: { paths: [{ path, pathType, backend }] } }] }, annotations),
-    { kind: 'ConfigMap', metadata: { namespace: 'ingress', name: 'main' }, data: test.configMap ?? {} } as KubeObject,
-    ...(test.objects ?? []),
+    {
+      kind: 'ConfigMap',
+      metadata: { namespace: 'ingress', name: 'main' },
+      data: overrides.configMap ?? {},
+    } as KubeObject,
+    ...(overrides.objects ?? []),
   ]
   const translation = translateCluster(snapshotOf(objects), {
     watchWithoutClass: true,
     configMap: 'ingress/main',
-    ...test.options,
+    ...overrides.options,
   })
   const tree = renderConfig(translation.value)
   return { translation, problems: translation.problems, tree, text: printConfig(tree) }
 }
 
 /**
- * Returns the lines of the location whose opening line is `head` in the server for `host`, including nested blocks.
+ * Returns the lines of the location whose opening line is `openingLine` in the server for `host`, including nested blocks.
  * Indentation and semicolons are removed.
  */
-export function locationLines(built: Shop, head = 'location /', host = 'tea.example'): readonly string[] {
-  const location = blocksIn(serverOf(built, host), 'location').find((block) => headOf(block) === head)
+export function locationLines(
+  rendered: RenderedShop,
+  openingLine = 'location /',
+  host = 'tea.example',
+): readonly string[] {
+  const location = blocksIn(serverDirectives(rendered, host), 'location').find(
+    (block) => openingLineOf(block) === openingLine,
+  )
   return location === undefined ? [] : linesOf(location.children)
 }
 
 /** Returns the lines of the server for `host`, except its locations. */
-export function serverLines(built: Shop, host = 'tea.example'): readonly string[] {
-  const children = serverOf(built, host).filter((node) => !(node.kind === 'block' && node.name === 'location'))
+export function serverLines(rendered: RenderedShop, host = 'tea.example'): readonly string[] {
+  const children = serverDirectives(rendered, host).filter(
+    (node) => !(node.kind === 'block' && node.name === 'location'),
+  )
   return linesOf(children)
 }
 
 /** Returns the opening line of each location in the server for `host`, in order. */
-export function locationHeads(built: Shop, host = 'tea.example'): readonly string[] {
-  return blocksIn(serverOf(built, host), 'location').map(headOf)
+export function locationOpeningLines(rendered: RenderedShop, host = 'tea.example'): readonly string[] {
+  return blocksIn(serverDirectives(rendered, host), 'location').map(openingLineOf)
 }
 
 type BlockNode = Extract<ConfigNode, { kind: 'block' }>
 
-function serverOf({ tree }: Shop, host: string): ConfigTree {
+function serverDirectives({ tree }: RenderedShop, host: string): ConfigTree {
   const http = blocksIn(tree, 'http')[0]
   const server = blocksIn(http?.children ?? [], 'server').find(({ children }) =>
     // Looks for `server_name HOST`, but accepts any directive whose first argument is the host.
@@ -91,7 +103,7 @@ function blocksIn(nodes: ConfigTree, name: string): BlockNode[] {
   return nodes.filter((node): node is BlockNode => node.kind === 'block' && node.name === name)
 }
 
-function headOf(block: BlockNode): string {
+function openingLineOf(block: BlockNode): string {
   return printConfig([{ ...block, children: [] }]).split(' {')[0] ?? ''
 }
 

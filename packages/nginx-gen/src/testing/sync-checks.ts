@@ -6,7 +6,7 @@
 
 import { printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
-import { checkpoint, wholeData } from '../control/sync/pending.ts'
+import { allDynamicData, captureCheckpoint } from '../control/sync/pending.ts'
 import { matchRoute } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
 import { lookupIn } from '../generate/routing/table.ts'
@@ -17,36 +17,38 @@ import type { Model } from '../read/model/model.ts'
 import type { SimulatedCluster } from './sync-cluster.ts'
 import type { SyncSimulation } from './sync-simulation.ts'
 
-type Running = Pick<SyncSimulation, 'nginx'>
+type WithRunningNginx = Pick<SyncSimulation, 'nginx'>
 
 /** Returns the nginx.conf and shared memory that the pipeline currently wants nginx to have. */
-export function wantedBy(cluster: SimulatedCluster): Running {
-  const { baseConfig, outputs } = cluster.updated()
-  return { nginx: { text: baseConfig.textWith(outputs.classes.values()), data: wholeData(outputs) } }
+export function desiredNginxState(cluster: SimulatedCluster): WithRunningNginx {
+  const { baseConfig, outputs } = cluster.updatePipeline()
+  return {
+    nginx: { text: baseConfig.printWithClasses(outputs.settingsClasses.values()), data: allDynamicData(outputs) },
+  }
 }
 
 /**
  * Acts as if nginx had accepted the pipeline's current output, and returns what has changed since the last acceptance.
  */
-export function accept(cluster: SimulatedCluster): ReturnType<ReturnType<typeof checkpoint>> {
-  const pipeline = cluster.updated()
+export function acceptPipelineOutput(cluster: SimulatedCluster): ReturnType<ReturnType<typeof captureCheckpoint>> {
+  const pipeline = cluster.updatePipeline()
   // `commit` records a table's current values as delivered to nginx.
-  for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
-  // `checkpoint` notes the current state, and the function that it returns marks that state as accepted.
-  return checkpoint(pipeline)()
+  for (const table of [...Object.values(pipeline.outputs.sharedDictData), pipeline.outputs.files]) table.commit()
+  // `captureCheckpoint` notes the current state, and the function that it returns marks that state as accepted.
+  return captureCheckpoint(pipeline)()
 }
 
 /** Returns the pipeline's problems as sorted `CODE object-name` strings. */
 export function problemsOf(cluster: SimulatedCluster): readonly string[] {
   return cluster
-    .updated()
+    .updatePipeline()
     .outputs.problems.values()
     .map(({ code, object }) => `${code} ${object?.name}`)
     .sort()
 }
 
 /** Returns the sorted Ingress hosts in the Lua routing table of the running nginx. */
-export function hostsIn({ nginx }: Running): readonly string[] {
+export function routingTableHosts({ nginx }: WithRunningNginx): readonly string[] {
   return (
     Object.keys(nginx?.data.routes ?? {})
       // Skip the catch-all host `_`, and the keys that start with a capital, which hold Gateway API or shared data.
@@ -59,7 +61,7 @@ export function hostsIn({ nginx }: Running): readonly string[] {
  * Returns what serves a request to a host in the routing table: the Ingress as `namespace/name`, `503` for a denied
  * path, `404` for the default backend, or `redirect` or `none`.
  */
-export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
+export function describeRouteFor({ nginx }: WithRunningNginx, host: string, uri = '/'): string {
   const match = matchRoute(lookupIn(nginx?.data.routes ?? {}), { host, uri, args: '', variable: () => '' })
   // A match of kind `class` is a route, which is served by the named location `match.class`.
   if (match.kind !== 'class') return match.kind
@@ -74,35 +76,35 @@ export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
  * Returns the incremental pipeline's output and the result of translating the whole cluster at once. The two should be
  * equal.
  */
-export function withFullTranslation(cluster: SimulatedCluster): readonly [object, object] {
-  const pipeline = cluster.updated()
+export function incrementalAndFullOutputs(cluster: SimulatedCluster): readonly [object, object] {
+  const pipeline = cluster.updatePipeline()
   const { value: model, problems } = translateCluster(cluster.snapshot(), pipeline.options.options)
   const { baseConfig, outputs } = pipeline
   // Only the file's name is needed, so its fallback content is empty.
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
-  const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
+  const fullRender = renderRouted(model, { filesDir: '/files', defaultCertificate })
   // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
   // translation only for the first.
   const printed = (all: typeof problems): readonly string[] =>
     [...new Set(all.filter(({ code }) => code !== 'NGX_BACKEND').map(printProblem))].sort()
   return [
     {
-      data: wholeData(outputs),
-      classes: outputs.classes
+      data: allDynamicData(outputs),
+      classes: outputs.settingsClasses
         .entries()
         .map(([name]) => name)
         .sort(),
       baseConfigId: baseConfig.id,
       problems: printed(outputs.problems.values()),
-      model: comparable(pipeline.model()),
+      model: comparableModel(pipeline.model()),
     },
     {
-      data: dynamicData(model, (name) => cluster.addresses.get(name) ?? [], whole.table),
-      classes: whole.classes,
+      data: dynamicData(model, (name) => cluster.dnsAddresses.get(name) ?? [], fullRender.table),
+      classes: fullRender.classes,
       // The pipeline identifies a configuration without classes by its whole text rather than by a hash.
-      baseConfigId: whole.classes.length > 0 ? whole.frame : printConfig(whole.tree),
+      baseConfigId: fullRender.classes.length > 0 ? fullRender.frame : printConfig(fullRender.tree),
       problems: printed(problems),
-      model: comparable(model),
+      model: comparableModel(model),
     },
   ]
 }
@@ -111,6 +113,6 @@ export function withFullTranslation(cluster: SimulatedCluster): readonly [object
  * Prepares a model for comparison. It clears `files` and the Secrets and ConfigMaps that they come from
  * (`gateway.loaded`), because the pipeline keeps both outside its model.
  */
-function comparable({ gateway, ...model }: Model): object {
+function comparableModel({ gateway, ...model }: Model): object {
   return { ...model, gateway: gateway && { ...gateway, loaded: [] }, files: [] }
 }

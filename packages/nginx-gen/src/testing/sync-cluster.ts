@@ -26,7 +26,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
 }
 
 /** The name of the snapshot collection that holds each kind of object. */
-const collections: { readonly [kind: string]: PipelineChange['kind'] } = {
+const collectionNameByKind: { readonly [kind: string]: PipelineChange['kind'] } = {
   ...gatewayKinds,
   Ingress: 'ingresses',
   IngressClass: 'ingressClasses',
@@ -48,9 +48,9 @@ function serviceKeyOfSlice({ metadata }: KubeObject): string {
 /** A mutable set of objects. `put` and `remove` notify the pipeline, as informers would. */
 export class SimulatedCluster {
   /** The Secrets that the informers have not read yet. */
-  readonly unread: Set<string> = new Set()
+  readonly unreadSecrets: Set<string> = new Set()
   /** The addresses that DNS names resolve to. */
-  readonly addresses: Map<string, readonly string[]> = new Map()
+  readonly dnsAddresses: Map<string, readonly string[]> = new Map()
   pipeline: Pipeline
   readonly #options: PipelineOptions
   readonly #objects = new Map<string, KubeObject>()
@@ -88,22 +88,22 @@ export class SimulatedCluster {
   }
 
   /** Tells the pipeline that an object has changed. */
-  note(change: PipelineChange): this {
-    this.pipeline.note(change)
+  notifyChange(change: PipelineChange): this {
+    this.pipeline.markChanged(change)
     return this
   }
 
   /** Lets the pipeline recompute what the changes affect, and returns it. */
-  updated(): Pipeline {
+  updatePipeline(): Pipeline {
     this.pipeline.update()
     return this.pipeline
   }
 
   /** Writes the ConfigMap that records which namespace owns each host, as the leader does. */
-  recordOwners(): this {
+  recordHostOwners(): this {
     return this.put(
-      ...this.updated()
-        .outputs.ownerRecord.values()
+      ...this.updatePipeline()
+        .outputs.hostOwnersWrite.values()
         .map(({ object }) => object),
     )
   }
@@ -122,24 +122,24 @@ export class SimulatedCluster {
     })
     const snapshot = { ...this.snapshot() }
     for (const name of Object.keys(snapshot)) Object.assign(snapshot, { [name]: live(name) })
-    const slicesOf = (service: string): readonly EndpointSlice[] =>
+    const endpointSlicesOf = (service: string): readonly EndpointSlice[] =>
       [...snapshot.endpointSlices].filter((slice) => serviceKeyOfSlice(slice) === service)
     const view = {
       snapshot: () => snapshot,
-      slicesOf,
-      unreadSecrets: () => this.unread as Set<ObjectKey>,
-      resolve: (name: string) => this.addresses.get(name) ?? [],
+      endpointSlicesOf,
+      unfetchedSecrets: () => this.unreadSecrets as Set<ObjectKey>,
+      resolve: (name: string) => this.dnsAddresses.get(name) ?? [],
     }
     return new Pipeline(view, this.#options)
   }
 
   #changed(objects: readonly KubeObject[]): this {
     this.#snapshot = undefined
-    // A kind that is not in `collections` is reported as `kinds`, which tells the pipeline that a new kind is being
+    // A kind that is not in `collectionNameByKind` is reported as `kinds`, which tells the pipeline that a new kind is being
     // watched. An EndpointSlice is reported under the key of its Service.
     for (const object of objects)
-      this.note({
-        kind: collections[object.kind ?? ''] ?? 'kinds',
+      this.notifyChange({
+        kind: collectionNameByKind[object.kind ?? ''] ?? 'kinds',
         key: object.kind === 'EndpointSlice' ? serviceKeyOfSlice(object) : keyOf(object),
       })
     return this

@@ -6,20 +6,20 @@ import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { configMap } from './objects.ts'
 
-type Texts = { readonly [name: string]: string }
+type StringMap = { readonly [name: string]: string }
 type Rules = NonNullable<NonNullable<Ingress['spec']>['rules']>
 
-/** The options of `site`. By default, the Ingress sends `/` of `NAME.example.org` to the Service `tea`. */
-export interface SiteOptions {
+/** The options of `simpleIngress`. By default, the Ingress sends `/` of `NAME.example.org` to the Service `teaServiceObjects`. */
+export interface SimpleIngressOptions {
   /** An empty string gives a rule without a host. */
   readonly host?: string | readonly string[]
   readonly path?: string
   /** The name of the Service. */
-  readonly to?: string
+  readonly serviceName?: string
   /** The name of the TLS Secret. */
-  readonly tls?: string
+  readonly tlsSecretName?: string
   /** The minute of its creationTimestamp, from 0 to 9. */
-  readonly minute?: number
+  readonly creationMinute?: number
   readonly uid?: string
 }
 
@@ -33,15 +33,15 @@ function metadataOf(key: string, minute = 0): { namespace: string; name: string;
 /**
  * Builds an Ingress with one path for each host. Annotation names without a slash get the ingress-nginx prefix.
  */
-export function site(key: string, annotations: Texts = {}, options: SiteOptions = {}): Ingress {
-  const metadata = metadataOf(key, options.minute)
-  const { host = `${metadata.name}.example.org`, path = '/', to = 'tea', tls, uid = key } = options
-  const backend = { service: { name: to, port: { number: 80 } } }
+export function simpleIngress(key: string, annotations: StringMap = {}, options: SimpleIngressOptions = {}): Ingress {
+  const metadata = metadataOf(key, options.creationMinute)
+  const { host = `${metadata.name}.example.org`, path = '/', serviceName = 'tea', tlsSecretName, uid = key } = options
+  const backend = { service: { name: serviceName, port: { number: 80 } } }
   const http = { paths: [{ path, pathType: 'ImplementationSpecific' as const, backend }] }
   const hosts = [host].flat()
   const spec = {
     rules: hosts.map((name) => ({ ...(name !== '' && { host: name }), http })),
-    ...(tls !== undefined && { tls: [{ secretName: tls, hosts }] }),
+    ...(tlsSecretName !== undefined && { tls: [{ secretName: tlsSecretName, hosts }] }),
   }
   const prefixed = Object.entries(annotations).map(([name, text]) => [
     name.includes('/') ? name : `nginx.ingress.kubernetes.io/${name}`,
@@ -54,13 +54,13 @@ export function site(key: string, annotations: Texts = {}, options: SiteOptions 
  * Returns the Ingress with the backend of its first path as `spec.defaultBackend`, and with `rules` in place of its
  * own.
  */
-export function withDefault(one: Ingress, rules: Rules = one.spec?.rules ?? []): Ingress {
+export function withDefaultBackend(one: Ingress, rules: Rules = one.spec?.rules ?? []): Ingress {
   const defaultBackend = one.spec?.rules?.[0]?.http?.paths?.[0]?.backend
   return { ...one, spec: { rules, ...(defaultBackend && { defaultBackend }) } }
 }
 
 /** Returns the Ingress with `ingressClassName: nginx`. */
-export function ofClass(one: Ingress): Ingress {
+export function withNginxClass(one: Ingress): Ingress {
   return { ...one, spec: { ...one.spec, ingressClassName: 'nginx' } }
 }
 
@@ -71,7 +71,7 @@ export function ingressClass(controller = 'k8s.io/ingress-nginx'): KubeObject {
 }
 
 /**
- * Builds an HTTPRoute that attaches to the Gateway `shop/edge` and sends `NAME.routes.example` to the Service `tea`.
+ * Builds an HTTPRoute that attaches to the Gateway `shop/edge` and sends `NAME.routes.example` to the Service `teaServiceObjects`.
  */
 export function httpRoute(key: string, spec: object = {}, minute = 0): KubeObject {
   const metadata = metadataOf(key, minute)
@@ -96,8 +96,8 @@ export function gatewayObject(kind: string, key: string, spec: object): KubeObje
   return { apiVersion, kind, metadata: metadataOf(key), spec } as KubeObject
 }
 
-/** Builds a BackendTLSPolicy for the Service `tea`, with the CA from the ConfigMap `ca`. */
-export function tlsPolicy(hostname = 'tea.example'): KubeObject {
+/** Builds a BackendTLSPolicy for the Service `teaServiceObjects`, with the CA from the ConfigMap `ca`. */
+export function backendTlsPolicy(hostname = 'tea.example'): KubeObject {
   return gatewayObject('BackendTLSPolicy', 'tea', {
     targetRefs: [{ group: '', kind: 'Service', name: 'tea' }],
     validation: { hostname, caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] },
@@ -111,21 +111,21 @@ export function backend(key: string, ...addresses: readonly string[]): readonly 
 }
 
 /** Builds the ConfigMap `shop/settings`, which tests use as the controller's main ConfigMap. */
-export function settings(data: Texts): ConfigMap {
+export function settingsConfigMap(data: StringMap): ConfigMap {
   return configMap('shop/settings', data)
 }
 
 /** The ConfigMap settings that allow snippet annotations. */
-export const withSnippets: Texts = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
+export const snippetSettings: StringMap = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
 /**
- * The base objects for Ingress tests: the Service `tea` with one endpoint. They include no Gateway, because a Gateway
+ * The base objects for Ingress tests: the Service `teaServiceObjects` with one endpoint. They include no Gateway, because a Gateway
  * makes rendering nginx.conf much slower.
  */
-export const tea: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
+export const teaServiceObjects: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
 
-/** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `tea`. */
-export const gatewayBasics: readonly KubeObject[] = [
+/** The base objects for Gateway API tests: a GatewayClass, the Gateway `shop/edge` and the Service `teaServiceObjects`. */
+export const gatewayBaseObjects: readonly KubeObject[] = [
   {
     apiVersion,
     kind: 'GatewayClass',
@@ -133,10 +133,13 @@ export const gatewayBasics: readonly KubeObject[] = [
     spec: { controllerName: 'kubewire/ingress-ts' },
   } as KubeObject,
   gateway('shop/edge'),
-  ...tea,
+  ...teaServiceObjects,
 ]
 
-/** Prepends the base objects: `gatewayBasics` if any of the objects belongs to Gateway API, and otherwise `tea`. */
-export function withBasics(objects: readonly KubeObject[]): readonly KubeObject[] {
-  return [...(objects.some((one) => one.apiVersion === apiVersion) ? gatewayBasics : tea), ...objects]
+/** Prepends the base objects: `gatewayBaseObjects` if any of the objects belongs to Gateway API, and otherwise `teaServiceObjects`. */
+export function withBaseObjects(objects: readonly KubeObject[]): readonly KubeObject[] {
+  return [
+    ...(objects.some((one) => one.apiVersion === apiVersion) ? gatewayBaseObjects : teaServiceObjects),
+    ...objects,
+  ]
 }

@@ -9,11 +9,11 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import type { PipelineChange } from '../control/graph/inputs.ts'
 import type { Rejection } from '../control/quarantine/isolate.ts'
-import type { CandidateConfig, ReloadRequest, SyncPort, SyncReport } from '../control/sync/sync-port.ts'
+import type { CandidateConfig, ReloadRequest, SyncEffects, SyncReport } from '../control/sync/sync-port.ts'
 import { Synchronizer } from '../control/sync/synchronizer.ts'
 import { readFrame } from '../generate/routing/render-routed.ts'
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
-import { classesIn, type DataChange } from '../generate/shared-memory/changes.ts'
+import { type DataChange, settingsClassNamesIn } from '../generate/shared-memory/changes.ts'
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { SimulatedCluster } from './sync-cluster.ts'
 
@@ -21,15 +21,15 @@ import { SimulatedCluster } from './sync-cluster.ts'
  * The processes whose crash a test can inject. A worker crash fails the next call to nginx, either before or after that
  * call takes effect.
  */
-export const faults = ['worker-before', 'worker-after', 'master', 'controller'] as const
+export const crashKinds = ['worker-before', 'worker-after', 'master', 'controller'] as const
 
-type Data = { -readonly [K in keyof DynamicData]: Record<string, string> }
+type SharedMemoryData = { -readonly [K in keyof DynamicData]: Record<string, string> }
 
 /**
  * A fake `nginx -t`. It rejects timeouts of 13 or 666 seconds, an undefined `$tier`, a duplicate `location /twice`, and
  * a file that contains `REJECTED`.
  */
-export function rejectionOf({ text, files }: CandidateConfig): Rejection | undefined {
+export function fakeNginxTest({ text, files }: CandidateConfig): Rejection | undefined {
   const badTimeout = /(?:proxy_next_upstream_timeout|client_body_timeout) (?:13|666)s?\b/.exec(text)?.[0]
   if (badTimeout !== undefined) return { message: `${badTimeout} is rejected` }
   if (text.includes('$tier') && !text.includes('map $host $tier')) return { message: '$tier is rejected' }
@@ -45,14 +45,14 @@ function applyChange(entries: Record<string, string>, change: DataChange['routes
 }
 
 /** Yields for 60 microtasks, which lets all promises settle except those that are blocked on a call to nginx. */
-async function flush(): Promise<void> {
+async function flushMicrotasks(): Promise<void> {
   for (let turn = 0; turn < 60; turn++) await undefined
 }
 
 /** A `SimulatedCluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
 export class SyncSimulation extends SimulatedCluster {
   /** The nginx.conf and shared memory of the running nginx, or `undefined` if it is not running. */
-  nginx: { text: string; data: Data } | undefined
+  nginx: { text: string; data: SharedMemoryData } | undefined
   /** The invariants that were broken: states in which a real nginx would answer wrongly, and false reports. */
   readonly violations: string[] = []
   /** The names of the calls to nginx that have run, such as `test`, `reload` or `push routes:2`. */
@@ -61,18 +61,18 @@ export class SyncSimulation extends SimulatedCluster {
   /** The names of the files on disk. */
   readonly files: Set<string> = new Set()
   /** The DNS names of ExternalName Services that the controller keeps resolving. */
-  followed: readonly string[] = []
+  watchedDnsNames: readonly string[] = []
   /** Whether workers from before the last reload are still running. Tests set this. */
   hasOldWorkers = false
   nowMs = 0
   synchronizer!: Synchronizer
   /** The synchronizer's interface to nginx and the clock. A test may replace its functions. */
-  readonly port: SyncPort = this.#createPort()
+  readonly port: SyncEffects = this.#createPort()
   #blockedCalls: { readonly name: string; readonly resolve: () => void }[] = []
   /** The routes for the reload in progress, which `amendReload` can still change. */
   #reloadRoutes: Record<string, string> | undefined
   /** The worker crash that fails the next call. */
-  #fault: (typeof faults)[number] | undefined
+  #fault: (typeof crashKinds)[number] | undefined
   /** When the synchronizer has asked to be woken. */
   #wakeMs = 0
 
@@ -86,8 +86,8 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   /** Passes a cluster change to the pipeline, which translates objects into configuration, and wakes the sync. */
-  override note(change: PipelineChange): this {
-    if (this.pipeline.note(change)) this.synchronizer.dispatch({ kind: 'changed' })
+  override notifyChange(change: PipelineChange): this {
+    if (this.pipeline.markChanged(change)) this.synchronizer.dispatch({ kind: 'changed' })
     return this
   }
 
@@ -97,7 +97,7 @@ export class SyncSimulation extends SimulatedCluster {
    */
   async run(calls: number): Promise<boolean> {
     for (let remaining = calls; remaining > 0; remaining--) {
-      await flush()
+      await flushMicrotasks()
       const { phase } = this.synchronizer.state
       if (phase === 'idle') return false
       if (phase !== 'waiting') this.#blockedCalls.shift()?.resolve()
@@ -106,13 +106,13 @@ export class SyncSimulation extends SimulatedCluster {
         this.synchronizer.dispatch({ kind: 'elapsed' })
       }
     }
-    await flush()
+    await flushMicrotasks()
     return true
   }
 
   /** Runs until a call with this name is blocked. */
   async runUntil(name: string): Promise<this> {
-    await flush()
+    await flushMicrotasks()
     while (!this.#blockedCalls.some((call) => call.name === name))
       if (!(await this.run(1))) throw new Error(`no call ${name}: ${this.calls.slice(-10)}`)
     return this
@@ -121,7 +121,7 @@ export class SyncSimulation extends SimulatedCluster {
   /** Lets all data pushes and regex compilations run. Other calls, such as `nginx -t` or a reload, stay blocked. */
   async runPushes(): Promise<this> {
     for (;;) {
-      await flush()
+      await flushMicrotasks()
       const at = this.#blockedCalls.findIndex(({ name }) => /^(?:push|compile)/.test(name))
       if (at < 0) return this
       this.#blockedCalls.splice(at, 1)[0]?.resolve()
@@ -129,7 +129,7 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   /** Runs until the synchronizer is idle. Throws after about 400 steps, or more than 8 failures or rejections. */
-  async settled(): Promise<this> {
+  async runUntilIdle(): Promise<this> {
     const failureCount = (): number =>
       this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
     const before = failureCount()
@@ -140,13 +140,13 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   /** Injects a crash of a worker, the nginx master or the controller. */
-  async suffer(fault: (typeof faults)[number]): Promise<void> {
+  async injectCrash(fault: (typeof crashKinds)[number]): Promise<void> {
     if (fault === 'master') {
       this.nginx = undefined
       this.synchronizer.dispatch({ kind: 'exited' })
     } else if (fault === 'controller') {
       void this.synchronizer.close()
-      await flush()
+      await flushMicrotasks()
       this.#blockedCalls = []
       this.#reloadRoutes = undefined
       this.pipeline = this.newPipeline()
@@ -156,8 +156,12 @@ export class SyncSimulation extends SimulatedCluster {
 
   #start(): void {
     // A restarted controller finds the nginx of its predecessor still running.
-    const found = this.nginx && { config: this.nginx.text }
-    this.synchronizer = new Synchronizer(this.pipeline, this.port, { reloadsPerSecond: 1, parallelTests: 2, found })
+    const existingNginx = this.nginx && { configText: this.nginx.text }
+    this.synchronizer = new Synchronizer(this.pipeline, this.port, {
+      reloadsPerSecond: 1,
+      parallelTests: 2,
+      existingNginx,
+    })
     this.synchronizer.dispatch({ kind: 'changed' })
   }
 
@@ -174,7 +178,7 @@ export class SyncSimulation extends SimulatedCluster {
     return result
   }
 
-  #callWorker<T>(name: string, effect: (data: Data) => T): Promise<T> {
+  #callWorker<T>(name: string, effect: (data: SharedMemoryData) => T): Promise<T> {
     return this.#call(name, () => {
       if (this.nginx === undefined) throw new Error(`${name} failed`)
       return effect(this.nginx.data)
@@ -187,11 +191,11 @@ export class SyncSimulation extends SimulatedCluster {
    */
   #checkRoutes(after: string): void {
     // The names of the settings classes in the running nginx.conf.
-    const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
+    const loadedSettingsClasses = readFrame(this.nginx?.text ?? '')?.classes ?? []
     // A configuration without settings classes has no Lua router, so nothing reads the routing table.
-    if (loaded.length === 0) return
+    if (loadedSettingsClasses.length === 0) return
     for (const [key, text] of Object.entries(this.nginx?.data.routes ?? {})) {
-      if (classesIn(text).some((name) => !loaded.includes(name)))
+      if (settingsClassNamesIn(text).some((name) => !loadedSettingsClasses.includes(name)))
         this.violations.push(`${after}: ${key} lacks its class`)
       for (const [, file = ''] of text.matchAll(/\/files\/([\w.-]+)/g))
         if (!this.files.has(file)) this.violations.push(`${after}: ${key} lacks its file`)
@@ -206,7 +210,7 @@ export class SyncSimulation extends SimulatedCluster {
     try {
       const routes = await this.#call('reload', () => ({ ...reloadRoutes }))
       await this.#call('switch', () => {
-        if (rejectionOf({ text, files })) this.violations.push('reloaded with a rejected configuration')
+        if (fakeNginxTest({ text, files })) this.violations.push('reloaded with a rejected configuration')
         this.nginx = { text, data: { backends: {}, servers: {}, certificates: {}, ...this.nginx?.data, routes } }
       })
     } finally {
@@ -214,7 +218,7 @@ export class SyncSimulation extends SimulatedCluster {
     }
   }
 
-  #createPort(): SyncPort {
+  #createPort(): SyncEffects {
     const describeSizes = (change: DataChange): readonly string[] =>
       Object.entries(change).flatMap(([kind, part]) =>
         Object.keys(part).length ? `${kind}:${Object.keys(part).length}` : [],
@@ -227,7 +231,7 @@ export class SyncSimulation extends SimulatedCluster {
       beforeUpdate: () => {},
       // Pretends to resolve the DNS names of ExternalName Services.
       waitForDependencies: async (names) => {
-        this.followed = names ?? this.followed
+        this.watchedDnsNames = names ?? this.watchedDnsNames
         return false
       },
       writeFiles: async (files) => {
@@ -244,7 +248,7 @@ export class SyncSimulation extends SimulatedCluster {
       },
       takeOver: () => this.#callWorker('take over', () => {}),
       test: (candidate) => {
-        const rejection = rejectionOf(candidate)
+        const rejection = fakeNginxTest(candidate)
         return this.#call('test', () => rejection)
       },
       // A worker compiles the regexes of new routes. Those that contain `(REJECTED)` fail, with the message `no`.
@@ -255,11 +259,11 @@ export class SyncSimulation extends SimulatedCluster {
         ),
       pushAll: (all) =>
         this.#callWorker('push all', (data) => {
-          for (const [kind, part] of Object.entries(all)) data[kind as keyof Data] = { ...part }
+          for (const [kind, part] of Object.entries(all)) data[kind as keyof SharedMemoryData] = { ...part }
         }),
       pushChange: (change) =>
         this.#callWorker(`push ${describeSizes(change)}`, (data) => {
-          for (const [kind, part] of Object.entries(change)) applyChange(data[kind as keyof Data], part)
+          for (const [kind, part] of Object.entries(change)) applyChange(data[kind as keyof SharedMemoryData], part)
         }),
       reload: (request) => this.#reload(request),
       amendReload: (routes) => applyChange(this.#reloadRoutes ?? {}, routes),

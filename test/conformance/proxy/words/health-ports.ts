@@ -26,7 +26,7 @@ export async function healthPortsCase(data: Row, checks: Checks): Promise<void> 
           new Map(Object.entries(services).map(([key, port]) => [key, serviceOf(key, port)])),
         )
       const counts = step['endpoints'] as Readonly<Record<string, number>> | undefined
-      if (counts !== undefined) responders.setCounts(new Map(Object.entries(counts)))
+      if (counts !== undefined) responders.setLocalEndpointCounts(new Map(Object.entries(counts)))
       if (step['openPorts'] !== undefined) checks.equal(`${name} openPorts`, step['openPorts'], responders.ports)
       for (const [j, request] of ((step['requests'] as CaseRequest[] | undefined) ?? []).entries())
         await checkRequest(`${name}.requests[${j}] :${request.port}`, request, checks)

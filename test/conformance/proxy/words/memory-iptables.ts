@@ -37,7 +37,7 @@ export function createMemoryIptables(saved = ''): MemoryIptables {
     restoreExit: 0,
     saveExit: 0,
     restored: [],
-    version: async () => ({ version: '1.8.9', backend: 'nft' }),
+    version: async () => ({ version: '1.8.9', variant: 'nft' }),
     assertUsable: async () => {},
     async listChain(table, chain) {
       const rules = chainsOf(table).get(chain)

@@ -9,7 +9,7 @@ import {
   serviceChains,
 } from '@kubewire/iptables-gen'
 import { detectNodeIps, nodeAddresses, withDefaults } from '@kubewire/iptables-gen/config'
-import { conntrackSettings } from '@kubewire/iptables-gen/internal'
+import { buildConntrackSysctls } from '@kubewire/iptables-gen/internal'
 import { type Ip, type KubeObject, parseCidr, parseGoDuration, parseIp, snapshotOf } from '@kubewire/kube-model'
 import type { Checks } from './check.ts'
 import { pick } from './check.ts'
@@ -80,7 +80,7 @@ export function conntrackSysctlsCase(data: Row, checks: Checks): void {
       ...given,
     ])
     const { conntrack } = withDefaults(off)
-    checks.equal(`cases[${i}]`, row['sets'], conntrackSettings(conntrack, Number(row['cpus'])))
+    checks.equal(`cases[${i}]`, row['sets'], buildConntrackSysctls(conntrack, Number(row['cpus'])))
   }
 }
 

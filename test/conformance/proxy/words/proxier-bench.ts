@@ -49,7 +49,7 @@ export function createProxierBench(
       reusesRestoreProcess: true,
       log,
       clock,
-      onNatReadable: () => proxier.forceFull(),
+      onNatReadable: () => proxier.forceFullSync(),
     }),
     conntrack: {
       async list() {
@@ -62,25 +62,25 @@ export function createProxierBench(
         return some
       },
     },
-    healthPorts: { setServices: async () => {}, setCounts: () => {} },
+    healthPorts: { setServices: async () => {}, setLocalEndpointCounts: () => {} },
     metrics,
     clock,
     log,
     snapshot: () => snapshotOf(objects.values()),
-    options: () =>
+    getGeneratorOptions: () =>
       proxyOptions({
         family,
         nodeName: 'node-a',
         detector: { kind: 'cidr', cidr: parseCidr('10.244.0.0/16') as never },
       }),
-    onSuccess: () => {
+    onSyncSuccess: () => {
       healthUpdates += 1
     },
   })
   const tell = (object: KubeObject, isDeleted: boolean): boolean =>
     object.kind === 'Service'
-      ? proxier.serviceChanged(object as Service, isDeleted)
-      : proxier.sliceChanged(object as EndpointSlice, isDeleted)
+      ? proxier.recordServiceChange(object as Service, isDeleted)
+      : proxier.recordSliceChange(object as EndpointSlice, isDeleted)
   const metric = async (name: string): Promise<number> => metricSum(await metrics.registry.text(), name)
   return {
     iptables,

@@ -19,7 +19,7 @@ export async function failedSyncCase(data: Row, checks: Checks): Promise<void> {
       spec: { clusterIP: `10.96.30.${count}` },
     })
     const isFullWanted = String(step['note']).startsWith('full restore')
-    if (isFullWanted || step['saveExit'] !== undefined) bench.proxier.forceFull()
+    if (isFullWanted || step['saveExit'] !== undefined) bench.proxier.forceFullSync()
     bench.put(service)
     bench.put(slice)
     const metrics = (step['metrics'] ?? {}) as Readonly<Record<string, string>>
@@ -86,7 +86,7 @@ export async function jumpRulesKeptCase(data: Row, checks: Checks): Promise<void
     count += 1
     const { service } = pairOf(`s${count}`, 'TCP', '10.244.1.1', { spec: { clusterIP: `10.96.30.${count}` } })
     bench.put(service)
-    if (step['sync'] === 'full') bench.proxier.forceFull()
+    if (step['sync'] === 'full') bench.proxier.forceFullSync()
     const full = await bench.fullSyncs()
     await bench.proxier.sync()
     checks.equal(`steps[${i}] sync`, step['sync'], (await bench.fullSyncs()) > full ? 'full' : 'partial')

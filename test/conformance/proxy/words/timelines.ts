@@ -4,17 +4,17 @@ import { fakeClock } from '@kubewire/daemon-kit'
 import type { Node } from '@kubewire/kube-model'
 import { parseGoDuration } from '@kubewire/kube-model'
 import {
-  healthQueued,
-  healthResponse,
-  healthUpdated,
+  buildHealthResponse,
   initialHealth,
   isNodeEligible,
   printTime,
+  withSyncQueued,
+  withSyncSucceeded,
 } from '../../../../apps/kube-proxy-ts/src/health/proxy-health.ts'
 import { watchCanary } from '../../../../apps/kube-proxy-ts/src/kernel/canary.ts'
 import { IptablesError } from '../../../../apps/kube-proxy-ts/src/kernel/iptables.ts'
 import { createProxyMetrics } from '../../../../apps/kube-proxy-ts/src/metrics/metrics.ts'
-import { createRunner } from '../../../../apps/kube-proxy-ts/src/sync/runner.ts'
+import { createSyncRunner } from '../../../../apps/kube-proxy-ts/src/sync/runner.ts'
 import { type Checks, pick } from './check.ts'
 
 type Row = Readonly<Record<string, unknown>>
@@ -36,7 +36,7 @@ export async function syncRunnerCase(data: Row, checks: Checks): Promise<void> {
     retryMs: ms(config['retry']),
     maxIntervalMs: ms(config['maxInterval']),
   }
-  const runner = createRunner(run, limits, clock)
+  const runner = createSyncRunner(run, limits, clock)
   for (const [i, entry] of (data['timeline'] as Row[]).entries()) {
     await clock.advance(startMs + ms(entry['at']) - clock.nowMs())
     if (entry['nextResult'] !== undefined) isOk = entry['nextResult'] === 'ok'
@@ -57,11 +57,12 @@ export async function healthCase(data: Row, checks: Checks): Promise<void> {
   for (const [i, entry] of (data['timeline'] as Row[]).entries()) {
     const nowMs = epoch + ms(entry['at'])
     const name = `timeline[${i}] at ${String(entry['at'])} s`
-    for (const family of (entry['updated'] as string[] | undefined) ?? []) health = healthUpdated(health, family, nowMs)
-    for (const family of (entry['queued'] as string[] | undefined) ?? []) health = healthQueued(health, family, nowMs)
+    for (const family of (entry['updated'] as string[] | undefined) ?? [])
+      health = withSyncSucceeded(health, family, nowMs)
+    for (const family of (entry['queued'] as string[] | undefined) ?? []) health = withSyncQueued(health, family, nowMs)
     if (entry['node'] !== undefined) node = nodeOf(entry['node'] as Row | null)
-    const healthz = healthResponse(health, nowMs, period, isNodeEligible(node))
-    const livez = healthResponse(health, nowMs, period, undefined)
+    const healthz = buildHealthResponse(health, nowMs, period, isNodeEligible(node))
+    const livez = buildHealthResponse(health, nowMs, period, undefined)
     for (const [path, status] of Object.entries((entry['get'] as Row | undefined) ?? {}))
       checks.equal(`${name} ${path}`, status, path === '/livez' ? livez.status : healthz.status)
     const body = JSON.parse(healthz.body) as Row
@@ -83,8 +84,8 @@ export async function healthCase(data: Row, checks: Checks): Promise<void> {
 async function checkHealthMetrics(data: Row, checks: Checks): Promise<void> {
   const metrics = createProxyMetrics(['IPv4'])
   for (const code of ['200', '503']) {
-    metrics.healthz.inc({ code })
-    metrics.livez.inc({ code })
+    metrics.healthzResponses.inc({ code })
+    metrics.livezResponses.inc({ code })
   }
   const text = await metrics.registry.text()
   for (const wanted of (data['metrics'] as string[] | undefined) ?? [])

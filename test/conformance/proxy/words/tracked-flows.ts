@@ -82,7 +82,7 @@ export async function conntrackWhenCase(data: Row, checks: Checks): Promise<void
     const before = bench.cleanups()
     apply(bench)
     const isDone = await bench.proxier.sync()
-    await bench.proxier.cleaner.idle()
+    await bench.proxier.flowCleaner.idle()
     if (!isDone) failed = bench
     bench.iptables.restoreExit = 0
     const isOther = step['family'] === 'IPv6 only'
@@ -103,7 +103,7 @@ async function checkOtherFamily(
   const before = bench.cleanups()
   apply(bench)
   await bench.proxier.sync()
-  await bench.proxier.cleaner.idle()
+  await bench.proxier.flowCleaner.idle()
   checks.equal(`${name} cleanup IPv6`, step['cleanup'], bench.cleanups() > before)
 }
 
@@ -126,6 +126,6 @@ async function syncedBench(family: 4 | 6): Promise<ProxierBench> {
     bench.put(pair.slice)
   }
   await bench.proxier.sync()
-  await bench.proxier.cleaner.idle()
+  await bench.proxier.flowCleaner.idle()
   return bench
 }

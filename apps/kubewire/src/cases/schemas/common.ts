@@ -2,13 +2,13 @@
 // a YAML test for `kubewire test`: it has Kubernetes objects, and steps that change them or assert on traffic.
 import { sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { lenientMapping, text, withoutBlanks } from './values.ts'
+import { dropBlankItems, lenientMapping, text } from './values.ts'
 
 /**
  * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that
  * the program that kubewire reimplements (CoreDNS, kube-proxy or ingress-nginx) does not have.
  */
-export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
+export const remarkKeys = { note: v.unknown(), beyondOriginal: v.unknown() }
 
 /**
  * A Kubernetes object. Only its kind and name are checked here; the libraries that read the object validate the rest.
@@ -19,22 +19,22 @@ const manifest = v.looseObject(
 )
 
 /** The top-level keys that every scenario file may have. */
-export const fileKeys = {
-  ...remarks,
+export const commonFileKeys = {
+  ...remarkKeys,
   scenario: v.unknown(),
   about: v.unknown(),
   manifests: v.array(v.string(), 'a list of files and directories'),
   environment: text,
-  cluster: withoutBlanks(sequenceOf(manifest)),
+  cluster: dropBlankItems(sequenceOf(manifest)),
 }
 
 /**
- * The keys with which a step changes the cluster. A "blank" is an empty value, `false` or `0`. `withoutBlanks` drops
+ * The keys with which a step changes the cluster. A "blank" is an empty value, `false` or `0`. `dropBlankItems` drops
  * blank list items, and `lenientMapping(required, optional)` drops an optional key with an invalid blank value.
  */
-export const changeKeys = {
-  apply: withoutBlanks(sequenceOf(manifest)),
-  delete: withoutBlanks(sequenceOf(lenientMapping({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
+export const clusterChangeKeys = {
+  apply: dropBlankItems(sequenceOf(manifest)),
+  delete: dropBlankItems(sequenceOf(lenientMapping({ kind: text, name: text }, { apiVersion: text, namespace: text }))),
 }
 
 /** Reports whether a value contains anything other than `undefined`, empty lists and empty mappings, at any depth. */
@@ -46,7 +46,7 @@ export function hasContent(value: unknown): boolean {
  * Wraps the schema of an assertion so that it rejects a value that would compare nothing and so always pass. By
  * default, that is a value without content.
  */
-export function assertion<T>(
+export function nonEmptyAssertion<T>(
   schema: v.GenericSchema<unknown, T>,
   comparesSomething: (value: T) => boolean = hasContent,
 ): v.GenericSchema<unknown, T> {

@@ -7,10 +7,10 @@
 //
 // `mapping` and `lenientMapping` take the required keys, and then the optional ones. `mapping` treats an optional key
 // with a null value as absent, unless `rejectsNull` is set. `lenientMapping` also drops an optional key with a blank,
-// invalid value, except the keys listed in `assertions`, because a dropped assertion would pass unnoticed.
+// invalid value, except the keys listed in `assertionKeys`, because a dropped assertion would pass unnoticed.
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { fileKeys } from './common.ts'
+import { commonFileKeys } from './common.ts'
 import { boolean, lenientMapping, settingsByName, text } from './values.ts'
 
 // `partly` means that only some connections arrive, and `unknown` that the input is not enough to decide.
@@ -20,7 +20,7 @@ const expected = v.pipe(
   mapping({}, { verdict, cause: text, backend: text }, { rejectsNull: true }),
   v.check((expect) => expect.verdict !== undefined || expect.backend !== undefined, 'a verdict or a backend'),
 )
-const request = { note: v.unknown(), from: text, method: text, headers: settingsByName }
+const optionalRequestKeys = { note: v.unknown(), from: text, method: text, headers: settingsByName }
 
 /**
  * The schema of a whole file. `complete: true` declares that the objects are the whole cluster, so a missing object
@@ -29,15 +29,15 @@ const request = { note: v.unknown(), from: text, method: text, headers: settings
 export const connectionsSchema = lenientMapping(
   {},
   {
-    ...fileKeys,
+    ...commonFileKeys,
     complete: boolean,
     connections: sequenceOf(
-      lenientMapping({ to: text, expect: expected }, { ...request, credentials: sequenceOf(text) }),
+      lenientMapping({ to: text, expect: expected }, { ...optionalRequestKeys, credentials: sequenceOf(text) }),
     ),
-    requireLogin: sequenceOf(mapping({ to: text }, request, { rejectsNull: true })),
+    requireLogin: sequenceOf(mapping({ to: text }, optionalRequestKeys, { rejectsNull: true })),
     isolated: sequenceOf(mapping({ to: text }, { note: v.unknown(), from: text }, { rejectsNull: true })),
   },
-  { assertions: ['connections', 'isolated', 'requireLogin'] },
+  { assertionKeys: ['connections', 'isolated', 'requireLogin'] },
 )
 
 /** The validated content of a connections scenario. */

@@ -4,25 +4,25 @@
 // The schema accepts several spellings of a value. An "empty" value is null, `''`, `[]` or `{}`, and a "blank" is an
 // empty value, `false` or `0`. `normalized(convert, schema)` converts a value before it validates it.
 // `lenientMapping(required, optional)` drops an optional key whose value is blank and invalid, unless the key is listed
-// in `assertions`. `presenceFlag` is a boolean for which `[]` and `{}` also mean true.
+// in `assertionKeys`. `presenceFlag` is a boolean for which `[]` and `{}` also mean true.
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { assertion, changeKeys, fileKeys } from './common.ts'
+import { clusterChangeKeys, commonFileKeys, nonEmptyAssertion } from './common.ts'
 import {
+  blankAsEmptyMapping,
   boolean,
-  count,
+  caseInsensitiveEnum,
+  integer,
   isBlank,
   isEmpty,
-  keyword,
   lenientMapping,
-  normalized,
-  orBlank,
   presenceFlag,
+  settingList,
   settingsByName,
-  settingTexts,
   text,
-  texts,
+  textList,
+  withNormalizer,
 } from './values.ts'
 
 /** The expected DNS response. Every key is optional. */
@@ -32,14 +32,14 @@ const reply = mapping(
     rcode: text,
     aa: boolean,
     tc: boolean,
-    answer: texts,
-    authority: texts,
-    additional: texts,
-    ordered: normalized((value) => (isEmpty(value) ? false : value), boolean),
-    answerCount: count,
-    serial: normalized(
+    answer: textList,
+    authority: textList,
+    additional: textList,
+    ordered: withNormalizer((value) => (isEmpty(value) ? false : value), boolean),
+    answerCount: integer,
+    serial: withNormalizer(
       (value) => (value === true || isBlank(value) ? 'increased' : value),
-      keyword(['increased', 'same']),
+      caseInsensitiveEnum(['increased', 'same']),
     ),
   },
   { rejectsNull: true },
@@ -49,21 +49,21 @@ const reply = mapping(
  * A query without the `transport` key uses UDP. A key with a blank value means TCP, because existing scenarios that
  * leave it blank rely on an untruncated answer.
  */
-const transport = normalized((value) => (isBlank(value) ? 'tcp' : value), keyword(['udp', 'tcp']))
+const transport = withNormalizer((value) => (isBlank(value) ? 'tcp' : value), caseInsensitiveEnum(['udp', 'tcp']))
 
 /** The query's OPT record. `edns: true` adds one with default values, and so does any blank, even `false`. */
-const edns = normalized(
+const edns = withNormalizer(
   (value) => (value === true || isBlank(value) ? {} : value),
   lenientMapping(
     {},
-    { udpSize: normalized((value) => (isBlank(value) ? 0 : value), count), do: presenceFlag, version: count },
+    { udpSize: withNormalizer((value) => (isBlank(value) ? 0 : value), integer), do: presenceFlag, version: integer },
   ),
 )
 
 const queries = sequenceOf(
   lenientMapping(
     // `ordered` only modifies the comparison, so `expect` needs at least one other key.
-    { q: text, expect: assertion(reply, (expect) => Object.keys(expect).some((key) => key !== 'ordered')) },
+    { q: text, expect: nonEmptyAssertion(reply, (expect) => Object.keys(expect).some((key) => key !== 'ordered')) },
     {
       transport,
       edns,
@@ -78,17 +78,19 @@ const queries = sequenceOf(
 export const dnsSchema = lenientMapping(
   {},
   {
-    ...fileKeys,
+    ...commonFileKeys,
     unsure: v.unknown(),
     corefile: text,
     files: settingsByName,
     env: settingsByName,
-    serverAddresses: settingTexts,
+    serverAddresses: settingList,
     noApiServer: presenceFlag,
     queries,
     steps: sequenceOf(
-      orBlank(lenientMapping({}, { ...changeKeys, about: v.unknown(), queries }, { assertions: ['queries'] })),
+      blankAsEmptyMapping(
+        lenientMapping({}, { ...clusterChangeKeys, about: v.unknown(), queries }, { assertionKeys: ['queries'] }),
+      ),
     ),
   },
-  { assertions: ['queries'] },
+  { assertionKeys: ['queries'] },
 ) satisfies v.GenericSchema<unknown, Partial<DnsCase>>

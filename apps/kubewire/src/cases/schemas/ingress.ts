@@ -9,57 +9,57 @@
 // test/conformance/cases/ingress/README.md describes every key. The schemas are built from these helpers:
 //
 // - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
-// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertions` lists that key. A
+// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertionKeys` lists that key. A
 //   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
-// - `orBlank` reads a blank as `{}`, and `withoutBlanks` drops the blank items of a list.
+// - `blankAsEmptyMapping` reads a blank as `{}`, and `dropBlankItems` drops the blank items of a list.
 // - `normalized(convert, schema)` converts alternative spellings before it validates.
-// - `assertion` rejects an expectation that would compare nothing.
-// - `text`, `texts` and `textsByName` are a string, a list and a mapping of strings. `settingTexts` and
-//   `settingsByName` also drop null entries. `count` is an integer, and `presenceFlag` is a boolean for which `{}`
+// - `nonEmptyAssertion` rejects an expectation that would compare nothing.
+// - `text`, `textList` and `textsByName` are a string, a list and a mapping of strings. `settingList` and
+//   `settingsByName` also drop null entries. `integer` is an integer, and `presenceFlag` is a boolean for which `{}`
 //   means true.
 
 import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import * as v from 'valibot'
-import { assertion, changeKeys, fileKeys, hasContent } from './common.ts'
+import { clusterChangeKeys, commonFileKeys, hasContent, nonEmptyAssertion } from './common.ts'
 import {
+  blankAsEmptyMapping,
   boolean,
-  count,
+  caseInsensitiveEnum,
+  dropBlankItems,
+  integer,
   isBlank,
   isEmpty,
-  keyword,
   lenientMapping,
-  normalized,
   number,
-  orBlank,
   presenceFlag,
+  settingList,
   settingsByName,
-  settingTexts,
   text,
-  texts,
+  textList,
   textsByName,
-  withoutBlanks,
+  withNormalizer,
 } from './values.ts'
 
-const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
-const statuses = v.union([count, withoutBlanks(sequenceOf(count))], 'a status or a list of them')
+const textOrTexts = v.union([textList, scalar], 'a string or a list of them')
+const statuses = v.union([integer, dropBlankItems(sequenceOf(integer))], 'a status or a list of them')
 /** One end of a range. A blank means 0. */
-const bound = normalized((value) => (isBlank(value) ? 0 : value), number)
+const bound = withNormalizer((value) => (isBlank(value) ? 0 : value), number)
 /** A `[min, max]` pair. `[5]` means at least 5. */
-const range = normalized(
+const range = withNormalizer(
   (value) => (Array.isArray(value) && value.length === 1 ? [...value, Number.MAX_SAFE_INTEGER] : value),
   v.strictTuple([bound, bound], '[least, most]'),
 )
 const ranges = mappingOf(range)
 
 /** The request as the backend must receive it. `true` or an empty value asserts only that some backend receives it. */
-const upstream = normalized(
+const upstream = withNormalizer(
   (value) => (value === true || isEmpty(value) ? {} : value),
-  mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
+  mapping({}, { path: text, headers: textsByName, absentHeaders: textList }, { rejectsNull: true }),
 )
 
 /** The keys of a request's `expect`: what the client and the backends must observe. */
-const response = mapping(
+const responseAssertions = mapping(
   {},
   {
     status: v.nullable(v.union([statuses, v.string()], 'a status, a list of them or a /regex/')),
@@ -68,7 +68,7 @@ const response = mapping(
     location: text,
     responseHeaders: textsByName,
     headers: textsByName,
-    absentHeaders: texts,
+    absentHeaders: textList,
     upstream,
     // By header name, text that the backend must not receive.
     upstreamLacks: textsByName,
@@ -76,7 +76,7 @@ const response = mapping(
     seen: sequenceOf(
       mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: boolean }),
     ),
-    notSeen: texts,
+    notSeen: textList,
     // For a request with `repeat`: how often each backend and each status must occur, and whether one backend gets all.
     distribution: ranges,
     statuses: ranges,
@@ -87,12 +87,12 @@ const response = mapping(
         {
           path: text,
           domain: text,
-          maxAge: count,
+          maxAge: integer,
           sameSite: text,
           secure: boolean,
           httpOnly: boolean,
-          has: texts,
-          absent: texts,
+          has: textList,
+          absent: textList,
         },
       ),
     ),
@@ -109,24 +109,24 @@ const response = mapping(
 
 // Rejects an `expect` that compares nothing. An empty `upstream` counts, because it asserts that some backend gets the
 // request. A `status` of null does not count, because it matches any status.
-const expected = assertion(
-  response,
+const expectedResponse = nonEmptyAssertion(
+  responseAssertions,
   ({ upstream, status, ...rest }) => upstream !== undefined || hasContent([status ?? [], rest]),
 )
 
 const requests = sequenceOf(
   lenientMapping(
-    { expect: expected },
+    { expect: expectedResponse },
     {
       method: text,
-      scheme: keyword(['http', 'https']),
+      scheme: caseInsensitiveEnum(['http', 'https']),
       host: text,
       path: text,
       headers: settingsByName,
       body: text,
-      bodySize: count,
-      client: normalized((value) => (isEmpty(value) ? '' : value), text),
-      repeat: v.pipe(count, v.minValue(1)),
+      bodySize: integer,
+      client: withNormalizer((value) => (isEmpty(value) ? '' : value), text),
+      repeat: v.pipe(integer, v.minValue(1)),
       // The name of a cookie jar, which the scenario's requests can share.
       jar: text,
       sni: text,
@@ -135,8 +135,8 @@ const requests = sequenceOf(
       // The HTTP version, such as `2`.
       http: text,
       // Instead of an HTTP request: a TCP or UDP port, and the data to send to it.
-      tcp: count,
-      udp: count,
+      tcp: integer,
+      udp: integer,
       send: text,
     },
   ),
@@ -146,11 +146,11 @@ const requests = sequenceOf(
 const config = mapping(
   {},
   {
-    contains: texts,
-    absent: texts,
-    blocks: sequenceOf(mapping({ server: text }, { location: text, contains: texts, absent: texts })),
-    absentDirectives: texts,
-    serverOrder: texts,
+    contains: textList,
+    absent: textList,
+    blocks: sequenceOf(mapping({ server: text }, { location: text, contains: textList, absent: textList })),
+    absentDirectives: textList,
+    serverOrder: textList,
     valid: boolean,
     maxBytes: number,
   },
@@ -171,10 +171,10 @@ const admission = v.union(
           reason: text,
           // Instead of `object`: a malformed request to the webhook, and the status that it must get.
           rawBody: text,
-          rawBodySize: count,
+          rawBodySize: integer,
           httpStatus: statuses,
         },
-        { assertions: ['object', 'httpStatus'] },
+        { assertionKeys: ['object', 'httpStatus'] },
       ),
     ),
     mapping({ object: text }, { reject: boolean, reason: text }),
@@ -186,54 +186,54 @@ const admission = v.union(
 export const ingressSchema = lenientMapping(
   {},
   {
-    ...fileKeys,
+    ...commonFileKeys,
     // For the conformance suite. `deviation` marks a scenario that ingress-nginx fails because of a bug, and
     // `platform` one that applies only on the named platform.
     deviation: v.unknown(),
     platform: v.unknown(),
     // The controller's command line, ConfigMap and environment variables.
-    flags: settingTexts,
+    flags: settingList,
     configMap: settingsByName,
     env: settingsByName,
     // The key pairs to generate before the scenario starts.
-    certificates: withoutBlanks(
+    certificates: dropBlankItems(
       sequenceOf(
         lenientMapping(
           { name: text },
-          { cn: text, dns: settingTexts, days: number, org: text, ca: boolean, issuer: text, client: boolean },
+          { cn: text, dns: settingList, days: number, org: text, ca: boolean, issuer: text, client: boolean },
         ),
       ),
     ),
     // The simulated servers. The role `gate` is an authentication service, and with `refuse` nothing listens.
-    backends: withoutBlanks(
+    backends: dropBlankItems(
       sequenceOf(
         lenientMapping(
-          { name: text, address: text, port: count },
-          { role: keyword(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
+          { name: text, address: text, port: integer },
+          { role: caseInsensitiveEnum(['echo', 'gate', 'refuse', 'tcp-echo', 'udp-echo']) },
         ),
       ),
     ),
     requests,
     // Each step changes the cluster, and may assert whether nginx reloads and how it then answers.
     steps: sequenceOf(
-      orBlank(
+      blankAsEmptyMapping(
         lenientMapping(
           {},
-          { ...changeKeys, configMap: orBlank(settingsByName), reload: boolean, requests },
-          { assertions: ['reload', 'requests'] },
+          { ...clusterChangeKeys, configMap: blankAsEmptyMapping(settingsByName), reload: boolean, requests },
+          { assertionKeys: ['reload', 'requests'] },
         ),
       ),
     ),
-    config: assertion(config),
+    config: nonEmptyAssertion(config),
     admission,
     // `has` is a sample that must be exported. With `subset`, only the labels that it lists are compared.
     metrics: sequenceOf(mapping({}, { has: text, subset: boolean, type: text, absent: text })),
     // The expected `status.loadBalancer.ingress` of each named object.
     status: sequenceOf(mapping({ kind: text, name: text, loadBalancer: sequenceOf(v.unknown()) }, { namespace: text })),
     // Command lines with which the controller must fail to start, each with its error message.
-    flagErrors: sequenceOf(mapping({ flags: texts, message: text }, {})),
+    flagErrors: sequenceOf(mapping({ flags: textList, message: text }, {})),
     // Marks a security scenario, in which hostile objects must be either rejected or neutralized.
-    safety: orBlank(lenientMapping({}, { outcome: text, apiServerAccepts: boolean })),
+    safety: blankAsEmptyMapping(lenientMapping({}, { outcome: text, apiServerAccepts: boolean })),
   },
-  { assertions: ['requests', 'config', 'admission', 'metrics', 'status', 'flagErrors'] },
+  { assertionKeys: ['requests', 'config', 'admission', 'metrics', 'status', 'flagErrors'] },
 ) satisfies v.GenericSchema<unknown, IngressCase>

@@ -8,41 +8,41 @@
 // test/conformance/cases/proxy/README.md describes every key. The schemas are built from these helpers:
 //
 // - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
-// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertions` lists that key. A
+// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertionKeys` lists that key. A
 //   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
-// - `orBlank` reads a blank as `{}`, and `withoutBlanks` drops the blank items of a list.
+// - `blankAsEmptyMapping` reads a blank as `{}`, and `dropBlankItems` drops the blank items of a list.
 // - `normalized(convert, schema)` converts alternative spellings before it validates.
-// - `assertion` rejects an expectation that would compare nothing. `remarks` are ignored keys such as `note`.
-// - `text` is a string, and `count` is an integer. `texts` is a list of strings, and so is `settingTexts`, which drops
-//   items that are null, `[]` or `{}`. `keyword` accepts one of the given words in any case.
+// - `nonEmptyAssertion` rejects an expectation that would compare nothing. `remarkKeys` are ignored keys such as `note`.
+// - `text` is a string, and `integer` is an integer. `textList` is a list of strings, and so is `settingList`, which drops
+//   items that are null, `[]` or `{}`. `caseInsensitiveEnum` accepts one of the given words in any case.
 
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
-import { assertion, changeKeys, fileKeys, hasContent, remarks } from './common.ts'
+import { clusterChangeKeys, commonFileKeys, hasContent, nonEmptyAssertion, remarkKeys } from './common.ts'
 import {
+  blankAsEmptyMapping,
   boolean,
-  count,
+  caseInsensitiveEnum,
+  dropBlankItems,
+  integer,
   isBlank,
   isEmpty,
-  keyword,
   lenientMapping,
-  listOf,
-  normalized,
-  orBlank,
-  settingTexts,
+  scalarListOf,
+  settingList,
   text,
-  texts,
+  textList,
   textsByName,
   withDefaults,
-  withoutBlanks,
+  withNormalizer,
 } from './values.ts'
 
 /** An IP family as the key of a mapping, which must be spelled exactly. */
 const familyKey = v.picklist(['IPv4', 'IPv6'])
 /** An IP family as the value of `family:`, which is case-insensitive and IPv4 if blank. */
-const familyValue = normalized((value) => (isBlank(value) ? 'IPv4' : value), keyword(familyKey.options))
+const familyValue = withNormalizer((value) => (isBlank(value) ? 'IPv4' : value), caseInsensitiveEnum(familyKey.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
@@ -52,20 +52,20 @@ const protocol = v.pipe(
  * Expected rules as iptables-save prints them, by family, table and chain. A step that lists only the changed chains
  * (`savedChanges`) writes null for a deleted one.
  */
-const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), familyKey)
+const savedRules = mappingOf(mappingOf(blankAsEmptyMapping(mappingOf(v.nullable(textList))), table), familyKey)
 /** Expected nftables objects, by family, object type and name. */
 const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), familyKey)
 
 /**
  * Where a connection comes from: `node`, `pod` or `external`. A near miss of the first two, such as `pods`, is left
- * unchanged, so that `keyword` rejects it as a typo. Any other word, such as `outside`, is read as `external`.
+ * unchanged, so that `caseInsensitiveEnum` rejects it as a typo. Any other word, such as `outside`, is read as `external`.
  */
 const clientKind = v.pipe(
   text,
   v.transform((kind): unknown =>
     nearestWord(kind.trim().toLowerCase(), ['node', 'pod'], 1) === undefined ? 'external' : kind,
   ),
-  keyword(['node', 'pod', 'external']),
+  caseInsensitiveEnum(['node', 'pod', 'external']),
 )
 
 /** One connection (`from`, `to`), and what the rules are expected to do with it. */
@@ -76,57 +76,60 @@ const flow = mapping(
       // Without `kind`, the client is external.
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
-    to: mapping({ ip: text, port: count, protocol }, {}),
+    to: mapping({ ip: text, port: integer, protocol }, {}),
     // An `expect` without a verdict asserts `accept`.
-    expect: normalized(
+    expect: withNormalizer(
       (value) => (value !== null && isEmpty(value) ? {} : value),
       mapping(
         {},
         {
-          verdict: normalized((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
-          dnat: texts,
-          masquerade: v.union([boolean, assertion(mappingOf(boolean))], 'true, false or a mapping of endpoints'),
+          verdict: withNormalizer((value) => value ?? 'accept', v.picklist(['accept', 'drop', 'reject'])),
+          dnat: textList,
+          masquerade: v.union(
+            [boolean, nonEmptyAssertion(mappingOf(boolean))],
+            'true, false or a mapping of endpoints',
+          ),
         },
         { rejectsNull: true },
       ),
     ),
   },
-  remarks,
+  remarkKeys,
 )
 
 /** The assertions that are allowed both at the top level (the initial state) and in each step. */
-const stateKeys = {
-  ...remarks,
+const stateAssertionKeys = {
+  ...remarkKeys,
   flows: sequenceOf(flow),
   // The whole content of a chain, as the input of iptables-restore (`rules`) or the output of iptables-save (`saved`).
   chains: sequenceOf(
     v.pipe(
-      assertion(
-        mapping({ table, chain: text }, { ...remarks, family: familyValue, rules: texts, saved: texts }),
+      nonEmptyAssertion(
+        mapping({ table, chain: text }, { ...remarkKeys, family: familyValue, rules: textList, saved: textList }),
         ({ rules, saved }) => rules !== undefined || saved !== undefined,
       ),
       v.transform((chain) => ({ rules: [], ...chain })),
     ),
   ),
   // Single rules that must exist, and chains or rules that must not.
-  rules: sequenceOf(lenientMapping({ table, rule: text }, { ...remarks, family: familyValue, saved: text })),
+  rules: sequenceOf(lenientMapping({ table, rule: text }, { ...remarkKeys, family: familyValue, saved: text })),
   absent: sequenceOf(
-    assertion(
-      mapping({ table }, { ...remarks, family: familyValue, chain: text, contains: text, rule: text }),
+    nonEmptyAssertion(
+      mapping({ table }, { ...remarkKeys, family: familyValue, chain: text, contains: text, rule: text }),
       ({ chain, contains, rule }) => hasContent([chain, contains, rule]),
     ),
   ),
   // The open health check node ports, and the number of local endpoints that each reports.
-  openPorts: listOf(count),
-  healthCounts: mappingOf(count),
+  openPorts: scalarListOf(integer),
+  healthCounts: mappingOf(integer),
   // The metric `kubeproxy_sync_proxy_rules_no_local_endpoints_total`, by traffic policy.
-  noLocalEndpoints: mapping({}, { internal: count, external: count }),
+  noLocalEndpoints: mapping({}, { internal: integer, external: integer }),
   // HTTP requests to the health check node ports.
   requests: sequenceOf(
     v.pipe(
       lenientMapping(
-        { port: count, expect: mapping({ status: count, headers: textsByName, json: v.unknown(), text }, {}) },
-        { ...remarks, path: text },
+        { port: integer, expect: mapping({ status: integer, headers: textsByName, json: v.unknown(), text }, {}) },
+        { ...remarkKeys, path: text },
       ),
       v.transform((request) => ({ path: '/', ...request })),
     ),
@@ -142,15 +145,15 @@ const stateKeys = {
 const sync = lenientMapping(
   {},
   {
-    ...remarks,
+    ...remarkKeys,
     mode: text,
-    chainsWritten: settingTexts,
-    chainsWrittenCount: count,
-    chainsDeleted: settingTexts,
-    rulesLastSync: mappingOf(count, table),
-    rulesTotal: mappingOf(count, table),
+    chainsWritten: settingList,
+    chainsWrittenCount: integer,
+    chainsDeleted: settingList,
+    rulesLastSync: mappingOf(integer, table),
+    rulesTotal: mappingOf(integer, table),
   },
-  { assertions: ['rulesTotal'] },
+  { assertionKeys: ['rulesTotal'] },
 )
 
 // A step can create conntrack entries with either `conntrackTable` or `seed`, whose field names differ. Its `conntrack`
@@ -158,64 +161,64 @@ const sync = lenientMapping(
 
 /** The fields of an entry of `conntrackTable`. */
 const conntrackTableKeys = {
-  id: count,
+  id: integer,
   protocol,
   origSrc: text,
-  origSrcPort: count,
+  origSrcPort: integer,
   origDst: text,
-  origPort: count,
+  origPort: integer,
   replySrc: text,
-  replyPort: count,
+  replyPort: integer,
 }
 /** The optional fields of an entry of `seed`. */
-const optionalSeedKeys = { src: text, srcPort: count }
+const optionalSeedKeys = { src: text, srcPort: integer }
 /** The required fields of an entry of `seed`. */
 const requiredSeedKeys = {
   protocol,
   origDst: text,
-  origDstPort: count,
+  origDstPort: integer,
   replySrc: text,
-  replySrcPort: count,
+  replySrcPort: integer,
 }
 
 /** An entry of `conntrack` may use the field names of either `conntrackTable` or `seed`. */
 const expectedEntryKeys = { ...conntrackTableKeys, ...requiredSeedKeys, ...optionalSeedKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
-const conntrackOutcome = assertion(
+const conntrackOutcome = nonEmptyAssertion(
   lenientMapping(
     {},
-    { op: keyword(['keep', 'delete']), ...remarks, ...expectedEntryKeys },
-    { assertions: Object.keys(expectedEntryKeys) },
+    { op: caseInsensitiveEnum(['keep', 'delete']), ...remarkKeys, ...expectedEntryKeys },
+    { assertionKeys: Object.keys(expectedEntryKeys) },
   ),
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
 )
 
-/** One step of a scenario: changes to the cluster (`changeKeys`), and assertions about the state after them. */
+/** One step of a scenario: changes to the cluster (`clusterChangeKeys`), and assertions about the state after them. */
 const step = lenientMapping(
   {},
   {
-    ...stateKeys,
-    ...changeKeys,
-    note: normalized((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
+    ...stateAssertionKeys,
+    ...clusterChangeKeys,
+    note: withNormalizer((value) => (typeof value === 'object' ? JSON.stringify(value) : value), text),
     forceFullSync: boolean,
     sync,
     sync6: sync,
     // Text that the sync's input to iptables-restore must contain, or must not.
-    restoreContains: texts,
-    restoreLacks: texts,
+    restoreContains: textList,
+    restoreLacks: textList,
     largeClusterMode: boolean,
     conntrackTable: sequenceOf(
-      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackTableKeys, remarks)),
+      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackTableKeys, remarkKeys)),
     ),
-    seed: withoutBlanks(sequenceOf(lenientMapping(requiredSeedKeys, { ...remarks, ...optionalSeedKeys }))),
+    seed: dropBlankItems(sequenceOf(lenientMapping(requiredSeedKeys, { ...remarkKeys, ...optionalSeedKeys }))),
     conntrack: sequenceOf(conntrackOutcome),
-    remaining: listOf(count),
+    remaining: scalarListOf(integer),
     // The iptables chains and the nftables objects that differ from the state before this step.
-    savedChanges: orBlank(savedRules),
-    tableChanges: orBlank(nftTables),
+    savedChanges: blankAsEmptyMapping(savedRules),
+    tableChanges: blankAsEmptyMapping(nftTables),
   },
-  { assertions: [...Object.keys(stateKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
+  { assertionKeys: [...Object.keys(stateAssertionKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
 )
 
 /**
@@ -255,8 +258,8 @@ const config = lenientMapping(
   {},
   {
     nodeName: text,
-    nodeIPs: texts,
-    localAddresses: settingTexts,
+    nodeIPs: textList,
+    localAddresses: settingList,
     clusterCIDR: text,
     mode: text,
     env: lenientMapping({}, { nfacct: boolean, tcpBeLiberal: boolean }),
@@ -267,6 +270,11 @@ const config = lenientMapping(
 /** The schema of a whole proxy scenario file. `ruleset` is the whole expected input of the first iptables-restore. */
 export const proxySchema = lenientMapping(
   { config },
-  { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, familyKey), steps: sequenceOf(orBlank(step)) },
-  { assertions: [...Object.keys(stateKeys), 'ruleset'] },
+  {
+    ...commonFileKeys,
+    ...stateAssertionKeys,
+    ruleset: mappingOf(text, familyKey),
+    steps: sequenceOf(blankAsEmptyMapping(step)),
+  },
+  { assertionKeys: [...Object.keys(stateAssertionKeys), 'ruleset'] },
 ) satisfies v.GenericSchema<unknown, ProxyCase>

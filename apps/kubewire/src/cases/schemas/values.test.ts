@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readCase } from '../read-case.ts'
+import { parseCase } from '../read-case.ts'
 
 const request = (keys: string): string => `requests: [{expect: {status: 404}, ${keys}}]`
 const response = (keys: string): string => `requests: [{expect: {backend: a, ${keys}}}]`
@@ -59,9 +59,9 @@ describe.each<[...Spellings, usual: string]>([
   ['origSrcPort: _', blanks, tracked, ''],
 ])('a stored scenario with %s', (keys, spellings, scenario, usual) => {
   it.each(spellings)(`reads %s as ${usual || 'absent'}`, (spelling) => {
-    const stored = readCase('a.yaml', scenario(keys.replace('_', spelling)))
+    const stored = parseCase('a.yaml', scenario(keys.replace('_', spelling)))
     expect(stored).not.toHaveProperty('errors')
-    expect(stored).toEqual(readCase('a.yaml', scenario(usual)))
+    expect(stored).toEqual(parseCase('a.yaml', scenario(usual)))
   })
 })
 
@@ -84,7 +84,7 @@ describe.each<Spellings>([
   ['cluster: [_]', ['shop.yaml'], dns],
 ])('a scenario with %s', (keys, spellings, scenario) => {
   it.each(spellings)('is refused for %s', (spelling) => {
-    const read = readCase('a.yaml', scenario(keys.replace('_', spelling)))
+    const read = parseCase('a.yaml', scenario(keys.replace('_', spelling)))
     expect(read).toHaveProperty('errors.0', expect.stringContaining(keys.replace(/:.*/, '')))
   })
 })

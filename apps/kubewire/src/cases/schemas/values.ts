@@ -12,7 +12,7 @@ import * as v from 'valibot'
  * Returns a schema that normalizes its input with `normalize` before validating it. The JSON Schema for editors and the
  * error messages still describe the canonical spelling.
  */
-export function normalized<T>(
+export function withNormalizer<T>(
   normalize: (value: unknown) => unknown,
   schema: v.GenericSchema<unknown, T>,
 ): v.GenericSchema<unknown, T> {
@@ -50,67 +50,69 @@ function asBoolean(value: unknown): unknown {
   return /^(?:false|no|off|0)$/i.test(written) ? false : value
 }
 
-export const text = normalized((value) => scalarText(value) ?? value, v.string())
-export const boolean = normalized(asBoolean, v.boolean())
-export const number = normalized(asNumber, v.number())
-export const count = v.pipe(number, v.integer())
+export const text = withNormalizer((value) => scalarText(value) ?? value, v.string())
+export const boolean = withNormalizer(asBoolean, v.boolean())
+export const number = withNormalizer(asNumber, v.number())
+export const integer = v.pipe(number, v.integer())
 
 /** A boolean that also accepts empty values. `flag: {}` and `flag: []` are true; `flag:` and `flag: ''` are false. */
-export const presenceFlag = normalized((value) => {
+export const presenceFlag = withNormalizer((value) => {
   if (value === null || value === '') return false
   return isEmpty(value) ? true : value
 }, boolean)
 
 /** Returns a schema for one of `words`, ignoring case and surrounding white space. */
-export function keyword<const Words extends readonly string[]>(words: Words): v.GenericSchema<unknown, Words[number]> {
+export function caseInsensitiveEnum<const Words extends readonly string[]>(
+  words: Words,
+): v.GenericSchema<unknown, Words[number]> {
   const asKeyword = (value: unknown): unknown => {
     const written = scalarText(value)?.trim().toLowerCase()
     return words.find((word) => word.toLowerCase() === written) ?? value
   }
-  return normalized(asKeyword, v.picklist(words))
+  return withNormalizer(asKeyword, v.picklist(words))
 }
 
 /**
  * Returns a schema for a list of scalars. A single scalar is read as a list of one, and `''` or `{}` as an empty list.
  */
-export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
+export function scalarListOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, readonly T[]> {
   const asList = (value: unknown): unknown => {
     if (value === '' || (isMapping(value) && Object.keys(value).length === 0)) return []
     return isScalar(value) ? [value] : value
   }
-  return normalized(asList, sequenceOf(item))
+  return withNormalizer(asList, sequenceOf(item))
 }
 
 /** Parses like `text`, but its JSON Schema also allows numbers and booleans, so that editors do not flag them. */
-const anyScalar = normalized((value) => scalarText(value) ?? value, scalar)
+const anyScalar = withNormalizer((value) => scalarText(value) ?? value, scalar)
 
 /** A list of strings. */
-export const texts = listOf(anyScalar)
+export const textList = scalarListOf(anyScalar)
 
 /** Wraps a list schema so that blank items are dropped. */
-export function withoutBlanks<T>(list: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
-  return normalized((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
+export function dropBlankItems<T>(list: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
+  return withNormalizer((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
 }
 
-/** Like `texts`, for settings: items of null, `[]` and `{}` are dropped. An empty string is kept. */
-export const settingTexts = normalized(
+/** Like `textList`, for settings: items of null, `[]` and `{}` are dropped. An empty string is kept. */
+export const settingList = withNormalizer(
   (value) => (Array.isArray(value) ? value.filter((item) => item === '' || !isEmpty(item)) : value),
-  texts,
+  textList,
 )
 
 /** Wraps the schema of a mapping without required keys, so that a blank is read as `{}`. */
-export function orBlank<T>(schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
-  return normalized((value) => (isBlank(value) ? {} : value), schema)
+export function blankAsEmptyMapping<T>(schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
+  return withNormalizer((value) => (isBlank(value) ? {} : value), schema)
 }
 
 /** Wraps the schema of a mapping so that keys that are absent or blank get their value from `defaults`. */
 export function withDefaults<T>(defaults: object, schema: v.GenericSchema<unknown, T>): v.GenericSchema<unknown, T> {
-  const complete = (value: unknown): unknown => {
+  const applyDefaults = (value: unknown): unknown => {
     if (!isMapping(value)) return value
     const missing = Object.entries(defaults).filter(([key]) => isBlank(value[key] ?? null))
     return { ...value, ...Object.fromEntries(missing) }
   }
-  return normalized(complete, schema)
+  return withNormalizer(applyDefaults, schema)
 }
 
 type Entries = Record<string, v.GenericSchema>
@@ -119,32 +121,34 @@ type Entries = Record<string, v.GenericSchema>
  * Returns the schema of a mapping that drops an optional key whose value is blank and not valid for that key. For
  * example, `scheme: ''` is dropped, but `body: ''` is kept.
  *
- * Keys listed in `assertions` are never dropped, because a dropped assertion would pass unnoticed.
+ * Keys listed in `assertionKeys` are never dropped, because a dropped assertion would pass unnoticed.
  */
 export function lenientMapping<const RequiredKeys extends Entries, const Optional extends Entries>(
   required: RequiredKeys,
   optional: Optional,
-  { assertions = [] }: { readonly assertions?: readonly string[] } = {},
+  { assertionKeys = [] }: { readonly assertionKeys?: readonly string[] } = {},
 ): ReturnType<typeof mapping<RequiredKeys, Optional>> {
-  const droppableSchemas = new Map(Object.entries(optional).filter(([key]) => !assertions.includes(key)))
+  const droppableSchemas = new Map(Object.entries(optional).filter(([key]) => !assertionKeys.includes(key)))
   const isKept = ([key, value]: [string, unknown]): boolean => {
     const schema = droppableSchemas.get(key)
     return schema === undefined || !isBlank(value) || v.is(schema, value)
   }
-  return normalized(
+  return withNormalizer(
     (value) => (isMapping(value) ? Object.fromEntries(Object.entries(value).filter(isKept)) : value),
     mapping(required, optional),
   )
 }
 
 /** A mapping of names to strings, such as headers or variables. A list value is joined with commas. */
-export const textsByName = normalized(
+export const textsByName = withNormalizer(
   (value) => (Array.isArray(value) && value.length === 0 ? {} : value),
-  mappingOf(normalized((value) => (Array.isArray(value) && value.every(isScalar) ? value.join() : value), anyScalar)),
+  mappingOf(
+    withNormalizer((value) => (Array.isArray(value) && value.every(isScalar) ? value.join() : value), anyScalar),
+  ),
 )
 
 /** Like `textsByName`, for settings rather than assertions: a name whose value is null is dropped. */
-export const settingsByName = normalized(
+export const settingsByName = withNormalizer(
   (value) =>
     isMapping(value) ? Object.fromEntries(Object.entries(value).filter(([, entry]) => entry !== null)) : value,
   textsByName,

@@ -7,12 +7,12 @@ import { type ClusterSnapshot, type KubeObject, keyOf } from '@kubewire/kube-mod
  * Maps each made-up address to its placeholder. `objects` are the manifests as written. The second argument is the
  * cluster built from them, with addresses filled in. An address is made up if it appears only in the latter.
  */
-export function assumedAddresses(
+export function buildAddressPlaceholders(
   objects: readonly KubeObject[],
   { services, pods, endpointSlices, nodes }: ClusterSnapshot,
 ): ReadonlyMap<string, string> {
   // Every string in the input that could be an IP address.
-  const written = new Set(JSON.stringify(objects).match(/(?<=")[\da-f.:]+(?=")/g))
+  const addressesInInput = new Set(JSON.stringify(objects).match(/(?<=")[\da-f.:]+(?=")/g))
   const placeholdersOf = (
     addresses: readonly (string | undefined)[],
     owner: string,
@@ -20,7 +20,7 @@ export function assumedAddresses(
     addresses.flatMap((address) => {
       // `None` is the clusterIP of a headless Service.
       if (!address || address === 'None') return []
-      return written.has(address) ? [] : [[address, `‹${owner}›`]]
+      return addressesInInput.has(address) ? [] : [[address, `‹${owner}›`]]
     })
   return new Map([
     ...[...services].flatMap((service) =>

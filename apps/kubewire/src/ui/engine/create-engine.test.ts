@@ -123,8 +123,8 @@ describe('a question to the engine', () => {
   ])('%s', async (_, traceRequest, headline, tone, lit) => {
     const answer = await engine.trace(traceRequest)
     expect(answer).toMatchObject({ headline, tone })
-    const titles = answer.path.cards
-      .filter(({ isLit }) => isLit)
+    const titles = answer.diagram.cards
+      .filter(({ isHighlighted }) => isHighlighted)
       .map(({ title }) => title.replace(/^(KUBE-S(?:VC|EP)-).*/, '$1'))
     expect(titles).toEqual(lit)
   })
@@ -135,7 +135,7 @@ describe('a question to the engine', () => {
       { ...connection, from: '203.0.113.9', to: 'service/shop/tea' },
       { ...url, url: 'http://shop.example.org/tea' },
     ] as const) {
-      const { cards, wires } = (await engine.trace(traceRequest)).path
+      const { cards, wires } = (await engine.trace(traceRequest)).diagram
       const ids = new Set(cards.map(({ id }) => id))
       expect(ids.size).toBe(cards.length)
       for (const { from, to } of wires) expect([ids.has(from), ids.has(to)]).toEqual([true, true])
@@ -143,8 +143,8 @@ describe('a question to the engine', () => {
   })
 
   test('a pod’s name is looked for through its search list, one row a try', async () => {
-    const { path, remarks } = await engine.trace({ ...name, name: 'tea.shop', client: 'pod/shop/toolbox' })
-    const tried = path.cards.filter(({ kind }) => kind === 'question').map(({ title, row }) => [row, title])
+    const { diagram, remarks } = await engine.trace({ ...name, name: 'tea.shop', client: 'pod/shop/toolbox' })
+    const tried = diagram.cards.filter(({ kind }) => kind === 'question').map(({ title, row }) => [row, title])
     expect(tried).toEqual([
       [0, 'tea.shop.shop.svc.cluster.local.'],
       [1, 'tea.shop.svc.cluster.local.'],
@@ -153,18 +153,20 @@ describe('a question to the engine', () => {
   })
 
   test('a way not taken is drawn, but dim', async () => {
-    const { path } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
-    expect(path.cards.filter(({ isLit }) => !isLit).map(({ title }) => title)).toContain('KUBE-NODEPORTS')
+    const { diagram } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
+    expect(diagram.cards.filter(({ isHighlighted }) => !isHighlighted).map(({ title }) => title)).toContain(
+      'KUBE-NODEPORTS',
+    )
   })
 
   test('the chain of a Service names it, with its rules and what they did', async () => {
-    const { path } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
-    const card = path.cards.find(({ title }) => title.startsWith('KUBE-SVC-'))
+    const { diagram } = await engine.trace({ ...connection, from: '203.0.113.9', to: 'service/shop/tea' })
+    const card = diagram.cards.find(({ title }) => title.startsWith('KUBE-SVC-'))
     expect(card).toMatchObject({
       note: 'shop/tea:http cluster IP',
       objects: [{ kind: 'Service', namespace: 'shop', name: 'tea' }],
     })
-    expect(card?.lines.map(({ note }) => note?.replace(/KUBE-SEP-.*/, 'KUBE-SEP-'))).toEqual([
+    expect(card?.detailLines.map(({ note }) => note?.replace(/KUBE-SEP-.*/, 'KUBE-SEP-'))).toEqual([
       'jumps to KUBE-MARK-MASQ',
       'jumps to KUBE-SEP-',
       'jumps to KUBE-SEP-',
@@ -279,9 +281,9 @@ test.each([
     }),
   )
   const url = 'http://shop.example.org/tea'
-  const { verdicts } = await engine.survey({
+  const { verdictsByUrl } = await engine.surveyService({
     ref: { kind: 'Service', namespace: 'shop', name: 'tea' },
     entryPoints: [{ url }],
   })
-  expect(verdicts[url].verdict).toBe(verdict)
+  expect(verdictsByUrl[url].verdict).toBe(verdict)
 })

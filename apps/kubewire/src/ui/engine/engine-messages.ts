@@ -2,7 +2,7 @@
 
 import type { RuleFinding } from '@kubewire/analysis'
 import type { ObjectRef, Problem } from '@kubewire/kube-model'
-import type { PathAnswer } from '../path/path.ts'
+import type { TraceResult } from '../path/path.ts'
 import type { ClusterSummary } from './summarize-cluster.ts'
 import type { ServiceSurvey } from './survey-service.ts'
 import type { TraceRequest } from './trace-request.ts'
@@ -31,7 +31,7 @@ export type EngineReply =
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   /** Reports an error in the worker, other than that of a trace. */
   | { readonly kind: 'failed'; readonly message: string }
-  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
+  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly result: TraceResult }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }

@@ -3,11 +3,11 @@
 
 import {
   describeSkipped,
-  isInternalBalancer,
+  hasInternalLoadBalancer,
+  routeManifest,
   type ServedPath,
   type ServedRule,
   type ServedStream,
-  writtenRoute,
 } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
@@ -71,16 +71,16 @@ export interface MapEndpoint {
 
 /** What the page knows about the input without sending a request to the worker. */
 export interface ClusterSummary {
-  readonly source: string
+  readonly inputName: string
   /** Increases whenever the input changes. */
   readonly generation: number
   /** Why the input could not be read, if that failed. */
-  readonly failure: string | undefined
+  readonly loadError: string | undefined
   /**
    * Describes the input that was not rendered or read, and is therefore missing from the map. There is one line per
    * reason.
    */
-  readonly gaps: readonly string[]
+  readonly skippedInputLines: readonly string[]
   readonly counts: readonly (readonly [kind: string, count: number])[]
   readonly services: readonly MapService[]
   readonly nodes: readonly string[]
@@ -93,7 +93,7 @@ export interface ClusterSummary {
 /** The routes from outside the cluster that Ingresses and Gateways serve. */
 export interface ServedRoutes {
   /** The paths of the Ingresses. */
-  readonly paths: readonly ServedPath[]
+  readonly ingressPaths: readonly ServedPath[]
   /** The rules of HTTPRoutes and GRPCRoutes. */
   readonly rules: readonly ServedRule[]
   /** The TCP, UDP and TLS routes. */
@@ -102,7 +102,7 @@ export interface ServedRoutes {
 
 /**
  * Builds the summary. Manifests lack the IP addresses that a cluster would assign, so the simulation makes them up.
- * The made-up addresses are the keys of `assumed`.
+ * The made-up addresses are the keys of `addressPlaceholders`.
  *
  * @param document - the input as it was read
  * @param snapshot - the objects of the simulation, indexed by kind
@@ -110,15 +110,15 @@ export interface ServedRoutes {
 export function summarizeCluster(
   document: ClusterDocument,
   snapshot: GatewaySnapshot,
-  assumed: ReadonlyMap<string, string>,
+  addressPlaceholders: ReadonlyMap<string, string>,
   routes: ServedRoutes,
 ): ClusterSummary {
   const entryPoints = entryPointsByService(snapshot, routes)
   const slices = slicesByService(snapshot)
   const services = sortedObjects(snapshot.services).map((service) => {
     const key = keyOf(service)
-    const mapped = mapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
-    return withoutAssumedAddresses(mapped, document, assumed)
+    const mapped = toMapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
+    return withoutAssumedAddresses(mapped, document, addressPlaceholders)
   })
   const missing = missingServices(document, snapshot, entryPoints)
   const allServices = [...services, ...missing].sort(
@@ -126,12 +126,12 @@ export function summarizeCluster(
   )
 
   const skippedManifests = (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
-  const maxNamesPerGap = 1
+  const maxNamesPerLine = 1
   return {
-    source: document.source,
+    inputName: document.source,
     generation: document.generation,
-    failure: document.failure,
-    gaps: describeSkipped(skippedManifests, maxNamesPerGap),
+    loadError: document.failure,
+    skippedInputLines: describeSkipped(skippedManifests, maxNamesPerLine),
     counts: objectCounts(document, snapshot, allServices),
     services: allServices,
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
@@ -145,24 +145,24 @@ export function summarizeCluster(
 function withoutAssumedAddresses(
   service: MapService,
   { isCluster }: ClusterDocument,
-  assumed: ReadonlyMap<string, string>,
+  addressPlaceholders: ReadonlyMap<string, string>,
 ): MapService {
-  const address = assumed.has(service.address) ? '' : service.address
+  const address = addressPlaceholders.has(service.address) ? '' : service.address
   const { endpoints = [], ...withoutEndpoints } = service
-  const hasRealEndpoints = isCluster || endpoints.some((endpoint) => !assumed.has(endpoint.address))
+  const hasRealEndpoints = isCluster || endpoints.some((endpoint) => !addressPlaceholders.has(endpoint.address))
   return hasRealEndpoints ? { ...service, address } : { ...withoutEndpoints, address }
 }
 
 /** Returns the entry points of the routes, by the `namespace/name` of their backend Service. */
 function entryPointsByService(
   snapshot: GatewaySnapshot,
-  { paths, rules, streams }: ServedRoutes,
+  { ingressPaths, rules, streams }: ServedRoutes,
 ): ReadonlyMap<string, readonly MapEntryPoint[]> {
   const pathsByService = groupBy(
-    paths,
+    ingressPaths,
     ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
   )
-  const rulesByService = groupBy(rules, (rule) => backendKey(snapshot, rule))
+  const rulesByService = groupBy(rules, (rule) => backendServiceKey(snapshot, rule))
   const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
   const byService = new Map<string, readonly MapEntryPoint[]>()
   for (const key of new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])) {
@@ -212,7 +212,7 @@ function objectCounts(
   return counts.filter(([, count]) => count > 0)
 }
 
-function mapService(
+function toMapService(
   service: Service,
   entryPoints: readonly MapEntryPoint[],
   slices: readonly EndpointSlice[],
@@ -252,7 +252,7 @@ function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
 
 function exposureLabel(service: Service): string | undefined {
   const { type, externalIPs = [] } = service.spec ?? {}
-  if (type === 'LoadBalancer') return isInternalBalancer(service) ? 'internal load balancer' : 'load balancer'
+  if (type === 'LoadBalancer') return hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
   return type === 'NodePort' ? 'node port' : externalIPs[0]
 }
 
@@ -261,7 +261,7 @@ function exposureLabel(service: Service): string | undefined {
  * IPv4 address.
  */
 function endpointsOf(slices: readonly EndpointSlice[]): readonly MapEndpoint[] {
-  const found = new Map<string, MapEndpoint>()
+  const endpointsByPodOrAddress = new Map<string, MapEndpoint>()
   // Sorting puts the IPv4 slices before the IPv6 ones.
   const ordered = [...slices].sort((a, b) => compareText(a.addressType ?? '', b.addressType ?? ''))
   for (const { endpoints, addressType } of ordered) {
@@ -269,13 +269,13 @@ function endpointsOf(slices: readonly EndpointSlice[]): readonly MapEndpoint[] {
       const [address = ''] = addresses
       const pod = targetRef?.kind === 'Pod' ? targetRef.name : undefined
       // Without a Pod, an IPv6 address cannot be paired with an IPv4 one, so it is skipped once any endpoint is known.
-      const isSecondFamily = addressType === 'IPv6' && pod === undefined && found.size > 0
+      const isSecondFamily = addressType === 'IPv6' && pod === undefined && endpointsByPodOrAddress.size > 0
       const key = pod ?? address
-      if (found.has(key) || isSecondFamily) continue
-      found.set(key, { address, isReady: conditions?.ready !== false, pod, node: nodeName })
+      if (endpointsByPodOrAddress.has(key) || isSecondFamily) continue
+      endpointsByPodOrAddress.set(key, { address, isReady: conditions?.ready !== false, pod, node: nodeName })
     }
   }
-  return [...found.values()]
+  return [...endpointsByPodOrAddress.values()]
 }
 
 function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly EndpointSlice[]> {
@@ -285,16 +285,16 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
     const name = labels?.[serviceNameLabel]
     if (name === undefined) continue
     const key = `${namespace}/${name}`
-    const known = slices.get(key)
-    if (known === undefined) slices.set(key, [slice])
-    else known.push(slice)
+    const serviceSlices = slices.get(key)
+    if (serviceSlices === undefined) slices.set(key, [slice])
+    else serviceSlices.push(slice)
   }
   return slices
 }
 
 function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
   const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
-  const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalStart(path) : '/'}`
+  const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalPrefixOf(path) : '/'}`
   return { url, host, path, isCanary }
 }
 
@@ -307,9 +307,9 @@ function sampleHost(host: string): string {
  * Returns `namespace/name` of a rule's Service. A missing Service has no resolved backend, so its name is read from the
  * route object.
  */
-function backendKey(snapshot: GatewaySnapshot, { route, index, target }: ServedRule): string | undefined {
+function backendServiceKey(snapshot: GatewaySnapshot, { route, ruleIndex, target }: ServedRule): string | undefined {
   if (target.backend !== undefined) return keyOf(target.backend.service)
-  const firstBackend = writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs?.[0]
+  const firstBackend = routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs?.[0]
   const { kind = 'Service', namespace = route.namespace, name } = firstBackend ?? {}
   return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
 }
@@ -322,7 +322,7 @@ function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule):
   const port = object.port < 80 || object.port === defaultPort ? '' : `:${object.port}`
   const path = match.path || '/'
   // For a regex, the example URL uses its literal prefix, without a leading `(?i)` or `^`.
-  const start = match.pathType === 'RegularExpression' ? literalStart(path.replace(/^(\(\?i\))?\^?/, '')) : path
+  const start = match.pathType === 'RegularExpression' ? literalPrefixOf(path.replace(/^(\(\?i\))?\^?/, '')) : path
   const query = match.queryParams
     .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
     .join('')
@@ -343,7 +343,7 @@ function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream
  * Returns the literal start of a path that may be a regex, for use in an example URL: `/v1.0/(.*)` gives `/v1.0/`. A
  * dot without a quantifier is kept, because it also matches itself.
  */
-function literalStart(path: string): string {
+function literalPrefixOf(path: string): string {
   const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)
   return start === '' ? '/' : start
 }

@@ -54,8 +54,8 @@ it.each([
   ['a route to a Service that is not in the files', 'wiki', 'unknown'],
   ['a load balancer that a policy closes', 'db', 'fails'],
 ])('the map marks %s', async (_, name, verdict) => {
-  const { verdicts } = await engine.survey(serviceNamed(name))
-  expect(Object.values(verdicts).map((one) => one.verdict)).toEqual([verdict])
+  const { verdictsByUrl } = await engine.surveyService(serviceNamed(name))
+  expect(Object.values(verdictsByUrl).map((one) => one.verdict)).toEqual([verdict])
 })
 
 it('lists no path that another rule takes', () => {
@@ -63,14 +63,17 @@ it('lists no path that another rule takes', () => {
 })
 
 it('does not call a way working if its URL reaches another Service', async () => {
-  const { verdicts } = await engine.survey({ ...serviceNamed('old'), entryPoints: serviceNamed('web').entryPoints })
-  expect(Object.values(verdicts)).toMatchObject([{ verdict: 'unknown' }])
+  const { verdictsByUrl } = await engine.surveyService({
+    ...serviceNamed('old'),
+    entryPoints: serviceNamed('web').entryPoints,
+  })
+  expect(Object.values(verdictsByUrl)).toMatchObject([{ verdict: 'unknown' }])
 })
 
 it('shows no address or readiness that the files do not state', async () => {
   const shown = JSON.stringify([
     engine.summary,
-    engine.object(serviceNamed('web').ref),
+    engine.findObject(serviceNamed('web').ref),
     ...(await Promise.all(
       [
         { kind: 'explain', from: 'deploy/shop/old', to: 'http://web' },
@@ -78,8 +81,8 @@ it('shows no address or readiness that the files do not state', async () => {
         { kind: 'url', method: 'GET', url: 'http://shop.example.org/', headers: [] },
         { kind: 'connection', from: '192.0.2.99', to: 'service/shop/web', protocol: '', node: '' },
       ].map(async (traceRequest) => {
-        const { headline, remarks, path, explanation } = await engine.trace(traceRequest)
-        return [headline, remarks, path.cards.map(({ id: _, ...card }) => card), explanation]
+        const { headline, remarks, diagram, explanation } = await engine.trace(traceRequest)
+        return [headline, remarks, diagram.cards.map(({ id: _, ...card }) => card), explanation]
       }),
     )),
   ])
@@ -103,7 +106,7 @@ it('counts what the map shows, and says what was not rendered', () => {
     { name: 'Application argocd/a', reason: 'release' },
     { name: 'notes.yaml', reason: 'not-manifest' },
   ]
-  const { counts, services, gaps } = createEngine({ ...document, skipped }).summary
+  const { counts, services, skippedInputLines } = createEngine({ ...document, skipped }).summary
   expect(Object.fromEntries(counts)).toMatchObject({ namespaces: 1, services: services.length })
-  expect(gaps).toEqual([expect.stringContaining('not rendered: 1 (Application argocd/a)')])
+  expect(skippedInputLines).toEqual([expect.stringContaining('not rendered: 1 (Application argocd/a)')])
 })

@@ -16,11 +16,11 @@ export type EntryPointVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
   /** The verdicts by the entry point's URL. */
-  readonly verdicts: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
+  readonly verdictsByUrl: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
 }
 
 /** The verdict for one entry point, with the backends that it reaches. */
-export type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
+export type EntryPointResult = ServiceSurvey['verdictsByUrl'][string] & Pick<Diagnosis, 'backends'>
 
 /**
  * Returns the survey of one Service.
@@ -30,16 +30,16 @@ export type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'ba
 export async function surveyService(
   { ref, entryPoints }: MapService,
   callers: ServiceCallers,
-  explain: (to: string) => Promise<Conclusion>,
+  explain: (to: string) => Promise<EntryPointResult>,
 ): Promise<ServiceSurvey> {
-  const verdicts: Record<string, ServiceSurvey['verdicts'][string]> = {}
+  const verdictsByUrl: Record<string, ServiceSurvey['verdictsByUrl'][string]> = {}
   for (const to of new Set(entryPoints.map(({ url }) => url))) {
-    verdicts[to] = await explain(to).then(
+    verdictsByUrl[to] = await explain(to).then(
       (diagnosis) => verdictFor(ref, diagnosis),
       (error: Error) => ({ verdict: 'unknown', summary: error.message }),
     )
   }
-  return { ...callers, verdicts }
+  return { ...callers, verdictsByUrl }
 }
 
 /**
@@ -48,8 +48,8 @@ export async function surveyService(
  */
 function verdictFor(
   service: ObjectRef,
-  { verdict, summary, backends = [] }: Conclusion,
-): ServiceSurvey['verdicts'][string] {
+  { verdict, summary, backends = [] }: EntryPointResult,
+): ServiceSurvey['verdictsByUrl'][string] {
   const isReached = backends.some(
     (backend) => backend.service !== undefined && printRef(backend.service) === printRef(service),
   )

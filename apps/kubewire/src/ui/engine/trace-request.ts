@@ -4,7 +4,7 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /** A DNS query to trace. */
-export interface NameTraceRequest {
+export interface DnsTraceRequest {
   readonly kind: 'name'
   readonly name: string
   /** The record type, such as `A`. */
@@ -14,7 +14,7 @@ export interface NameTraceRequest {
 }
 
 /** A packet to trace through kube-proxy's rules on one node. */
-export interface ConnectionTraceRequest {
+export interface PacketTraceRequest {
   readonly kind: 'connection'
   /** The source, such as an IP address or `pod/NAMESPACE/NAME`. */
   readonly from: string
@@ -27,7 +27,7 @@ export interface ConnectionTraceRequest {
 }
 
 /** An HTTP request to trace through the nginx configuration. */
-export interface UrlTraceRequest {
+export interface HttpTraceRequest {
   readonly kind: 'url'
   readonly method: string
   readonly url: string
@@ -45,12 +45,12 @@ export interface ExplainTraceRequest {
 }
 
 /** Any trace that the user can request. */
-export type TraceRequest = ExplainTraceRequest | NameTraceRequest | ConnectionTraceRequest | UrlTraceRequest
+export type TraceRequest = ExplainTraceRequest | DnsTraceRequest | PacketTraceRequest | HttpTraceRequest
 
 export type TraceKind = TraceRequest['kind']
 
 /** Formats a Pod or workload for `ExplainTraceRequest.from`, such as `deploy/shop/web`. */
-export function clientName({ kind, namespace, name }: ObjectRef): string {
+export function printClient({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase().replace(/^deployment$/, 'deploy')}/${namespace}/${name}`
 }
 
@@ -58,6 +58,6 @@ export function clientName({ kind, namespace, name }: ObjectRef): string {
  * Formats a Service port for `ExplainTraceRequest.to`: `53/UDP` gives `NAME.NAMESPACE.svc:53/udp`, and `80/TCP` gives
  * `NAME.NAMESPACE.svc:80`. The DNS name is used so that the trace includes the lookup.
  */
-export function serviceAddress({ namespace, name }: ObjectRef, port = ''): string {
+export function printServiceHostPort({ namespace, name }: ObjectRef, port = ''): string {
   return `${name}.${namespace}.svc:${port.replace('/TCP', '').toLowerCase()}`
 }

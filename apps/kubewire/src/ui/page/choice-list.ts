@@ -2,7 +2,7 @@
 // keys. `h(tag, attributes, ...children)` creates an HTML element.
 
 import type { Suggestion } from '../view/suggest.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 
 /** The index that means that no choice is highlighted. It comes directly before the first choice. */
 const noChoice = -1
@@ -31,7 +31,7 @@ export function createChoiceList(
   label: string,
   accept: (choice: Suggestion) => void,
 ): ChoiceList {
-  const element = h('ul', { id, role: 'listbox', class: 'choices', 'aria-label': label, hidden: true })
+  const element = html('ul', { id, role: 'listbox', class: 'choices', 'aria-label': label, hidden: true })
   let choices: readonly Suggestion[] = []
   let active = noChoice
   const highlight = (next: number): void => {
@@ -72,10 +72,10 @@ function drawChoice(choice: Suggestion, id: string, accept: (choice: Suggestion)
     event.preventDefault()
     accept(choice)
   }
-  return h(
+  return html(
     'li',
     { id, role: 'option', 'aria-selected': 'false', onpointerdown },
-    h('span', { class: 'choice' }, choice.value),
-    h('span', { class: 'hint' }, choice.hint),
+    html('span', { class: 'choice' }, choice.value),
+    html('span', { class: 'hint' }, choice.hint),
   )
 }

@@ -3,7 +3,7 @@
 
 import { matchSuggestions, type Suggestion } from '../view/suggest.ts'
 import { createChoiceList } from './choice-list.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 
 /** A text field with its label and list. */
 export interface Combobox {
@@ -17,13 +17,20 @@ export interface ComboboxOptions {
   readonly placeholder: string
   readonly isRequired?: boolean
   /** Returns all current suggestions, before they are filtered by the typed text. */
-  readonly all: () => readonly Suggestion[]
+  readonly allSuggestions: () => readonly Suggestion[]
   /** Called after the user edits the text or accepts a suggestion. */
   readonly onChange: () => void
 }
 
-export function createCombobox({ id, label, placeholder, isRequired, all, onChange }: ComboboxOptions): Combobox {
-  const input = h('input', {
+export function createCombobox({
+  id,
+  label,
+  placeholder,
+  isRequired,
+  allSuggestions,
+  onChange,
+}: ComboboxOptions): Combobox {
+  const input = html('input', {
     id,
     type: 'text',
     role: 'combobox',
@@ -43,7 +50,7 @@ export function createCombobox({ id, label, placeholder, isRequired, all, onChan
   }
   const list = createChoiceList(input, `${id}-list`, `${label}: suggestions`, accept)
   const open = (): void => {
-    const choices = matchSuggestions(all(), input.value)
+    const choices = matchSuggestions(allSuggestions(), input.value)
     // Offer nothing if the only match is the text that the field already has.
     const isAlreadyTyped = choices.length === 1 && choices[0]?.value === input.value
     list.open(isAlreadyTyped ? [] : choices)
@@ -71,5 +78,5 @@ export function createCombobox({ id, label, placeholder, isRequired, all, onChan
     if (!list.isOpen()) open()
   })
   input.addEventListener('blur', () => list.close())
-  return { element: h('div', { class: 'field' }, h('label', { for: id }, label), input, list.element), input }
+  return { element: html('div', { class: 'field' }, html('label', { for: id }, label), input, list.element), input }
 }

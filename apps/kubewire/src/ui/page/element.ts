@@ -14,25 +14,25 @@ const svgNamespace = 'http://www.w3.org/2000/svg'
  * Creates an HTML element. A function under an `on…` name becomes a listener. `true` sets an attribute without a value,
  * and `undefined` or `false` omits it.
  */
-export function h<K extends keyof HTMLElementTagNameMap>(
+export function html<K extends keyof HTMLElementTagNameMap>(
   name: K,
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[K] {
-  return fill(document.createElement(name), attributes, children)
+  return populateElement(document.createElement(name), attributes, children)
 }
 
-/** Creates an SVG element, like `h`. */
-export function s<K extends keyof SVGElementTagNameMap>(
+/** Creates an SVG element, like `html`. */
+export function svg<K extends keyof SVGElementTagNameMap>(
   name: K,
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  return fill(document.createElementNS(svgNamespace, name), attributes, children)
+  return populateElement(document.createElementNS(svgNamespace, name), attributes, children)
 }
 
 /** Sets CSS properties through the CSSOM, because the page's Content Security Policy forbids `style` attributes. */
-export function styled<T extends HTMLElement | SVGElement>(element: T, style: Readonly<Record<string, string>>): T {
+export function setStyles<T extends HTMLElement | SVGElement>(element: T, style: Readonly<Record<string, string>>): T {
   for (const [name, value] of Object.entries(style)) element.style.setProperty(name, value)
   return element
 }
@@ -44,7 +44,7 @@ export function byId(id: string): HTMLElement {
   return element
 }
 
-function fill<T extends Element>(element: T, attributes: Attributes, children: readonly Child[]): T {
+function populateElement<T extends Element>(element: T, attributes: Attributes, children: readonly Child[]): T {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined || value === false) continue
     if (typeof value === 'function') element.addEventListener(name.slice(2), value as EventListener)

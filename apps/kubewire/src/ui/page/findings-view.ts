@@ -3,10 +3,10 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { type Problem, printRef } from '@kubewire/kube-model'
-import { type FindingRow, findingRows } from '../view/finding-rows.ts'
+import { buildFindingRows, type FindingRow } from '../view/finding-rows.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { h } from './element.ts'
-import { objectChip } from './object-chip.ts'
+import { html } from './element.ts'
+import { drawObjectChip } from './object-chip.ts'
 
 /** The view. `show` redraws it only if the findings have changed. */
 export interface FindingsView {
@@ -17,23 +17,28 @@ export interface FindingsView {
 const maxRows = 300
 
 export function createFindingsView(emit: (event: PageEvent) => void): FindingsView {
-  const body = h('div', {})
-  const element = h('section', { class: 'view findings-view', 'aria-label': 'Findings' }, h('h1', {}, 'Findings'), body)
-  const open = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
+  const body = html('div', {})
+  const element = html(
+    'section',
+    { class: 'view findings-view', 'aria-label': 'Findings' },
+    html('h1', {}, 'Findings'),
+    body,
+  )
+  const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   // The findings on screen. `'nothing'` precedes the first draw, because `undefined` means that they are still awaited.
-  let drawn: PageState['findings'] | 'nothing' = 'nothing'
+  let drawnFindings: PageState['findings'] | 'nothing' = 'nothing'
   return {
     element,
     show: ({ findings, problems }) => {
-      if (drawn === findings) return
-      drawn = findings
+      if (drawnFindings === findings) return
+      drawnFindings = findings
       if (findings === undefined || problems === undefined) {
-        body.replaceChildren(h('p', { class: 'waiting' }, 'Checking the objects …'))
+        body.replaceChildren(html('p', { class: 'waiting' }, 'Checking the objects …'))
         return
       }
       body.replaceChildren(
-        // Pass no problems to `findingRows`, because they get their own lists below.
-        ...drawRows(findingRows(findings, []), open),
+        // Pass no problems to `buildFindingRows`, because they get their own lists below.
+        ...drawRows(buildFindingRows(findings, []), openObject),
         ...drawCollapsed('Assumptions', problems.filter(isAssumption)),
         ...drawCollapsed(
           'Configuration problems',
@@ -52,38 +57,40 @@ function drawCollapsed(title: string, problems: readonly Problem[]): readonly HT
   if (problems.length === 0) return []
   const items = problems
     .slice(0, maxRows)
-    .map(({ object, message, fallback }) => h('li', {}, `${printRef(object)}: ${message}; ${fallback}`))
-  return [h('details', {}, h('summary', {}, `${title} (${problems.length})`), h('ul', { class: 'quiet' }, ...items))]
+    .map(({ object, message, fallback }) => html('li', {}, `${printRef(object)}: ${message}; ${fallback}`))
+  return [
+    html('details', {}, html('summary', {}, `${title} (${problems.length})`), html('ul', { class: 'quiet' }, ...items)),
+  ]
 }
 
-function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): readonly HTMLElement[] {
+function drawRows(rows: readonly FindingRow[], openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   if (rows.length === 0) {
     const text = 'These objects pass every lint rule.'
-    return [h('div', { class: 'empty' }, h('h2', {}, 'No findings'), h('p', {}, text))]
+    return [html('div', { class: 'empty' }, html('h2', {}, 'No findings'), html('p', {}, text))]
   }
-  const list = h('ul', { class: 'findings' }, ...rows.slice(0, maxRows).map((row) => drawFinding(row, open)))
+  const list = html('ul', { class: 'findings' }, ...rows.slice(0, maxRows).map((row) => drawFinding(row, openObject)))
   if (rows.length <= maxRows) return [list]
-  return [list, h('p', { class: 'quiet' }, `and ${rows.length - maxRows} more; kubewire lint prints them all`)]
+  return [list, html('p', { class: 'quiet' }, `and ${rows.length - maxRows} more; kubewire lint prints them all`)]
 }
 
 /**
- * Draws one finding as a list item. If `open` is given, the item has a button that opens the object. The row's
+ * Draws one finding as a list item. If `openObject` is given, the item has a button that opens the object. The row's
  * `fallback` says what happens as a result, such as "the default of 60 s is used".
  */
-export function drawFinding(row: FindingRow, open: ((ref: ObjectRef) => void) | undefined): HTMLElement {
-  const { severity, message, fallback, object, path, code, fileLocation, suppression } = row
-  return h(
+export function drawFinding(row: FindingRow, openObject: ((ref: ObjectRef) => void) | undefined): HTMLElement {
+  const { severity, message, consequence, object, fieldPath, code, fileLocation, suppression } = row
+  return html(
     'li',
     { class: `finding is-${severity}${suppression === undefined ? '' : ' is-set-aside'}` },
-    h('p', { class: 'finding-message' }, h('span', { class: 'severity' }, severity), ` ${message}`),
-    fallback !== '' && h('p', { class: 'quiet' }, fallback),
-    suppression !== undefined && h('p', { class: 'quiet' }, `suppressed ${suppression}`),
-    h(
+    html('p', { class: 'finding-message' }, html('span', { class: 'severity' }, severity), ` ${message}`),
+    consequence !== '' && html('p', { class: 'quiet' }, consequence),
+    suppression !== undefined && html('p', { class: 'quiet' }, `suppressed ${suppression}`),
+    html(
       'p',
       { class: 'finding-place' },
-      open !== undefined && objectChip(object, open),
-      path !== '' && h('code', {}, path),
-      h('span', { class: 'quiet' }, [code, fileLocation].filter(Boolean).join(' · ')),
+      openObject !== undefined && drawObjectChip(object, openObject),
+      fieldPath !== '' && html('code', {}, fieldPath),
+      html('span', { class: 'quiet' }, [code, fileLocation].filter(Boolean).join(' · ')),
     ),
   )
 }

@@ -8,22 +8,22 @@
  * @param onChange - called when the server has a generation that is neither shown nor already reported
  * @param onLive - called after each poll with whether it succeeded
  */
-export async function followChanges(
-  generation: () => number | undefined,
+export async function pollForChanges(
+  shownGeneration: () => number | undefined,
   onChange: () => void,
-  onLive: (isLive: boolean) => void,
+  onConnectionState: (isConnected: boolean) => void,
 ): Promise<never> {
   // The generation last shown or reported through `onChange`. Generations start at 1, so 0 means none.
   let knownGeneration = 0
   for (;;) {
-    knownGeneration = Math.max(knownGeneration, generation() ?? 0)
-    const serverGeneration = await changedSince(knownGeneration)
-    onLive(serverGeneration !== undefined)
+    knownGeneration = Math.max(knownGeneration, shownGeneration() ?? 0)
+    const serverGeneration = await pollServerGeneration(knownGeneration)
+    onConnectionState(serverGeneration !== undefined)
     if (serverGeneration === undefined) await pause(2000)
-    else if (knownGeneration === 0 && generation() === undefined) {
+    else if (knownGeneration === 0 && shownGeneration() === undefined) {
       // The first load is still in progress, so there is no version to compare with yet.
       await pause(200)
-    } else if (serverGeneration !== knownGeneration && serverGeneration !== generation()) {
+    } else if (serverGeneration !== knownGeneration && serverGeneration !== shownGeneration()) {
       knownGeneration = serverGeneration
       onChange()
     }
@@ -34,7 +34,7 @@ export async function followChanges(
  * Makes one long poll for a generation later than `after`. Returns the server's current generation, or `undefined` if
  * the request fails.
  */
-async function changedSince(after: number): Promise<number | undefined> {
+async function pollServerGeneration(after: number): Promise<number | undefined> {
   try {
     const response = await fetch(`/changes?after=${after}`)
     if (!response.ok) return undefined

@@ -1,15 +1,15 @@
 // Draws the web UI's map of Services and their callers as an SVG diagram. Screen readers and keyboard users use the
-// table below it, which lists every connection. `h` creates an HTML element, and `s` an SVG element.
+// table below it, which lists every connection. `html` creates an HTML element, and `svg` an SVG element.
 //
 // A box is a group of Services or clients, and an arrow represents the connections between two boxes. A "folded"
 // namespace is collapsed into one box. A verdict is the simulated result of a connection, such as `reaches` or `fails`.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
-import { buildMapGraph, type MapConnection, type Surveyed } from '../view/map-graph.ts'
+import { buildMapGraph, type MapConnection, type SurveyedService } from '../view/map-graph.ts'
 import type { PageState } from '../view/page-state.ts'
-import { h, s, styled } from './element.ts'
-import { explainLink, marks } from './map-row.ts'
+import { html, setStyles, svg } from './element.ts'
+import { explainHref, verdictSymbols } from './map-row.ts'
 
 /**
  * The diagram. A web worker computes a "survey" of each Service: its callers, and the verdicts for external clients.
@@ -29,16 +29,16 @@ const maxUnfoldedLines = 60
 const maxShapes = 700
 
 export function createMapPicture(): MapPicture {
-  const element = h('div', { class: 'map-picture' })
+  const element = html('div', { class: 'map-picture' })
   // The namespaces that the user has folded (true) or unfolded (false). The others follow the default.
   const userFolds = new Map<string, boolean>()
   let drawnServices: readonly MapService[] | undefined
-  const draw = (services: readonly Surveyed[]): void => {
+  const draw = (services: readonly SurveyedService[]): void => {
     const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
     const unfoldedLineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
     const isFoldedByDefault = namespaces.length > 1 && unfoldedLineCount > maxUnfoldedLines
     const isFolded = (namespace: string): boolean => userFolds.get(namespace) ?? isFoldedByDefault
-    const toggle = (namespace: string): void => {
+    const toggleNamespace = (namespace: string): void => {
       const { scrollLeft = 0, scrollTop = 0 } = element.firstElementChild ?? {}
       userFolds.set(namespace, !isFolded(namespace))
       draw(services)
@@ -48,14 +48,14 @@ export function createMapPicture(): MapPicture {
     if (graph.boxes.length + graph.arrows.length > maxShapes) {
       // The message has no controls for folding, so forget the user's choices, which may have caused the excess.
       userFolds.clear()
-      element.replaceChildren(h('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
+      element.replaceChildren(html('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
       return
     }
     const legend =
       'Green: open from outside. Blue: protected by a login (⊙) or by source ranges (◐). Grey: allowed between Pods. Red: fails. Dashed: in part, or not known. Click an arrow or a name to explain it, and a namespace to fold or unfold it.'
     element.replaceChildren(
-      h('div', { class: 'map-canvas' }, drawLayout(layoutMap(graph), toggle)),
-      h('p', { class: 'quiet' }, legend),
+      html('div', { class: 'map-canvas' }, drawLayout(layoutMap(graph), toggleNamespace)),
+      html('p', { class: 'quiet' }, legend),
     )
   }
   return {
@@ -66,7 +66,7 @@ export function createMapPicture(): MapPicture {
       const surveyOf = ({ ref }: MapService): PageState['surveys'][string] | undefined => surveys[printRef(ref)]
       // Surveys arrive in order, so searching from the end finds a missing one soonest.
       if (services.findLast((service) => surveyOf(service) === undefined)) {
-        element.replaceChildren(h('p', { class: 'waiting' }, 'Following the connections …'))
+        element.replaceChildren(html('p', { class: 'waiting' }, 'Following the connections …'))
         return
       }
       drawnServices = services
@@ -80,8 +80,11 @@ export function createMapPicture(): MapPicture {
   }
 }
 
-function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namespace: string) => void): SVGElement {
-  const arrowhead = s(
+function drawLayout(
+  { width, height, boxes, arrows }: MapLayout,
+  toggleNamespace: (namespace: string) => void,
+): SVGElement {
+  const arrowhead = svg(
     'marker',
     {
       id: 'map-head',
@@ -93,9 +96,9 @@ function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namesp
       markerUnits: 'userSpaceOnUse',
       orient: 'auto',
     },
-    s('path', { d: 'M0,0 L8,4 L0,8 z' }),
+    svg('path', { d: 'M0,0 L8,4 L0,8 z' }),
   )
-  const picture = s(
+  const picture = svg(
     'svg',
     {
       viewBox: `0 0 ${width} ${height}`,
@@ -103,47 +106,47 @@ function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namesp
       'aria-label': 'Who may call whom; the table below lists the same',
     },
     arrowhead,
-    ...arrows.map(({ from, path, verdict, connection }) =>
+    ...arrows.map(({ from, svgPath, verdict, connection }) =>
       withTraceLink(
         connection,
         `map-arrow to-${verdict}${from === 'outside' ? ' from-outside' : ''}`,
         // A wide, transparent copy of the line makes the arrow easier to click.
-        s('path', { class: 'map-grip', d: path }),
-        s('path', { class: 'map-line', d: path, 'marker-end': 'url(#map-head)' }),
+        svg('path', { class: 'map-grip', d: svgPath }),
+        svg('path', { class: 'map-line', d: svgPath, 'marker-end': 'url(#map-head)' }),
       ),
     ),
-    ...boxes.map((box) => drawBox(box, toggle)),
+    ...boxes.map((box) => drawBox(box, toggleNamespace)),
   )
   // The diagram shrinks to 80% to fit its container, and scrolls beyond that.
-  return styled(picture, { 'max-width': `${width}px`, 'min-width': `${0.8 * width}px` })
+  return setStyles(picture, { 'max-width': `${width}px`, 'min-width': `${0.8 * width}px` })
 }
 
 function drawBox(
   { kind, namespace, lines, x, y, width, height }: PlacedBox,
-  toggle: (namespace: string) => void,
+  toggleNamespace: (namespace: string) => void,
 ): SVGElement {
-  const { line, padding, caption } = boxSizes
-  const toggleFold = (): void => toggle(namespace ?? '')
+  const { lineHeight, padding, captionHeight } = boxSizes
+  const toggleFold = (): void => toggleNamespace(namespace ?? '')
   // Only a namespace's Services can be folded. A click unfolds a `folded` box, and one on its caption folds it again.
   const sign = { folded: '▸ ', services: '▾ ', clients: '', outside: '' }[kind]
-  return s(
+  return svg(
     'g',
     { class: `map-box of-${kind}`, transform: `translate(${x} ${y})`, onclick: kind === 'folded' && toggleFold },
-    s('rect', { width, height, rx: 8 }),
+    svg('rect', { width, height, rx: 8 }),
     namespace !== undefined &&
-      s(
+      svg(
         'text',
-        { class: 'map-caption', x: padding, y: caption + 2, onclick: kind === 'services' && toggleFold },
+        { class: 'map-caption', x: padding, y: captionHeight + 2, onclick: kind === 'services' && toggleFold },
         sign + namespace,
       ),
     ...lines.map(({ text, verdict, connection }, at) =>
       withTraceLink(
         connection,
         verdict ? `map-way to-${verdict}` : 'map-name',
-        s(
+        svg(
           'text',
-          { x: padding, y: (at + 1) * line + (namespace ? caption : 0) },
-          verdict ? `${marks[verdict]} ${text}` : text,
+          { x: padding, y: (at + 1) * lineHeight + (namespace ? captionHeight : 0) },
+          verdict ? `${verdictSymbols[verdict]} ${text}` : text,
         ),
       ),
     ),
@@ -156,12 +159,12 @@ function withTraceLink(
   classes: string,
   ...children: readonly SVGElement[]
 ): SVGElement {
-  if (connection === undefined) return s('g', { class: classes }, ...children)
+  if (connection === undefined) return svg('g', { class: classes }, ...children)
   const { from, to } = connection
-  return s(
+  return svg(
     'a',
-    { class: classes, href: explainLink(from, to), tabindex: -1 },
-    s('title', {}, `Explain ${from || 'outside'} → ${to}`),
+    { class: classes, href: explainHref(from, to), tabindex: -1 },
+    svg('title', {}, `Explain ${from || 'outside'} → ${to}`),
     ...children,
   )
 }

@@ -1,14 +1,14 @@
 // One row of the table in the web UI's map: a Service, its entry points from outside, and the Pods that may call it.
-// Each entry point and caller links to its trace. `h` creates an HTML element, and skips children that are `false`.
+// Each entry point and caller links to its trace. `html` creates an HTML element, and skips children that are `false`.
 
-import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
+import type { CallerGroup, PortsWithCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapEntryPoint, MapService } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
-import { clientName, serviceAddress } from '../engine/trace-request.ts'
-import { printAddress } from '../view/address.ts'
+import { printClient, printServiceHostPort } from '../engine/trace-request.ts'
+import { printFragment } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
-import { type Child, h } from './element.ts'
+import { type Child, html } from './element.ts'
 
 /**
  * A table row. A web worker computes the Service's "survey": which Pods may call it, and a verdict on whether each
@@ -20,53 +20,63 @@ export interface MapRow {
 }
 
 /** Shows the details of an object that the user clicked. */
-type Open = (ref: ObjectRef) => void
+type OpenObject = (ref: ObjectRef) => void
 
 /**
  * The symbol for each verdict. `login` means that the entry point needs authentication, and `restricted` that it allows
  * only some source ranges.
  */
-export const marks = { reaches: '✓', fails: '✕', partly: '✕', unknown: '?', login: '⊙', restricted: '◐' } as const
+export const verdictSymbols = {
+  reaches: '✓',
+  fails: '✕',
+  partly: '✕',
+  unknown: '?',
+  login: '⊙',
+  restricted: '◐',
+} as const
 /** How many items of a long list are shown until the user clicks "more". */
-const shownAtFirst = 5
+const initialItemLimit = 5
 
 /** Creates the row of a Service. `findings` are the lint findings about that Service. */
-export function createMapRow(service: MapService, findings: readonly FindingRow[], open: Open): MapRow {
+export function createMapRow(service: MapService, findings: readonly FindingRow[], openObject: OpenObject): MapRow {
   const { ref, type, address, ports, entryPoints } = service
-  const backends = h('span', {})
-  const outside = h('td', { class: 'ways' })
-  const callers = h('td', { class: 'callers' })
-  const name = h(
+  const backends = html('span', {})
+  const entryPointsCell = html('td', { class: 'ways' })
+  const callersCell = html('td', { class: 'callers' })
+  const name = html(
     'button',
-    { type: 'button', class: 'service-name', onclick: () => open(ref), 'aria-label': `Show ${printRef(ref)}` },
+    { type: 'button', class: 'service-name', onclick: () => openObject(ref), 'aria-label': `Show ${printRef(ref)}` },
     ref.name,
   )
-  const head = h(
+  const head = html(
     'th',
     { scope: 'row', class: 'service' },
-    h(
+    html(
       'p',
       { class: 'service-head' },
       name,
-      type !== 'ClusterIP' && h('span', { class: 'tag' }, type),
-      drawFindingCount(findings, ref, open),
+      type !== 'ClusterIP' && html('span', { class: 'tag' }, type),
+      drawFindingCount(findings, ref, openObject),
     ),
-    h('p', { class: 'quiet' }, [address, ports.join(', ')].filter(Boolean).join(' · '), backends),
+    html('p', { class: 'quiet' }, [address, ports.join(', ')].filter(Boolean).join(' · '), backends),
   )
   let hasDrawn = false
   let drawnSurvey: ServiceSurvey | undefined
   return {
-    element: h('tr', { class: 'row' }, head, outside, callers),
+    element: html('tr', { class: 'row' }, head, entryPointsCell, callersCell),
     show(survey) {
       if (hasDrawn && survey === drawnSurvey) return
       hasDrawn = true
       drawnSurvey = survey
       backends.textContent = printBackends(service, survey)
-      outside.replaceChildren(drawList(entryPoints.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
+      entryPointsCell.replaceChildren(drawList(entryPoints.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
       // The Service's ports, grouped by who may call them.
-      const called = survey?.called ?? []
-      callers.replaceChildren(...called.map((calledPorts) => drawPortCallers(ref, calledPorts, called.length > 1)))
-      if (called.length === 0) callers.append(h('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
+      const portGroups = survey?.called ?? []
+      callersCell.replaceChildren(
+        ...portGroups.map((calledPorts) => drawPortCallers(ref, calledPorts, portGroups.length > 1)),
+      )
+      if (portGroups.length === 0)
+        callersCell.append(html('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
     },
   }
 }
@@ -84,20 +94,20 @@ function printBackends({ endpoints, isMissing }: MapService, survey: ServiceSurv
 }
 
 function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: ServiceSurvey | undefined): HTMLElement {
-  const { verdict, summary = `Explain ${url}` } = survey?.verdicts[url] ?? {}
-  return h(
+  const { verdict, summary = `Explain ${url}` } = survey?.verdictsByUrl[url] ?? {}
+  return html(
     'a',
-    { class: `way is-${verdict ?? 'waiting'}`, href: explainLink('', url), title: summary },
-    h(
+    { class: `way is-${verdict ?? 'waiting'}`, href: explainHref('', url), title: summary },
+    html(
       'span',
       { class: 'way-mark', role: 'img', 'aria-label': verdict ?? 'not checked yet' },
-      verdict ? marks[verdict] : '…',
+      verdict ? verdictSymbols[verdict] : '…',
     ),
     host === '' ? 'any host' : host,
-    h('span', { class: 'way-path' }, path),
-    verdict === 'login' && h('span', { class: 'way-tag' }, 'needs a login'),
-    verdict === 'restricted' && h('span', { class: 'way-tag' }, 'source ranges'),
-    isCanary && h('span', { class: 'way-tag' }, 'canary'),
+    html('span', { class: 'way-path' }, path),
+    verdict === 'login' && html('span', { class: 'way-tag' }, 'needs a login'),
+    verdict === 'restricted' && html('span', { class: 'way-tag' }, 'source ranges'),
+    isCanary && html('span', { class: 'way-tag' }, 'canary'),
   )
 }
 
@@ -105,32 +115,32 @@ function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: Se
  * Draws the groups of clients, such as `namespace shop`, for ports that NetworkPolicy treats alike. A group links to
  * the trace from one of its members (`example`) to the first of the ports.
  */
-function drawPortCallers(service: ObjectRef, { ports, callers }: CalledPorts, showsPorts: boolean): HTMLElement {
-  const to = serviceAddress(service, ports[0])
-  const drawCallers = ({ name, access, example }: Callers): HTMLElement =>
-    h(
+function drawPortCallers(service: ObjectRef, { ports, callers }: PortsWithCallers, showsPorts: boolean): HTMLElement {
+  const to = printServiceHostPort(service, ports[0])
+  const drawCallers = ({ name, access, example }: CallerGroup): HTMLElement =>
+    html(
       example === undefined ? 'span' : 'a',
       {
         class: `way is-${access.replace(' ', '-')}`,
-        href: example && explainLink(clientName(example), to),
-        title: example && `Explain ${clientName(example)} → ${to}`,
+        href: example && explainHref(printClient(example), to),
+        title: example && `Explain ${printClient(example)} → ${to}`,
       },
       name,
       // For `allowed` and `denied`, the CSS class is the only marker.
-      access !== 'allowed' && access !== 'denied' && h('span', { class: 'way-tag' }, access),
+      access !== 'allowed' && access !== 'denied' && html('span', { class: 'way-tag' }, access),
     )
-  return drawList(callers.map(drawCallers), showsPorts && h('span', { class: 'quiet' }, `${ports.join(', ')}:`))
+  return drawList(callers.map(drawCallers), showsPorts && html('span', { class: 'quiet' }, `${ports.join(', ')}:`))
 }
 
 function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
   // A single extra item is shown, because the button would take as much room.
-  const hidden = items.length > shownAtFirst + 1 ? items.slice(shownAtFirst) : []
-  const more = h(
+  const hidden = items.length > initialItemLimit + 1 ? items.slice(initialItemLimit) : []
+  const more = html(
     'button',
     { type: 'button', class: 'chip', onclick: () => more.replaceWith(...hidden) },
     `${hidden.length} more`,
   )
-  return h(
+  return html(
     'div',
     { class: 'way-list' },
     label,
@@ -140,25 +150,34 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
 }
 
 /** Returns the link to the end-to-end trace of a connection. An empty `from` is a client on the internet. */
-export function explainLink(from: string, to: string): string {
-  return printAddress({ view: 'path', card: '', traceRequest: { kind: 'explain', from, to } })
+export function explainHref(from: string, to: string): string {
+  return printFragment({ view: 'path', selectedCardId: '', traceRequest: { kind: 'explain', from, to } })
 }
 
-function drawFindingCount(findings: readonly FindingRow[], ref: ObjectRef, open: Open): HTMLElement | undefined {
+function drawFindingCount(
+  findings: readonly FindingRow[],
+  ref: ObjectRef,
+  openObject: OpenObject,
+): HTMLElement | undefined {
   const counted = findings.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
   // The findings are sorted with the most severe first.
   const [worst] = counted
   if (worst === undefined) return undefined
-  const text = plural(counted.length, 'finding')
+  const text = printCount(counted.length, 'finding')
   const label = `${text} about ${printRef(ref)}`
-  return h(
+  return html(
     'button',
-    { type: 'button', class: `service-findings is-${worst.severity}`, 'aria-label': label, onclick: () => open(ref) },
+    {
+      type: 'button',
+      class: `service-findings is-${worst.severity}`,
+      'aria-label': label,
+      onclick: () => openObject(ref),
+    },
     text,
   )
 }
 
 /** Formats a count with a noun: `1 Service`, `2 Services`. */
-export function plural(count: number, noun: string): string {
+export function printCount(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }

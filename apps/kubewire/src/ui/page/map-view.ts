@@ -1,14 +1,14 @@
 // The web UI's Map view: a diagram of the cluster, and a table with a row for each Service, grouped by namespace.
-// `h` creates an HTML element, and `emit` reports a user action, from which the page computes its next `PageState`.
+// `html` creates an HTML element, and `emit` reports a user action, from which the page computes its next `PageState`.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
-import { findingRows, rowsByObject } from '../view/finding-rows.ts'
-import { type MapGroup, type MapRows, mapRows } from '../view/map-rows.ts'
+import { buildFindingRows, rowsByObject } from '../view/finding-rows.ts'
+import { type MapGroup, type MapRows, selectMapRows } from '../view/map-rows.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 import { createMapPicture } from './map-picture.ts'
-import { createMapRow, type MapRow, plural } from './map-row.ts'
+import { createMapRow, type MapRow, printCount } from './map-row.ts'
 
 /** The view. `show` redraws only the parts whose state has changed. */
 export interface MapView {
@@ -17,7 +17,7 @@ export interface MapView {
 }
 
 export function createMapView(emit: (event: PageEvent) => void): MapView {
-  const filter = h('input', {
+  const filter = html('input', {
     id: 'map-filter',
     type: 'search',
     placeholder: 'Filter by name or host, or type "outside"',
@@ -26,29 +26,38 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
     spellcheck: 'false',
     oninput: () => emit({ kind: 'filtered', filter: filter.value }),
   })
-  const count = h('p', { class: 'quiet', role: 'status' })
-  const body = h('div', { class: 'map-body' })
-  const head = h('div', { class: 'map-head' }, h('h1', {}, 'Who may call whom'), count, filter)
+  const count = html('p', { class: 'quiet', role: 'status' })
+  const body = html('div', { class: 'map-body' })
+  const head = html('div', { class: 'map-head' }, html('h1', {}, 'Who may call whom'), count, filter)
   // A notice that lists the parts of the input that are missing from the map.
-  const gaps = h('div', { class: 'map-gaps', role: 'note', hidden: true })
+  const skippedInputNotice = html('div', { class: 'map-gaps', role: 'note', hidden: true })
   const picture = createMapPicture()
   let picturedServices: readonly MapService[] = []
-  const element = h('section', { class: 'view map-view', 'aria-label': 'Map' }, head, gaps, picture.element, body)
+  const element = html(
+    'section',
+    { class: 'view map-view', 'aria-label': 'Map' },
+    head,
+    skippedInputNotice,
+    picture.element,
+    body,
+  )
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
   const rows = new Map<string, MapRow>()
   let drawnState: PageState | undefined
 
   // Builds the table, and refills `rows` and the count of Services. `summary` describes the cluster's Services, and
   // `findings` are the results of `kubewire lint`.
-  const draw = ({ summary, filter: wanted, rowLimit, findings }: PageState): readonly HTMLElement[] => {
+  const draw = ({ summary, filter: filterText, rowLimit, findings }: PageState): readonly HTMLElement[] => {
     rows.clear()
-    if (summary === undefined) return [h('p', { class: 'waiting' }, 'Reading the objects …')]
-    const matching = mapRows(summary, wanted, rowLimit)
+    if (summary === undefined) return [html('p', { class: 'waiting' }, 'Reading the objects …')]
+    const matching = selectMapRows(summary, filterText, rowLimit)
     const total = summary.services.length
     count.textContent =
-      matching.matchCount === total ? plural(total, 'Service') : `${matching.matchCount} of ${plural(total, 'Service')}`
+      matching.matchCount === total
+        ? printCount(total, 'Service')
+        : `${matching.matchCount} of ${printCount(total, 'Service')}`
     // The map shows only lint findings, so the second argument, the configuration problems, is empty.
-    const findingsByObject = rowsByObject(findingRows(findings ?? [], []))
+    const findingsByObject = rowsByObject(buildFindingRows(findings ?? [], []))
     const drawRow = (service: MapService): HTMLElement => {
       const row = createMapRow(service, findingsByObject.get(printRef(service.ref)) ?? [], openObject)
       rows.set(printRef(service.ref), row)
@@ -62,10 +71,10 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       if (filter.value !== state.filter) filter.value = state.filter
       const isChanged = (key: keyof PageState): boolean => state[key] !== drawnState?.[key]
       if ((['summary', 'filter', 'rowLimit', 'findings'] as const).some(isChanged)) body.replaceChildren(...draw(state))
-      if (isChanged('summary')) showGaps(gaps, state.summary?.gaps ?? [])
+      if (isChanged('summary')) showSkippedInput(skippedInputNotice, state.summary?.skippedInputLines ?? [])
       if (state.summary && (isChanged('summary') || isChanged('filter'))) {
         // The diagram shows every matching Service, whereas the table stops at `rowLimit`.
-        const { groups } = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
+        const { groups } = selectMapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
         picturedServices = groups.flatMap(({ services }) => services)
       }
       // `surveys` has each Service's callers, and whether its Ingresses and Gateways reach it.
@@ -77,11 +86,11 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
 }
 
 /** Shows which parts of the input were not rendered or read, and so are missing from the map. */
-function showGaps(element: HTMLElement, gaps: readonly string[]): void {
-  element.hidden = gaps.length === 0
+function showSkippedInput(element: HTMLElement, skippedInputLines: readonly string[]): void {
+  element.hidden = skippedInputLines.length === 0
   element.replaceChildren(
-    h('strong', {}, 'This map is not the whole input.'),
-    h('ul', {}, ...gaps.map((line) => h('li', {}, line))),
+    html('strong', {}, 'This map is not the whole input.'),
+    html('ul', {}, ...skippedInputLines.map((line) => html('li', {}, line))),
   )
 }
 
@@ -90,40 +99,40 @@ function drawGroups(
   drawRow: (service: MapService) => HTMLElement,
   showMore: () => void,
 ): readonly HTMLElement[] {
-  if (matchCount === 0) return [h('p', { class: 'waiting' }, 'No Service matches the filter.')]
+  if (matchCount === 0) return [html('p', { class: 'waiting' }, 'No Service matches the filter.')]
   const sections = groups.map((group) => drawGroup(group, drawRow))
   const titles = ['Service', 'From outside', 'From Pods'].map((title) =>
-    h('th', { scope: 'col', class: 'eyebrow' }, title),
+    html('th', { scope: 'col', class: 'eyebrow' }, title),
   )
   // Buttons that scroll to each namespace. They are shown only if there are more than three.
   const links = groups.map(({ namespace, services }, at) =>
-    h(
+    html(
       'button',
       { type: 'button', class: 'chip', onclick: () => sections[at]?.scrollIntoView() },
-      h('span', { class: 'chip-name' }, namespace),
+      html('span', { class: 'chip-name' }, namespace),
       ' ',
-      h('span', { class: 'chip-kind' }, String(services.length)),
+      html('span', { class: 'chip-kind' }, String(services.length)),
     ),
   )
   return [
-    ...(groups.length > 3 ? [h('nav', { class: 'chips', 'aria-label': 'Namespaces' }, ...links)] : []),
-    h('table', { class: 'rows' }, h('thead', {}, h('tr', {}, ...titles)), ...sections),
+    ...(groups.length > 3 ? [html('nav', { class: 'chips', 'aria-label': 'Namespaces' }, ...links)] : []),
+    html('table', { class: 'rows' }, html('thead', {}, html('tr', {}, ...titles)), ...sections),
     ...(hiddenCount > 0
-      ? [h('button', { type: 'button', class: 'more', onclick: showMore }, `Show more (${hiddenCount} left)`)]
+      ? [html('button', { type: 'button', class: 'more', onclick: showMore }, `Show more (${hiddenCount} left)`)]
       : []),
   ]
 }
 
 function drawGroup({ namespace, services }: MapGroup, drawRow: (service: MapService) => HTMLElement): HTMLElement {
-  const title = h('tr', { class: 'namespace' }, h('th', { scope: 'rowgroup', colspan: 3 }, namespace))
-  return h('tbody', {}, title, ...services.map(drawRow))
+  const title = html('tr', { class: 'namespace' }, html('th', { scope: 'rowgroup', colspan: 3 }, namespace))
+  return html('tbody', {}, title, ...services.map(drawRow))
 }
 
 function drawEmpty(): HTMLElement {
-  return h(
+  return html(
     'div',
     { class: 'empty' },
-    h('h2', {}, 'No Services'),
-    h('p', {}, 'The input contains no Services. Check Findings for input errors.'),
+    html('h2', {}, 'No Services'),
+    html('p', {}, 'The input contains no Services. Check Findings for input errors.'),
   )
 }

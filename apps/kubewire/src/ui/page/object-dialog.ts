@@ -1,9 +1,9 @@
 // The web UI's modal dialog that shows one object as YAML, with its lint findings.
 
 import { printRef } from '@kubewire/kube-model'
-import { findingRows, rowsByObject } from '../view/finding-rows.ts'
+import { buildFindingRows, rowsByObject } from '../view/finding-rows.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 import { drawFinding } from './findings-view.ts'
 
 /** The dialog. `show` opens, fills or closes it according to the page state. */
@@ -14,42 +14,42 @@ export interface ObjectDialog {
 
 /** Creates the dialog, initially closed. It calls `emit` whenever it closes, so that the page state can follow. */
 export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDialog {
-  const title = h('h2', { id: 'object-title' })
-  const findingList = h('ul', { class: 'findings' })
-  const code = h('code', {})
-  const text = h('pre', { class: 'yaml', tabindex: '0', 'aria-label': 'The object as YAML' }, code)
-  const close = h(
+  const title = html('h2', { id: 'object-title' })
+  const findingList = html('ul', { class: 'findings' })
+  const code = html('code', {})
+  const text = html('pre', { class: 'yaml', tabindex: '0', 'aria-label': 'The object as YAML' }, code)
+  const close = html(
     'button',
     { type: 'button', class: 'close', 'aria-label': 'Close', onclick: () => element.close() },
     '✕',
   )
-  const element = h(
+  const element = html(
     'dialog',
     { class: 'object-dialog', 'aria-labelledby': 'object-title' },
-    h('div', { class: 'dialog-head' }, title, close),
+    html('div', { class: 'dialog-head' }, title, close),
     findingList,
     text,
   )
   element.addEventListener('close', () => emit({ kind: 'object-closed' }))
   // A click whose target is the dialog element itself, not its content, is a click on the backdrop.
   element.addEventListener('click', (event) => event.target === element && element.close())
-  let shownObject: PageState['object']
+  let shownObject: PageState['dialogObject']
   return {
     element,
-    show: ({ object, findings = [] }) => {
-      if (object === shownObject) return
-      shownObject = object
-      if (object === undefined) {
+    show: ({ dialogObject, findings = [] }) => {
+      if (dialogObject === shownObject) return
+      shownObject = dialogObject
+      if (dialogObject === undefined) {
         if (element.open) element.close()
         return
       }
-      title.textContent = printRef(object.ref)
-      // Select this object's lint findings. The empty list leaves out the other problems that `findingRows` can show.
-      const rows = rowsByObject(findingRows(findings, [])).get(printRef(object.ref)) ?? []
+      title.textContent = printRef(dialogObject.ref)
+      // Select this object's lint findings. The empty list leaves out the other problems that `buildFindingRows` can show.
+      const rows = rowsByObject(buildFindingRows(findings, [])).get(printRef(dialogObject.ref)) ?? []
       // `undefined` omits each finding's button for opening the object, which is already open.
       findingList.replaceChildren(...rows.map((row) => drawFinding(row, undefined)))
-      // The YAML arrives later, from a web worker. `show` is then called with a new `object`.
-      code.textContent = object.text ?? '…'
+      // The YAML arrives later, from a web worker. `show` is then called with a new `dialogObject`.
+      code.textContent = dialogObject.text ?? '…'
       if (!element.open) element.showModal()
     },
   }

@@ -1,55 +1,55 @@
 // The web UI's header: the name of the input, its object counts, links to the views, and the state of the connection to
 // the server.
 
-import { findingRows } from '../view/finding-rows.ts'
+import { buildFindingRows } from '../view/finding-rows.ts'
 import type { PageState } from '../view/page-state.ts'
-import { h, s } from './element.ts'
+import { html, svg } from './element.ts'
 
-export interface PageHead {
+export interface PageHeader {
   readonly element: HTMLElement
   /** Updates the header from the page's state. */
   show(state: PageState): void
   /** Shows or hides the "not connected" notice. */
-  showLive(isLive: boolean): void
+  showConnectionState(isConnected: boolean): void
 }
 
-/** Creates the header. `h(tag, attributes, ...children)` creates an HTML element, and `s` an SVG element. */
-export function createPageHead(): PageHead {
-  const source = h('p', { class: 'source' })
-  const counts = h('p', { class: 'counts' })
-  const connectionNotice = h('span', { class: 'lost', role: 'status' })
-  const map = h('a', { href: '#map', 'aria-keyshortcuts': 'm' }, 'Map')
-  const badge = h('span', { class: 'badge' })
-  const findings = h('a', { href: '#findings', 'aria-keyshortcuts': 'f' }, 'Findings', badge)
-  const failure = h('p', { class: 'failure', role: 'alert', hidden: true })
-  const element = h(
+/** Creates the header. `h(tag, attributes, ...children)` creates an HTML element, and `svg` an SVG element. */
+export function createPageHeader(): PageHeader {
+  const source = html('p', { class: 'source' })
+  const counts = html('p', { class: 'counts' })
+  const connectionNotice = html('span', { class: 'lost', role: 'status' })
+  const map = html('a', { href: '#map', 'aria-keyshortcuts': 'm' }, 'Map')
+  const badge = html('span', { class: 'badge' })
+  const findings = html('a', { href: '#findings', 'aria-keyshortcuts': 'f' }, 'Findings', badge)
+  const failure = html('p', { class: 'failure', role: 'alert', hidden: true })
+  const element = html(
     'header',
     { class: 'head' },
-    h(
+    html(
       'div',
       { class: 'head-row' },
-      h('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawLogo(), 'kubewire'),
-      h('div', { class: 'cluster' }, source, counts),
-      h('nav', { 'aria-label': 'Views' }, map, findings),
+      html('a', { class: 'brand', href: '#map', 'aria-label': 'kubewire: show the map' }, drawLogo(), 'kubewire'),
+      html('div', { class: 'cluster' }, source, counts),
+      html('nav', { 'aria-label': 'Views' }, map, findings),
       connectionNotice,
     ),
     failure,
   )
   return {
     element,
-    show: ({ view, summary, findings: lintFindings, failure: failureMessage }) => {
-      source.textContent = summary?.source ?? ''
+    show: ({ view, summary, findings: lintFindings, loadError: failureMessage }) => {
+      source.textContent = summary?.inputName ?? ''
       counts.textContent =
         summary?.counts
           // Use the singular for a count of 1: "services" becomes "service", and "ingresses" becomes "ingress".
           .map(([kind, count]) => `${count} ${count === 1 ? kind.replace(/(?<=ss)es$|s$/, '') : kind}`)
           .join(' · ') ?? ''
-      document.title = summary === undefined ? 'kubewire' : `${summary.source} · kubewire`
+      document.title = summary === undefined ? 'kubewire' : `${summary.inputName} · kubewire`
       setCurrent(map, view === 'map')
       setCurrent(findings, view === 'findings')
       // The badge counts the lint findings that are neither suppressed nor notes. The empty list leaves out the other
       // problems of the input. The rows are sorted by severity, so the first gives the badge its colour.
-      const rows = findingRows(lintFindings ?? [], [])
+      const rows = buildFindingRows(lintFindings ?? [], [])
       const counted = rows.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
       badge.textContent = counted.length === 0 ? '' : String(counted.length)
       badge.className = `badge is-${counted[0]?.severity ?? 'note'}`
@@ -57,8 +57,8 @@ export function createPageHead(): PageHead {
       failure.hidden = failureMessage === undefined
       failure.textContent = failureMessage === undefined ? '' : `This view may be out of date: ${failureMessage}`
     },
-    showLive: (isLive) => {
-      connectionNotice.textContent = isLive ? '' : 'not connected'
+    showConnectionState: (isConnected) => {
+      connectionNotice.textContent = isConnected ? '' : 'not connected'
     },
   }
 }
@@ -69,11 +69,11 @@ function setCurrent(link: HTMLElement, isCurrent: boolean): void {
 }
 
 function drawLogo(): SVGElement {
-  return s(
+  return svg(
     'svg',
     { class: 'mark', viewBox: '0 0 32 20', width: 32, height: 20, 'aria-hidden': 'true' },
-    s('path', { d: 'M5 14C13 14 12 6 27 6', class: 'mark-wire' }),
-    s('circle', { cx: 5, cy: 14, r: 4, class: 'mark-node' }),
-    s('circle', { cx: 27, cy: 6, r: 4, class: 'mark-node' }),
+    svg('path', { d: 'M5 14C13 14 12 6 27 6', class: 'mark-wire' }),
+    svg('circle', { cx: 5, cy: 14, r: 4, class: 'mark-node' }),
+    svg('circle', { cx: 27, cy: 6, r: 4, class: 'mark-node' }),
   )
 }

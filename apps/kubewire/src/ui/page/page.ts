@@ -1,30 +1,36 @@
-// The entry point of the web UI in the browser. It holds the page state and passes every event to `stepPage`, which
+// The entry point of the web UI in the browser. It holds the page state and passes every event to `applyPageEvent`, which
 // returns the next state and the effects to run. The visible view then redraws from that state. A Web Worker
 // analyses the cluster's objects, and its replies are events too.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { TraceKind } from '../engine/trace-request.ts'
-import { parseAddress } from '../view/address.ts'
-import { emptyPage, type PageEffect, type PageEvent, type PageState, stepPage } from '../view/page-state.ts'
+import { parseFragment } from '../view/address.ts'
+import {
+  applyPageEvent,
+  initialPageState,
+  type PageEffect,
+  type PageEvent,
+  type PageState,
+} from '../view/page-state.ts'
 import { byId } from './element.ts'
 import { createFindingsView } from './findings-view.ts'
-import { followChanges } from './follow-changes.ts'
+import { pollForChanges } from './follow-changes.ts'
 import { createMapView } from './map-view.ts'
 import { createObjectDialog } from './object-dialog.ts'
-import { createPageHead } from './page-head.ts'
-import { createPathView } from './path-view.ts'
+import { createPageHeader } from './page-head.ts'
+import { createTraceView } from './path-view.ts'
 import { createShortcuts } from './shortcuts.ts'
 import { createTraceForm } from './trace-form.ts'
 
-let state: PageState = emptyPage
+let state: PageState = initialPageState
 let isDrawScheduled = false
 
 const worker = new Worker('/worker.js', { type: 'module' })
 const send = (request: EngineRequest): void => worker.postMessage(request)
 
-const head = createPageHead()
+const head = createPageHeader()
 const form = createTraceForm(() => state, emit)
-const views = { map: createMapView(emit), path: createPathView(emit), findings: createFindingsView(emit) }
+const views = { map: createMapView(emit), path: createTraceView(emit), findings: createFindingsView(emit) }
 const dialog = createObjectDialog(emit)
 
 byId('head').replaceWith(head.element)
@@ -32,13 +38,13 @@ byId('main').append(form.element, views.map.element, views.path.element, views.f
 document.body.append(
   dialog.element,
   createShortcuts([
-    { key: '/', meaning: 'focus the form', run: () => form.focus() },
-    { key: 'e', meaning: 'explain a connection', run: () => openForm('explain') },
-    { key: 'n', meaning: 'trace a DNS query', run: () => openForm('name') },
-    { key: 'c', meaning: 'trace a connection', run: () => openForm('connection') },
-    { key: 'u', meaning: 'trace an HTTP request', run: () => openForm('url') },
-    { key: 'm', meaning: 'show the map', run: () => go('#map') },
-    { key: 'f', meaning: 'show the findings', run: () => go('#findings') },
+    { key: '/', description: 'focus the form', run: () => form.focus() },
+    { key: 'e', description: 'explain a connection', run: () => openForm('explain') },
+    { key: 'n', description: 'trace a DNS query', run: () => openForm('name') },
+    { key: 'c', description: 'trace a connection', run: () => openForm('connection') },
+    { key: 'u', description: 'trace an HTTP request', run: () => openForm('url') },
+    { key: 'm', description: 'show the map', run: () => navigateTo('#map') },
+    { key: 'f', description: 'show the findings', run: () => navigateTo('#findings') },
   ]),
 )
 
@@ -46,34 +52,34 @@ worker.addEventListener('message', (event: MessageEvent<EngineReply>) => emit(ev
 worker.addEventListener('error', (event) =>
   emit({ kind: 'failed', message: `failed to start the analysis worker: ${event.message}` }),
 )
-// The URL fragment (the `address`) selects what the page shows, such as `#map`.
-window.addEventListener('hashchange', () => emit({ kind: 'moved', address: parseAddress(location.hash) }))
+// The URL fragment (the `pageLocation`) selects what the page shows, such as `#map`.
+window.addEventListener('hashchange', () => emit({ kind: 'moved', pageLocation: parseFragment(location.hash) }))
 
 send({ kind: 'load' })
-emit({ kind: 'moved', address: parseAddress(location.hash) })
-// Polls the server, and reloads the input when the server's version of it (`generation`) changes. `isLive` says whether
+emit({ kind: 'moved', pageLocation: parseFragment(location.hash) })
+// Polls the server, and reloads the input when the server's version of it (`generation`) changes. `isConnected` says whether
 // the server responded.
-void followChanges(
+void pollForChanges(
   () => state.summary?.generation,
   () => send({ kind: 'load' }),
-  (isLive) => head.showLive(isLive),
+  (isConnected) => head.showConnectionState(isConnected),
 )
 
 function emit(event: PageEvent): void {
   const previousView = state.view
-  const step = stepPage(state, event)
+  const step = applyPageEvent(state, event)
   state = step.state
   if (!isDrawScheduled) {
     isDrawScheduled = true
     // Draw once per animation frame, however many events arrive.
     requestAnimationFrame(draw)
   }
-  for (const effect of step.effects) run(effect)
+  for (const effect of step.effects) runEffect(effect)
   if (previousView !== state.view) window.scrollTo(0, 0)
 }
 
-/** Runs an effect. `go` records the state in the URL fragment. The others are requests to the worker. */
-function run(effect: PageEffect): void {
+/** Runs an effect. `navigateTo` records the state in the URL fragment. The others are requests to the worker. */
+function runEffect(effect: PageEffect): void {
   switch (effect.kind) {
     case 'ask':
       send({ kind: 'ask', sequenceNumber: effect.sequenceNumber, traceRequest: effect.traceRequest })
@@ -85,7 +91,7 @@ function run(effect: PageEffect): void {
       send({ kind: 'read-object', ref: effect.ref })
       break
     case 'go':
-      if (effect.isNew) history.pushState(null, '', effect.hash)
+      if (effect.addsHistoryEntry) history.pushState(null, '', effect.hash)
       else history.replaceState(null, '', effect.hash)
   }
 }
@@ -100,12 +106,12 @@ function draw(): void {
 }
 
 function openForm(kind: TraceKind): void {
-  emit({ kind: 'form-chosen', form: kind })
+  emit({ kind: 'form-chosen', formTab: kind })
   // Draw now rather than in the next frame, because the field must be visible and focused before the next keystroke.
   draw()
   form.focus()
 }
 
-function go(hash: string): void {
+function navigateTo(hash: string): void {
   location.hash = hash
 }

@@ -1,5 +1,5 @@
 // The web UI's view of a trace, which is the simulated path of a DNS query, connection or HTTP request. It shows the
-// verdict, the diagram, the details of the selected card (a box in the diagram), and all steps as text. `h` creates an
+// verdict, the diagram, the details of the selected card (a box in the diagram), and all steps as text. `html` creates an
 // HTML element, and skips children that are `false`.
 //
 // The state's `answer` is `asking` while a trace runs, `answered` with its result, or `refused` if the request cannot
@@ -7,139 +7,146 @@
 
 import { type Explanation, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
-import type { Card, CardLine, PathAnswer } from '../path/path.ts'
-import { printAddress } from '../view/address.ts'
-import { defaultCard } from '../view/choose-card.ts'
+import type { Card, CardLine, TraceResult } from '../path/path.ts'
+import { printFragment } from '../view/address.ts'
+import { defaultSelectedCard } from '../view/choose-card.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { type SampleTrace, sampleTraces } from '../view/sample-traces.ts'
-import { h } from './element.ts'
-import { objectChips } from './object-chip.ts'
-import { createPathPicture, type PathPicture } from './path-picture.ts'
+import { buildSampleTraces, type SampleTrace } from '../view/sample-traces.ts'
+import { html } from './element.ts'
+import { drawObjectChips } from './object-chip.ts'
+import { createTracePicture, type TracePicture } from './path-picture.ts'
 
 /** The view. `show` redraws the diagram only if the result has changed. */
-export interface PathView {
+export interface TraceView {
   readonly element: HTMLElement
   show(state: PageState): void
 }
 
-export function createPathView(emit: (event: PageEvent) => void): PathView {
-  const verdict = h('div', { class: 'verdict', role: 'status', 'aria-live': 'polite' })
-  const stage = h('div', { class: 'stage' })
-  const inspector = h('section', { class: 'panel inspector', 'aria-label': 'Selected step' })
-  const steps = h('section', { class: 'panel steps', 'aria-label': 'All steps' })
-  const details = h('div', { class: 'details' }, inspector, steps)
-  const element = h('section', { class: 'view path-view', 'aria-label': 'Path' }, verdict, stage, details)
+export function createTraceView(emit: (event: PageEvent) => void): TraceView {
+  const verdict = html('div', { class: 'verdict', role: 'status', 'aria-live': 'polite' })
+  const diagramContainer = html('div', { class: 'stage' })
+  const inspector = html('section', { class: 'panel inspector', 'aria-label': 'Selected step' })
+  const steps = html('section', { class: 'panel steps', 'aria-label': 'All steps' })
+  const details = html('div', { class: 'details' }, inspector, steps)
+  const element = html('section', { class: 'view path-view', 'aria-label': 'Path' }, verdict, diagramContainer, details)
   const openObject = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
-  let picture: PathPicture | undefined
-  let drawn: PathAnswer | undefined
-  new ResizeObserver(() => picture?.resize()).observe(stage)
+  let picture: TracePicture | undefined
+  let drawnResult: TraceResult | undefined
+  new ResizeObserver(() => picture?.resize()).observe(diagramContainer)
 
-  const drawAnswer = (answer: PathAnswer): void => {
-    drawn = answer
-    picture = createPathPicture(answer.path, (card) => emit({ kind: 'card-chosen', card }))
-    stage.replaceChildren(picture.element)
+  const drawResult = (answer: TraceResult): void => {
+    drawnResult = answer
+    picture = createTracePicture(answer.diagram, (selectedCardId) => emit({ kind: 'card-chosen', selectedCardId }))
+    diagramContainer.replaceChildren(picture.element)
     // A diagram in list form already shows the text of every step.
-    steps.hidden = answer.path.isList === true
+    steps.hidden = answer.diagram.isList === true
     element.classList.toggle('has-list', steps.hidden)
-    steps.replaceChildren(h('h2', {}, 'All steps'), drawSteps([answer.explanation], openObject))
+    steps.replaceChildren(html('h2', {}, 'All steps'), drawSteps([answer.explanation], openObject))
   }
   return {
     element,
-    show: ({ answer, card, currentRequest, summary }) => {
-      element.classList.toggle('is-asking', answer.kind === 'asking')
-      const result = visibleAnswer(answer)
+    show: ({ traceState, selectedCardId, currentRequest, summary }) => {
+      element.classList.toggle('is-asking', traceState.kind === 'asking')
+      const result = visibleResult(traceState)
       if (result === undefined) {
         picture = undefined
-        drawn = undefined
-        stage.replaceChildren()
+        drawnResult = undefined
+        diagramContainer.replaceChildren()
         details.hidden = true
-        if (answer.kind === 'refused') verdict.replaceChildren(...drawTraceError(answer.message, summary))
-        else verdict.replaceChildren(h('p', { class: 'waiting' }, currentRequest === undefined ? '' : 'Tracing …'))
+        if (traceState.kind === 'refused') verdict.replaceChildren(...drawTraceError(traceState.message, summary))
+        else verdict.replaceChildren(html('p', { class: 'waiting' }, currentRequest === undefined ? '' : 'Tracing …'))
         return
       }
       details.hidden = false
-      if (result !== drawn) {
+      if (result !== drawnResult) {
         verdict.replaceChildren(...drawVerdict(result))
-        drawAnswer(result)
+        drawResult(result)
       }
-      const chosen = result.path.cards.find(({ id }) => id === card) ?? defaultCard(result.path)
-      picture?.choose(chosen?.id ?? '')
+      const selectedCard =
+        result.diagram.cards.find(({ id }) => id === selectedCardId) ?? defaultSelectedCard(result.diagram)
+      picture?.selectCard(selectedCard?.id ?? '')
       picture?.resize()
-      inspector.replaceChildren(...(chosen === undefined ? [] : drawInspector(chosen, openObject)))
+      inspector.replaceChildren(...(selectedCard === undefined ? [] : drawCardDetails(selectedCard, openObject)))
     },
   }
 }
 
 /** Returns the result to display. While a trace is running, that is the previous result, if any. */
-function visibleAnswer(state: PageState['answer']): PathAnswer | undefined {
-  if (state.kind === 'answered') return state.answer
-  return state.kind === 'asking' ? state.last : undefined
+function visibleResult(state: PageState['traceState']): TraceResult | undefined {
+  if (state.kind === 'answered') return state.result
+  return state.kind === 'asking' ? state.previousResult : undefined
 }
 
-const marks = { good: '✓', bad: '✕', plain: '→' } as const
+const toneSymbols = { good: '✓', bad: '✕', plain: '→' } as const
 const toneLabels = { good: 'Succeeded', bad: 'Failed', plain: 'Result' } as const
 
-function drawVerdict({ tone, headline, remarks, assumptions = [] }: PathAnswer): readonly HTMLElement[] {
+function drawVerdict({ tone, headline, remarks, assumptions = [] }: TraceResult): readonly HTMLElement[] {
   return [
-    h(
+    html(
       'div',
       { class: `verdict-line is-${tone}` },
-      h('span', { class: 'verdict-mark', role: 'img', 'aria-label': toneLabels[tone] }, marks[tone]),
-      h('h1', {}, headline),
+      html('span', { class: 'verdict-mark', role: 'img', 'aria-label': toneLabels[tone] }, toneSymbols[tone]),
+      html('h1', {}, headline),
     ),
-    ...(remarks.length === 0 ? [] : [h('ul', { class: 'remarks' }, ...remarks.map((remark) => h('li', {}, remark)))]),
+    ...(remarks.length === 0
+      ? []
+      : [html('ul', { class: 'remarks' }, ...remarks.map((remark) => html('li', {}, remark)))]),
     ...(assumptions.length === 0 ? [] : [drawAssumptions(assumptions)]),
   ]
 }
 
 /** Lists what the simulation had to assume for the connection to succeed, each with a command that checks it. */
-function drawAssumptions(assumptions: NonNullable<PathAnswer['assumptions']>): HTMLElement {
-  return h(
+function drawAssumptions(assumptions: NonNullable<TraceResult['assumptions']>): HTMLElement {
+  return html(
     'details',
     { class: 'assumptions' },
-    h('summary', {}, 'Nothing was sent. It still fails unless …'),
-    h('ul', {}, ...assumptions.map(({ what, check }) => h('li', {}, what, h('code', {}, check)))),
+    html('summary', {}, 'Nothing was sent. It still fails unless …'),
+    html('ul', {}, ...assumptions.map(({ what, check }) => html('li', {}, what, html('code', {}, check)))),
   )
 }
 
 function drawTraceError(message: string, summary: ClusterSummary | undefined): readonly HTMLElement[] {
-  const samples = summary === undefined ? [] : sampleTraces(summary)
+  const samples = summary === undefined ? [] : buildSampleTraces(summary)
   return [
-    h(
+    html(
       'div',
       { class: 'verdict-line is-bad' },
-      h('span', { class: 'verdict-mark', 'aria-hidden': 'true' }, '?'),
-      h('h1', {}, 'This cannot be traced'),
+      html('span', { class: 'verdict-mark', 'aria-hidden': 'true' }, '?'),
+      html('h1', {}, 'This cannot be traced'),
     ),
-    h('p', { class: 'refusal', role: 'alert' }, message),
-    ...(samples.length === 0 ? [] : [h('p', { class: 'samples-head' }, 'Example traces')]),
-    h('ul', { class: 'samples' }, ...samples.map(drawSample)),
+    html('p', { class: 'refusal', role: 'alert' }, message),
+    ...(samples.length === 0 ? [] : [html('p', { class: 'samples-head' }, 'Example traces')]),
+    html('ul', { class: 'samples' }, ...samples.map(drawSample)),
   ]
 }
 
 function drawSample({ text, traceRequest }: SampleTrace): HTMLElement {
-  return h('li', {}, h('a', { class: 'way', href: printAddress({ view: 'path', traceRequest, card: '' }) }, text))
+  return html(
+    'li',
+    {},
+    html('a', { class: 'way', href: printFragment({ view: 'path', traceRequest, selectedCardId: '' }) }, text),
+  )
 }
 
-function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
+function drawCardDetails(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
-    h('p', { class: 'eyebrow' }, card.detailLabel ?? card.label),
-    // A hop is one step of an end-to-end trace. Its title would repeat the button that `objectChips` draws for its
+    html('p', { class: 'eyebrow' }, card.detailLabel ?? card.label),
+    // A hop is one step of an end-to-end trace. Its title would repeat the button that `drawObjectChips` draws for its
     // Kubernetes object, and its card in the diagram already shows the whole note, so both are omitted.
-    ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),
-    ...(card.isHop || card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
-    ...objectChips(card.objects, openObject),
-    ...(card.lines.length === 0 ? [] : [h('ol', { class: 'lines' }, ...card.lines.map(drawLine))]),
+    ...(card.isHop ? [] : [html('h2', { class: 'mono' }, card.title)]),
+    ...(card.isHop || card.note === undefined ? [] : [html('p', { class: 'quiet' }, card.note)]),
+    ...drawObjectChips(card.objects, openObject),
+    ...(card.detailLines.length === 0 ? [] : [html('ol', { class: 'lines' }, ...card.detailLines.map(drawLine))]),
   ]
 }
 
-/** Draws one line of a card's details, such as an nginx directive. `isLit` highlights it. */
-function drawLine({ text, note, isLit }: CardLine): HTMLElement {
-  return h(
+/** Draws one line of a card's details, such as an nginx directive. `isHighlighted` highlights it. */
+function drawLine({ text, note, isHighlighted }: CardLine): HTMLElement {
+  return html(
     'li',
-    { class: isLit ? 'line is-lit' : 'line' },
-    h('code', {}, text),
-    note !== undefined && h('span', { class: 'line-note' }, note),
+    { class: isHighlighted ? 'line is-lit' : 'line' },
+    html('code', {}, text),
+    note !== undefined && html('span', { class: 'line-note' }, note),
   )
 }
 
@@ -147,34 +154,34 @@ function drawSteps(steps: readonly Explanation[], openObject: (ref: ObjectRef) =
   // Expand only the first step that has nested steps, because the others are mostly similar alternatives.
   const firstBranch = steps.findIndex(({ steps: inner = [] }) => inner.length > 0)
   const items = steps.map((step, at) => drawStep(step, at === firstBranch, openObject))
-  return h('ol', { class: 'step-list' }, ...items)
+  return html('ol', { class: 'step-list' }, ...items)
 }
 
 function drawStep(step: Explanation, isOpen: boolean, openObject: (ref: ObjectRef) => void): HTMLElement {
   const { origin = [], steps = [] } = step
-  if (steps.length === 0) return h('li', {}, drawSentence(step), ...objectChips(origin, openObject))
-  return h(
+  if (steps.length === 0) return html('li', {}, drawStepText(step), ...drawObjectChips(origin, openObject))
+  return html(
     'li',
     {},
-    h(
+    html(
       'details',
       { open: isOpen },
-      h('summary', {}, drawSentence(step)),
-      ...objectChips(origin, openObject),
+      html('summary', {}, drawStepText(step)),
+      ...drawObjectChips(origin, openObject),
       drawSteps(steps, openObject),
     ),
   )
 }
 
-function drawSentence({ where, what, why, changed, probability = 1 }: Explanation): HTMLElement {
-  return h(
+function drawStepText({ where, what, why, changed, probability = 1 }: Explanation): HTMLElement {
+  return html(
     'span',
     { class: 'step' },
-    h('span', { class: 'step-where' }, where),
+    html('span', { class: 'step-where' }, where),
     ' ',
-    h('span', { class: 'step-what' }, what),
-    probability < 1 && h('span', { class: 'step-chance' }, printPercent(probability)),
-    changed !== undefined && h('span', { class: 'step-changed' }, changed),
-    why !== undefined && h('span', { class: 'step-why' }, `because ${why}`),
+    html('span', { class: 'step-what' }, what),
+    probability < 1 && html('span', { class: 'step-chance' }, printPercent(probability)),
+    changed !== undefined && html('span', { class: 'step-changed' }, changed),
+    why !== undefined && html('span', { class: 'step-why' }, `because ${why}`),
   )
 }

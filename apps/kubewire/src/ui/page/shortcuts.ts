@@ -1,33 +1,36 @@
 // The web UI's single-key shortcuts. They are inactive while a dialog is open, or while a form field other than a radio
 // button has the focus. `h(tag, attributes, ...children)` creates an HTML element.
 
-import { h } from './element.ts'
+import { html } from './element.ts'
 
 /** A shortcut. `meaning` is its description in the help dialog. */
 export interface Shortcut {
   readonly key: string
-  readonly meaning: string
+  readonly description: string
   readonly run: () => void
 }
 
 /** Registers the shortcuts, and returns the help dialog that `?` opens. */
 export function createShortcuts(shortcuts: readonly Shortcut[]): HTMLDialogElement {
-  const close = h(
+  const close = html(
     'button',
     { type: 'button', class: 'close', 'aria-label': 'Close', onclick: () => dialog.close() },
     '✕',
   )
-  const all = [...shortcuts, { key: '?', meaning: 'show keyboard shortcuts', run: () => dialog.showModal() }]
+  const all = [...shortcuts, { key: '?', description: 'show keyboard shortcuts', run: () => dialog.showModal() }]
   // The trace diagram handles the arrow keys itself. They are only listed in the help.
-  const arrows = { key: '← ↑ ↓ →', meaning: 'move between the steps of a trace' }
-  const dialog = h(
+  const arrows = { key: '← ↑ ↓ →', description: 'move between the steps of a trace' }
+  const dialog = html(
     'dialog',
     { class: 'keys-dialog', 'aria-labelledby': 'keys-title' },
-    h('div', { class: 'dialog-head' }, h('h2', { id: 'keys-title' }, 'Keys'), close),
-    h(
+    html('div', { class: 'dialog-head' }, html('h2', { id: 'keys-title' }, 'Keys'), close),
+    html(
       'dl',
       {},
-      ...[...all, arrows].flatMap(({ key, meaning }) => [h('dt', {}, h('kbd', {}, key)), h('dd', {}, meaning)]),
+      ...[...all, arrows].flatMap(({ key, description }) => [
+        html('dt', {}, html('kbd', {}, key)),
+        html('dd', {}, description),
+      ]),
     ),
   )
   // A click on the backdrop has the dialog itself as its target, and closes it.

@@ -1,30 +1,30 @@
 // The input fields of the web UI's four trace forms. Each form describes something whose path through the cluster is
-// then simulated: an end-to-end connection, a DNS query, a packet or an HTTP request. `h` creates an HTML element.
+// then simulated: an end-to-end connection, a DNS query, a packet or an HTTP request. `html` creates an HTML element.
 
 import type {
-  ConnectionTraceRequest,
+  DnsTraceRequest,
   ExplainTraceRequest,
-  NameTraceRequest,
+  HttpTraceRequest,
+  PacketTraceRequest,
   TraceRequest,
-  UrlTraceRequest,
 } from '../engine/trace-request.ts'
-import type { Drafts } from '../view/page-state.ts'
+import type { TraceDrafts } from '../view/page-state.ts'
 import type { SuggestField } from '../view/suggest.ts'
 import type { Combobox } from './combobox.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 
 /** The fields of one form. */
 export interface TraceFields<Q extends TraceRequest = TraceRequest> {
   readonly element: HTMLElement
   /** The field that gets the focus. */
-  readonly first: HTMLInputElement
+  readonly firstInput: HTMLInputElement
   /** Returns the trace request that the fields describe. */
   read(): Q
   /**
    * Fills the fields from `drafts`, which has the current input of each form. A field that already has its value is not
    * touched, so typing is not disturbed.
    */
-  show(drafts: Drafts): void
+  show(drafts: TraceDrafts): void
 }
 
 /**
@@ -40,26 +40,26 @@ const isRequired = true
 export function createExplainFields(combobox: MakeCombobox): TraceFields<ExplainTraceRequest> {
   const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
   const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', isRequired)
-  const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
+  const arrow = html('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
   return {
-    element: h('div', { class: 'fields fields-explain' }, from.element, arrow, to.element),
-    first: from.input,
+    element: html('div', { class: 'fields fields-explain' }, from.element, arrow, to.element),
+    firstInput: from.input,
     read: () => ({ kind: 'explain', from: from.input.value.trim(), to: to.input.value.trim() }),
     show: ({ explain: draft }) => {
-      fill(from.input, draft.from)
-      fill(to.input, draft.to)
+      fillInput(from.input, draft.from)
+      fillInput(to.input, draft.to)
     },
   }
 }
 
 /** Creates the fields for a DNS query: name, type and client. */
-export function createNameFields(combobox: MakeCombobox, onChange: () => void): TraceFields<NameTraceRequest> {
+export function createDnsFields(combobox: MakeCombobox, onChange: () => void): TraceFields<DnsTraceRequest> {
   const name = combobox('name', 'Name', 'tea.shop.svc.cluster.local', isRequired)
   const type = createSelect('ask-type', 'Type', ['A', 'AAAA', 'SRV', 'CNAME', 'PTR', 'TXT', 'SOA', 'NS'], onChange)
   const client = combobox('client', 'Client', 'optional, e.g. pod/shop/toolbox')
   return {
-    element: h('div', { class: 'fields fields-name' }, name.element, type.element, client.element),
-    first: name.input,
+    element: html('div', { class: 'fields fields-name' }, name.element, type.element, client.element),
+    firstInput: name.input,
     read: () => ({
       kind: 'name',
       name: name.input.value.trim(),
@@ -67,25 +67,22 @@ export function createNameFields(combobox: MakeCombobox, onChange: () => void): 
       client: client.input.value.trim(),
     }),
     show: ({ name: draft }) => {
-      fill(name.input, draft.name)
+      fillInput(name.input, draft.name)
       fillSelect(type.select, draft.type)
-      fill(client.input, draft.client)
+      fillInput(client.input, draft.client)
     },
   }
 }
 
 /** Creates the fields for a packet: source, destination, protocol, and the node whose rules apply. */
-export function createConnectionFields(
-  combobox: MakeCombobox,
-  onChange: () => void,
-): TraceFields<ConnectionTraceRequest> {
+export function createPacketFields(combobox: MakeCombobox, onChange: () => void): TraceFields<PacketTraceRequest> {
   const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', isRequired)
   const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', isRequired)
   const protocol = createSelect('ask-protocol', 'Protocol', ['', 'tcp', 'udp', 'sctp'], onChange)
   const node = combobox('node', 'Node', 'automatic')
-  const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
+  const arrow = html('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
   return {
-    element: h(
+    element: html(
       'div',
       { class: 'fields fields-connection' },
       from.element,
@@ -94,7 +91,7 @@ export function createConnectionFields(
       protocol.element,
       node.element,
     ),
-    first: from.input,
+    firstInput: from.input,
     read: () => ({
       kind: 'connection',
       from: from.input.value.trim(),
@@ -103,20 +100,20 @@ export function createConnectionFields(
       node: node.input.value.trim(),
     }),
     show: ({ connection: draft }) => {
-      fill(from.input, draft.from)
-      fill(to.input, draft.to)
+      fillInput(from.input, draft.from)
+      fillInput(to.input, draft.to)
       fillSelect(protocol.select, draft.protocol)
-      fill(node.input, draft.node)
+      fillInput(node.input, draft.node)
     },
   }
 }
 
 /** Creates the fields for an HTTP request: method, URL and one header. */
-export function createUrlFields(combobox: MakeCombobox, onChange: () => void): TraceFields<UrlTraceRequest> {
+export function createHttpFields(combobox: MakeCombobox, onChange: () => void): TraceFields<HttpTraceRequest> {
   const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
   const method = createSelect('ask-method', 'Method', methods, onChange)
   const url = combobox('url', 'URL', 'https://shop.example.org/', isRequired)
-  const header = h('input', {
+  const header = html('input', {
     id: 'ask-header',
     type: 'text',
     placeholder: 'Name: value',
@@ -124,10 +121,15 @@ export function createUrlFields(combobox: MakeCombobox, onChange: () => void): T
     spellcheck: 'false',
     oninput: onChange,
   })
-  const headerField = h('div', { class: 'field field-header' }, h('label', { for: 'ask-header' }, 'Header'), header)
+  const headerField = html(
+    'div',
+    { class: 'field field-header' },
+    html('label', { for: 'ask-header' }, 'Header'),
+    header,
+  )
   return {
-    element: h('div', { class: 'fields fields-url' }, method.element, url.element, headerField),
-    first: url.input,
+    element: html('div', { class: 'fields fields-url' }, method.element, url.element, headerField),
+    firstInput: url.input,
     read: () => ({
       kind: 'url',
       method: method.select.value,
@@ -136,8 +138,8 @@ export function createUrlFields(combobox: MakeCombobox, onChange: () => void): T
     }),
     show: ({ url: draft }) => {
       fillSelect(method.select, draft.method)
-      fill(url.input, draft.url)
-      fill(header, draft.headers[0] ?? '')
+      fillInput(url.input, draft.url)
+      fillInput(header, draft.headers[0] ?? '')
     },
   }
 }
@@ -148,17 +150,17 @@ function createSelect(
   values: readonly string[],
   onChange: () => void,
 ): { readonly element: HTMLElement; readonly select: HTMLSelectElement } {
-  const options = values.map((value) => h('option', { value }, value === '' ? 'default' : value))
-  const select = h('select', { id, onchange: onChange }, ...options)
-  return { element: h('div', { class: 'field field-small' }, h('label', { for: id }, label), select), select }
+  const options = values.map((value) => html('option', { value }, value === '' ? 'default' : value))
+  const select = html('select', { id, onchange: onChange }, ...options)
+  return { element: html('div', { class: 'field field-small' }, html('label', { for: id }, label), select), select }
 }
 
-function fill(input: HTMLInputElement, value: string): void {
+function fillInput(input: HTMLInputElement, value: string): void {
   if (input.value.trim() !== value) input.value = value
 }
 
 // Selects a value, adding it as an option if needed, because a shared link may use a value that the list lacks.
 function fillSelect(select: HTMLSelectElement, value: string): void {
-  if (![...select.options].some((option) => option.value === value)) select.append(h('option', { value }, value))
+  if (![...select.options].some((option) => option.value === value)) select.append(html('option', { value }, value))
   select.value = value
 }

@@ -4,15 +4,15 @@
 
 import type { TraceKind } from '../engine/trace-request.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
-import { readTyped } from '../view/read-typed.ts'
-import { suggestions } from '../view/suggest.ts'
+import { parseTraceRequest } from '../view/read-typed.ts'
+import { listSuggestions } from '../view/suggest.ts'
 import { createCombobox } from './combobox.ts'
-import { h } from './element.ts'
+import { html } from './element.ts'
 import {
-  createConnectionFields,
+  createDnsFields,
   createExplainFields,
-  createNameFields,
-  createUrlFields,
+  createHttpFields,
+  createPacketFields,
   type MakeCombobox,
   type TraceFields,
 } from './trace-fields.ts'
@@ -44,59 +44,61 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
       label,
       placeholder,
       isRequired,
-      all: () => {
+      allSuggestions: () => {
         const { summary } = state()
-        return summary === undefined ? [] : suggestions(summary, id)
+        return summary === undefined ? [] : listSuggestions(summary, id)
       },
       onChange,
     })
   const fields: Readonly<Record<TraceKind, TraceFields>> = {
     explain: createExplainFields(combobox),
-    name: createNameFields(combobox, onChange),
-    connection: createConnectionFields(combobox, onChange),
-    url: createUrlFields(combobox, onChange),
+    name: createDnsFields(combobox, onChange),
+    connection: createPacketFields(combobox, onChange),
+    url: createHttpFields(combobox, onChange),
   }
   const onsubmit = (event: Event): void => {
     event.preventDefault()
-    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open. `readTyped` takes any other
+    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open. `parseTraceRequest` takes any other
     // text for a DNS name, so the kind `name` does not override the open tab.
-    const typed = readTyped(fields[kind].first.value)
-    const isOtherKind = typed !== undefined && typed.kind !== kind && typed.kind !== 'name'
-    emit({ kind: 'asked', traceRequest: isOtherKind ? typed : fields[kind].read() })
+    const typedRequest = parseTraceRequest(fields[kind].firstInput.value)
+    const isOtherKind = typedRequest !== undefined && typedRequest.kind !== kind && typedRequest.kind !== 'name'
+    emit({ kind: 'asked', traceRequest: isOtherKind ? typedRequest : fields[kind].read() })
   }
   const radios = tabDefinitions.map(({ value, key }) => {
-    const onchange = (): void => emit({ kind: 'form-chosen', form: value })
-    return h('input', { type: 'radio', name: 'ask-kind', value, 'aria-keyshortcuts': key, onchange })
+    const onchange = (): void => emit({ kind: 'form-chosen', formTab: value })
+    return html('input', { type: 'radio', name: 'ask-kind', value, 'aria-keyshortcuts': key, onchange })
   })
-  const tabs = tabDefinitions.map(({ label }, at) => h('label', { class: 'tab' }, radios[at], h('span', {}, label)))
+  const tabs = tabDefinitions.map(({ label }, at) =>
+    html('label', { class: 'tab' }, radios[at], html('span', {}, label)),
+  )
   const all = Object.values(fields).map(({ element }) => element)
   return {
-    element: h(
+    element: html(
       'section',
       { class: 'ask', 'aria-label': 'Trace' },
-      h('fieldset', { class: 'tabs' }, h('legend', { class: 'unseen' }, 'What to trace'), ...tabs),
-      h(
+      html('fieldset', { class: 'tabs' }, html('legend', { class: 'unseen' }, 'What to trace'), ...tabs),
+      html(
         'form',
         { class: 'ask-form', 'aria-label': 'Trace a path', onsubmit },
         ...all,
-        h('button', { class: 'go', type: 'submit' }, 'Trace'),
+        html('button', { class: 'go', type: 'submit' }, 'Trace'),
       ),
     ),
-    show: ({ form: wanted, drafts }) => {
-      kind = wanted
+    show: ({ formTab: selectedTab, drafts }) => {
+      kind = selectedTab
       for (const [at, { value }] of tabDefinitions.entries()) {
         const { element, show } = fields[value]
         const radio = radios[at]
-        if (radio !== undefined) radio.checked = value === wanted
-        element.hidden = value !== wanted
+        if (radio !== undefined) radio.checked = value === selectedTab
+        element.hidden = value !== selectedTab
         // Disable the fields of hidden tabs, so that their `required` attribute does not block submission.
-        for (const input of element.querySelectorAll('input')) input.disabled = value !== wanted
+        for (const input of element.querySelectorAll('input')) input.disabled = value !== selectedTab
         show(drafts)
       }
     },
     focus: () => {
-      fields[kind].first.focus()
-      fields[kind].first.select()
+      fields[kind].firstInput.focus()
+      fields[kind].firstInput.select()
     },
   }
 }

@@ -1,5 +1,5 @@
 // The Web Worker of `kubewire ui`, which keeps the analysis off the page's thread. It fetches the Kubernetes objects
-// (the "input") from the server, and answers the page's messages: `load` fetches the input again, `ask` traces a DNS
+// (the "input") from the server, and answers the page's messages: `loadEngine` fetches the input again, `ask` traces a DNS
 // query, connection or HTTP request, `check` lists problems and lint findings, and `read-object` prints one object.
 
 import { printRef } from '@kubewire/kube-model'
@@ -8,7 +8,7 @@ import { createEngine, type Engine } from '../engine/create-engine.ts'
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import { printYaml } from '../view/print-yaml.ts'
 
-// The analysis engine of the latest `load`. It is a promise, so that requests that arrive during the load wait for it.
+// The analysis engine of the latest `loadEngine`. It is a promise, so that requests that arrive during the load wait for it.
 let currentEngine: Promise<Engine> | undefined
 
 self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {
@@ -18,7 +18,7 @@ self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {
 async function handleRequest(request: EngineRequest): Promise<void> {
   try {
     if (request.kind === 'load') {
-      const loading = load()
+      const loading = loadEngine()
       currentEngine = loading
       reply({ kind: 'loaded', summary: (await loading).summary })
       await surveyServices(loading)
@@ -34,7 +34,7 @@ async function handleRequest(request: EngineRequest): Promise<void> {
         reply({ kind: 'checked', problems: engine.problems(), findings: engine.findings() })
         return
       case 'read-object': {
-        const object = engine.object(request.ref)
+        const object = engine.findObject(request.ref)
         const text = object === undefined ? `${printRef(request.ref)} is not in the input\n` : printYaml(object)
         reply({ kind: 'object-read', ref: request.ref, text })
       }
@@ -44,7 +44,7 @@ async function handleRequest(request: EngineRequest): Promise<void> {
   }
 }
 
-async function load(): Promise<Engine> {
+async function loadEngine(): Promise<Engine> {
   const response = await fetch('/cluster.json')
   if (!response.ok) throw new Error(`the server returned ${response.status}: ${(await response.text()).trim()}`)
   return createEngine((await response.json()) as ClusterDocument)
@@ -58,7 +58,7 @@ async function surveyServices(loading: Promise<Engine>): Promise<void> {
   const engine = await loading
   for (const service of engine.summary.services) {
     await new Promise((resolve) => setTimeout(resolve))
-    const survey = await engine.survey(service)
+    const survey = await engine.surveyService(service)
     if (currentEngine !== loading) return
     reply({ kind: 'surveyed', ref: service.ref, survey })
   }
@@ -70,7 +70,7 @@ async function trace(
   { sequenceNumber, traceRequest }: EngineRequest & { readonly kind: 'ask' },
 ): Promise<EngineReply> {
   try {
-    return { kind: 'answered', sequenceNumber, answer: await engine.trace(traceRequest) }
+    return { kind: 'answered', sequenceNumber, result: await engine.trace(traceRequest) }
   } catch (error) {
     return { kind: 'refused', sequenceNumber, message: messageOf(error) }
   }

@@ -4,11 +4,11 @@
 import { printSaveRule, type Rule, type Ruleset } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainVisit } from './chain-walk.ts'
-import { type Card, type CardLine, plainCard } from './path.ts'
+import { type Card, type CardLine, cardDefaults } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** A card whose column in the diagram (`layer`) is not assigned yet. */
-export type CardDraft = Omit<Card, 'layer'>
+/** A card whose column in the diagram (`column`) is not assigned yet. */
+export type CardWithoutColumn = Omit<Card, 'column'>
 
 /**
  * Returns the card of a visited chain, with the rules that applied to the packet highlighted. The visit's `hook` is the
@@ -17,26 +17,28 @@ export type CardDraft = Omit<Card, 'layer'>
  * @param jumpComment - the comment of the rule that jumped to the chain
  * @param stepAt - returns what a rule did to the packet, given a location such as `nat PREROUTING rule 1`
  */
-export function chainCard(
+export function buildChainCard(
   ruleset: Ruleset,
-  { id, table, hook, chain, rules: appliedPositions }: ChainVisit,
+  { id, table, hook, chain, appliedPositions }: ChainVisit,
   jumpComment: string | undefined,
   stepAt: (location: string) => Explanation | undefined,
-): CardDraft {
+): CardWithoutColumn {
   const isBuiltIn = hook === chain
   const chainLocation = `${table} ${isBuiltIn ? chain : `${hook} ${chain}`}`
   const chainRules = ruleset.tables[table]?.get(chain)?.rules ?? []
   const origins = uniqueRefs(chainRules.flatMap(({ origin }) => origin ?? []))
   const note = isBuiltIn ? 'netfilter hook' : jumpComment
   return {
-    ...plainCard,
+    ...cardDefaults,
     id,
     kind: 'chain',
     label: table,
     detailLabel: isBuiltIn ? `${table} · netfilter hook` : `${table} · ${hook}`,
     title: chain,
     ...(note === undefined ? {} : { note }),
-    lines: linesOf(chainRules, appliedPositions, ruleset, (position) => stepAt(`${chainLocation} rule ${position}`)),
+    detailLines: linesOf(chainRules, appliedPositions, ruleset, (position) =>
+      stepAt(`${chainLocation} rule ${position}`),
+    ),
     // Link to an object only if the chain was generated for exactly one. KUBE-SERVICES, for example, serves all
     // Services.
     objects: origins.length === 1 ? origins : [],
@@ -54,7 +56,7 @@ export function commentOf(rule: Rule | undefined): string | undefined {
 const maxFullRules = 10
 const contextRules = 2
 
-/** Returns a card's lines. The rules at `appliedPositions`, which start at 1, are highlighted (`isLit`). */
+/** Returns a card's lines. The rules at `appliedPositions`, which start at 1, are highlighted (`isHighlighted`). */
 function linesOf(
   chainRules: readonly Rule[],
   appliedPositions: ReadonlySet<number>,
@@ -68,7 +70,7 @@ function linesOf(
   let hiddenCount = 0
   const summarizeHiddenRules = (): void => {
     if (hiddenCount > 0)
-      lines.push({ text: `… ${hiddenCount} more ${hiddenCount === 1 ? 'rule' : 'rules'}`, isLit: false })
+      lines.push({ text: `… ${hiddenCount} more ${hiddenCount === 1 ? 'rule' : 'rules'}`, isHighlighted: false })
     hiddenCount = 0
   }
   for (const [at, rule] of chainRules.entries()) {
@@ -82,7 +84,7 @@ function linesOf(
     const note = step === undefined ? undefined : [step.what, step.changed].filter(Boolean).join('; ')
     lines.push({
       text: `${position}  ${printSaveRule(rule, family)}`,
-      isLit: appliedPositions.has(position),
+      isHighlighted: appliedPositions.has(position),
       ...(note === undefined ? {} : { note }),
     })
   }

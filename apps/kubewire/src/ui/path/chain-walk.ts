@@ -10,7 +10,7 @@ export interface ChainVisit {
   readonly hook: string
   readonly chain: string
   /** The 1-based positions of the rules that applied, and 0 if the chain's DROP policy did. */
-  readonly rules: Set<number>
+  readonly appliedPositions: Set<number>
 }
 
 /** A transition from a chain to another chain or to the packet's outcome. */
@@ -22,7 +22,7 @@ export interface ChainTransition {
 }
 
 /** The visited chains by `chainId`, and the transitions. */
-export interface ChainWalk {
+export interface ChainGraph {
   readonly visits: ReadonlyMap<string, ChainVisit>
   readonly transitions: readonly ChainTransition[]
 }
@@ -39,11 +39,11 @@ export function chainId(table: string, hook: string, chain: string): string {
  * @param start - the ID of the card before the first chain
  * @param endOf - returns the ID of the card after an outcome's last chain
  */
-export function walkChains(
+export function buildChainGraph(
   outcomes: readonly Outcome[],
-  start: string,
-  endOf: (outcome: Outcome) => string,
-): ChainWalk {
+  startCardId: string,
+  endCardIdOf: (outcome: Outcome) => string,
+): ChainGraph {
   const visits = new Map<string, ChainVisit>()
   const transitions = new Map<string, ChainTransition>()
   const addTransition = (from: string, to: string, probability: number): void => {
@@ -52,7 +52,7 @@ export function walkChains(
     else transition.probability += probability
   }
   for (const outcome of outcomes) {
-    let previousId = start
+    let previousId = startCardId
     let previousTableAndHook = ''
     // The chains visited since the packet entered the current table and hook. A return to one is not a new transition.
     const enteredIds = new Set<string>()
@@ -64,11 +64,11 @@ export function walkChains(
       enteredIds.add(id)
       previousTableAndHook = tableAndHook
       previousId = id
-      const visit = visits.get(id) ?? { id, table, hook, chain, rules: new Set<number>() }
-      visit.rules.add(position)
+      const visit = visits.get(id) ?? { id, table, hook, chain, appliedPositions: new Set<number>() }
+      visit.appliedPositions.add(position)
       visits.set(id, visit)
     }
-    addTransition(previousId, endOf(outcome), outcome.probability)
+    addTransition(previousId, endCardIdOf(outcome), outcome.probability)
   }
   return { visits, transitions: [...transitions.values()] }
 }

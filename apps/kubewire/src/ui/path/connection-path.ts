@@ -4,47 +4,54 @@
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
 import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
-import { type CardDraft, chainCard, commentOf } from './chain-card.ts'
-import { type ChainVisit, type ChainWalk, chainId, walkChains } from './chain-walk.ts'
-import { collapsePath } from './collapse-path.ts'
-import { type LayerWire, layersOf } from './layers.ts'
+import { buildChainCard, type CardWithoutColumn, commentOf } from './chain-card.ts'
+import { buildChainGraph, type ChainGraph, type ChainVisit, chainId } from './chain-walk.ts'
+import { collapseLongColumns } from './collapse-path.ts'
+import { type ColumnConstraint, computeColumns } from './layers.ts'
 import type { ObjectIndex } from './object-index.ts'
-import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
+import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
 
 // In every kind of diagram, the first card shows what is traced, and is called the question.
 const packetCardId = 'question'
 
-/** Returns the diagram, headline and steps of a packet trace. `index` finds the Service or Pod of an IP address. */
-export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
-  // A trace has several outcomes if a rule picks an endpoint at random. `walk` has the chains that the packet visits in
+/** Returns the diagram, headline and steps of a packet trace. `objectIndex` finds the Service or Pod of an IP address. */
+export function buildPacketResult(ruleset: Ruleset, trace: Trace, objectIndex: ObjectIndex): TraceResult {
+  // A trace has several outcomes if a rule picks an endpoint at random. `chainGraph` has the chains that the packet visits in
   // any outcome, and its transitions between them.
-  const walk = walkChains(trace.outcomes, packetCardId, endId)
+  const chainGraph = buildChainGraph(trace.outcomes, packetCardId, endCardIdOf)
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
-  const endCards = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
-  const dimmed = dimmedChains(ruleset, walk)
-  const drafts: readonly CardDraft[] = [
-    packetCard(trace, index),
-    ...[...walk.visits.values()].map((visit) =>
-      chainCard(ruleset, visit, jumpComment(ruleset, walk, visit), (location) => steps.get(location)),
+  const endCards = new Map(trace.outcomes.map((outcome) => [endCardIdOf(outcome), endCard(outcome, objectIndex)]))
+  const dimmed = dimmedChains(ruleset, chainGraph)
+  const drafts: readonly CardWithoutColumn[] = [
+    packetCard(trace, objectIndex),
+    ...[...chainGraph.visits.values()].map((visit) =>
+      buildChainCard(ruleset, visit, jumpComment(ruleset, chainGraph, visit), (location) => steps.get(location)),
     ),
     ...dimmed.cards,
     ...endCards.values(),
   ]
-  const wires = [...litWires(walk), ...dimmed.wires]
+  const wires = [...highlightedWires(chainGraph), ...dimmed.wires]
   const cards = assignColumns(drafts, wires, new Set(endCards.keys()))
-  return { ...summary(trace, index), path: collapsePath({ cards, wires }), explanation }
+  return { ...summarizeOutcomes(trace, objectIndex), diagram: collapseLongColumns({ cards, wires }), explanation }
 }
 
-/** Gives each card its column (`layer`), which a `CardDraft` still lacks. The cards in `endIds` go in the last one. */
-function assignColumns(drafts: readonly CardDraft[], wires: readonly Wire[], endIds: ReadonlySet<string>): Card[] {
-  // `span` is the minimum number of columns by which a wire advances.
-  const layers = layersOf(
+/** Gives each card its column (`column`), which a `CardWithoutColumn` still lacks. The cards in `endIds` go in the last one. */
+function assignColumns(
+  drafts: readonly CardWithoutColumn[],
+  wires: readonly Wire[],
+  endIds: ReadonlySet<string>,
+): Card[] {
+  // `minColumnGap` is the minimum number of columns by which a wire advances.
+  const columnsById = computeColumns(
     drafts.map(({ id }) => id),
-    wires.map(({ from, to }): LayerWire => ({ from, to, span: startsAtHook(from, to) ? 0 : 1 })),
+    wires.map(({ from, to }): ColumnConstraint => ({ from, to, minColumnGap: startsAtHook(from, to) ? 0 : 1 })),
   )
-  const lastLayer = Math.max(...layers.values())
-  return drafts.map((draft) => ({ ...draft, layer: endIds.has(draft.id) ? lastLayer : (layers.get(draft.id) ?? 0) }))
+  const lastColumn = Math.max(...columnsById.values())
+  return drafts.map((draft) => ({
+    ...draft,
+    column: endIds.has(draft.id) ? lastColumn : (columnsById.get(draft.id) ?? 0),
+  }))
 }
 
 /**
@@ -58,35 +65,37 @@ function startsAtHook(from: string, to: string): boolean {
   return hook !== undefined && hook === chain && to.startsWith(`${table} ${hook} `)
 }
 
-function packetCard({ packet }: Trace, index: ObjectIndex): CardDraft {
+function packetCard({ packet }: Trace, objectIndex: ObjectIndex): CardWithoutColumn {
   const { source, sourcePort, destination, destinationPort, protocol } = packet
   return {
-    ...plainCard,
+    ...cardDefaults,
     id: packetCardId,
     kind: 'question',
     label: `${protocol} packet`,
     title: hostPort(destination.text, destinationPort),
     note: `from ${hostPort(source.text, sourcePort)}`,
-    objects: index.ofAddress(destination.text),
+    objects: objectIndex.objectsWithAddress(destination.text),
   }
 }
 
 // A probability from this value up counts as certain. It is below 1 to allow for rounding errors in sums.
-const certain = 0.9999
+const certaintyThreshold = 0.9999
 
 /** Returns the wires that the packet takes. Where the path branches, each is labelled with its probability. */
-function litWires({ transitions }: ChainWalk): readonly Wire[] {
+function highlightedWires({ transitions }: ChainGraph): readonly Wire[] {
   return transitions.map(({ from, to, probability }) => {
-    const isBranch = transitions.some((other) => other.from === from && other.to !== to && other.probability < certain)
-    const label = isBranch && probability < certain ? { label: printPercent(probability) } : {}
-    return { from, to, isLit: true, ...label }
+    const isBranch = transitions.some(
+      (other) => other.from === from && other.to !== to && other.probability < certaintyThreshold,
+    )
+    const label = isBranch && probability < certaintyThreshold ? { probabilityLabel: printPercent(probability) } : {}
+    return { from, to, isHighlighted: true, ...label }
   })
 }
 
 /** Returns the comment of the rule that jumped to the chain. */
 function jumpComment(
   ruleset: Ruleset,
-  { visits, transitions }: ChainWalk,
+  { visits, transitions }: ChainGraph,
   { id, chain }: ChainVisit,
 ): string | undefined {
   for (const { from } of transitions.filter(({ to }) => to === id)) {
@@ -94,7 +103,7 @@ function jumpComment(
     if (visit === undefined) continue
     const rules = ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? []
     // `visit.rules` identifies rules by their iptables rule number, which starts at 1.
-    const jump = [...visit.rules]
+    const jump = [...visit.appliedPositions]
       .map((position) => rules[position - 1])
       .find((rule) => rule?.target?.kind === 'jump' && rule.target.chain === chain)
     const comment = commentOf(jump)
@@ -106,9 +115,9 @@ function jumpComment(
 /** Returns dimmed cards and wires for the chains that visited chains could have jumped to. */
 function dimmedChains(
   ruleset: Ruleset,
-  { visits }: ChainWalk,
-): { readonly cards: readonly CardDraft[]; readonly wires: readonly Wire[] } {
-  const cards = new Map<string, CardDraft>()
+  { visits }: ChainGraph,
+): { readonly cards: readonly CardWithoutColumn[]; readonly wires: readonly Wire[] } {
+  const cards = new Map<string, CardWithoutColumn>()
   const wires = new Map<string, Wire>()
   for (const [from, { table, hook, chain }] of visits) {
     const rules = ruleset.tables[table]?.get(chain)?.rules ?? []
@@ -118,56 +127,61 @@ function dimmedChains(
       const id = chainId(table, hook, rule.target.chain)
       if (visits.has(id)) continue
       cards.set(id, {
-        ...plainCard,
+        ...cardDefaults,
         id,
         kind: 'chain',
         label: table,
         detailLabel: `${table} · ${hook}`,
         title: rule.target.chain,
         note: commentOf(rule) ?? 'not matched',
-        isLit: false,
-        lines: [{ text: printSaveRule(rule, ruleset.family), isLit: false }],
+        isHighlighted: false,
+        detailLines: [{ text: printSaveRule(rule, ruleset.family), isHighlighted: false }],
       })
-      wires.set(`${from}\0${id}`, { from, to: id, isLit: false })
+      wires.set(`${from}\0${id}`, { from, to: id, isHighlighted: false })
     }
   }
   return { cards: [...cards.values()], wires: [...wires.values()] }
 }
 
 /** Returns the ID of an outcome's final card. Outcomes with the same ID share one card. */
-function endId({ verdict, packet }: Outcome): string {
+function endCardIdOf({ verdict, packet }: Outcome): string {
   return verdict === 'accept' ? `end ${destinationOf(packet)} ${packet.isSnat}` : `end ${verdict}`
 }
 
-function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {
+function endCard(outcome: Outcome, objectIndex: ObjectIndex): CardWithoutColumn {
   const { verdict, rejectsWith, packet } = outcome
-  const id = endId(outcome)
+  const id = endCardIdOf(outcome)
   if (verdict !== 'accept') {
     const title = verdict === 'drop' ? 'dropped' : 'rejected'
     const note = rejectsWith === undefined ? {} : { note: `with ${rejectsWith}` }
-    return { ...plainCard, id, kind: 'outcome', label: 'verdict', title, ...note, tone: 'bad' }
+    return { ...cardDefaults, id, kind: 'outcome', label: 'verdict', title, ...note, tone: 'bad' }
   }
-  const { title, label, name } = index.endpoint(packet.destination.text, packet.destinationPort)
+  const { title, label, name } = objectIndex.describeEndpoint(packet.destination.text, packet.destinationPort)
   return {
-    ...plainCard,
+    ...cardDefaults,
     id,
     kind: packet.isDnat ? 'endpoint' : 'outcome',
     label: packet.isDnat ? label : 'untranslated',
     title: packet.isDnat ? title : name,
     note: packet.isSnat ? 'source: this node' : 'source: unchanged',
     tone: packet.isDnat ? 'good' : 'plain',
-    objects: index.ofAddress(packet.destination.text),
+    objects: objectIndex.objectsWithAddress(packet.destination.text),
   }
 }
 
 /** Sums up all outcomes. `tone` styles the headline, and `isCut` means that the simulator reached its branch limit. */
-function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
+function summarizeOutcomes(
+  { outcomes, isCut }: Trace,
+  objectIndex: ObjectIndex,
+): Pick<TraceResult, 'headline' | 'tone' | 'remarks'> {
   const endpointNames = distinct(
     outcomes
-      .filter(isTranslated)
-      .map(({ packet }) => index.endpoint(packet.destination.text, packet.destinationPort).name),
+      .filter(reachesEndpoint)
+      .map(({ packet }) => objectIndex.describeEndpoint(packet.destination.text, packet.destinationPort).name),
   )
-  const untranslatedOutcomes = distinct(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated))
+  const untranslatedOutcomes = distinct(
+    outcomes.filter((outcome) => !reachesEndpoint(outcome)).map(describeUntranslated),
+  )
   const reaches =
     endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
   const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...untranslatedOutcomes].join(', or ')
@@ -202,7 +216,7 @@ function sourceRemark(outcomes: readonly Outcome[]): readonly string[] {
   return [masqueraded === 0 ? 'the source IP is preserved' : 'masqueraded on some branches']
 }
 
-function isTranslated({ verdict, packet }: Outcome): boolean {
+function reachesEndpoint({ verdict, packet }: Outcome): boolean {
   return verdict === 'accept' && packet.isDnat
 }
 

@@ -5,11 +5,11 @@
 import type { Diagnosis, Hop } from '@kubewire/analysis'
 import { furtherFailures } from '@kubewire/analysis/internal'
 import { type Explanation, printRef } from '@kubewire/kube-model'
-import { type Card, type CardKind, type PathAnswer, plainCard, type Tone } from './path.ts'
+import { type Card, type CardKind, cardDefaults, type ResultTone, type TraceResult } from './path.ts'
 
 // The style (`kind`) and caption of each stage's card. The styles are shared with the DNS, kube-proxy and nginx
 // diagrams, and are named after their parts.
-const stages: { readonly [stage in Hop['stage']]: { readonly kind: CardKind; readonly label: string } } = {
+const cardStyleByStage: { readonly [stage in Hop['stage']]: { readonly kind: CardKind; readonly label: string } } = {
   client: { kind: 'question', label: 'client' },
   dns: { kind: 'plugin', label: 'DNS' },
   service: { kind: 'backend', label: 'Service' },
@@ -20,7 +20,7 @@ const stages: { readonly [stage in Hop['stage']]: { readonly kind: CardKind; rea
 }
 const maxStepLines = 60
 const verdictLabels = { reaches: 'Reaches', fails: 'Fails', partly: 'Partly reaches', unknown: 'Not known' } as const
-const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
+const toneByVerdict: { readonly [verdict in Hop['verdict']]: ResultTone } = {
   reaches: 'good',
   fails: 'bad',
   partly: 'bad',
@@ -28,61 +28,61 @@ const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
 }
 
 /** Returns the hops as a list of cards, with the verdict, cause and fix. A hop that does not pass is highlighted. */
-export function hopPath(from: string, to: string, diagnosis: Diagnosis): PathAnswer {
+export function buildEndToEndResult(from: string, to: string, diagnosis: Diagnosis): TraceResult {
   const { verdict, summary, hops, assumptions = [] } = diagnosis
   const hopCards = hops.map((hop, at) => hopCard(hop, at, at === hops.length - 1 && verdict === 'reaches'))
   // The summary has the form `VERDICT: DETAIL`.
   const detail = summary.slice(summary.indexOf(': ') + ': '.length)
   return {
     headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${detail}`,
-    tone: tones[verdict],
+    tone: toneByVerdict[verdict],
     remarks: remarksOn(diagnosis),
     assumptions,
-    path: { cards: [questionCard(from, to), ...hopCards], wires: [], isList: true },
+    diagram: { cards: [requestCard(from, to), ...hopCards], wires: [], isList: true },
     explanation: {
       where: 'verdict',
       what: verdict,
-      steps: hops.map(({ stage, what, objects }) => ({ where: stages[stage].label, what, origin: objects })),
+      steps: hops.map(({ stage, what, objects }) => ({ where: cardStyleByStage[stage].label, what, origin: objects })),
     },
   }
 }
 
-function questionCard(from: string, to: string): Card {
+function requestCard(from: string, to: string): Card {
   const title = `${from || 'a client outside'} → ${to}`
-  return { ...plainCard, id: 'asked', kind: 'question', label: 'question', title, layer: 0 }
+  return { ...cardDefaults, id: 'asked', kind: 'question', label: 'question', title, column: 0 }
 }
 
 /** Of the hops that pass, only the last one of a successful connection (`isFinalSuccess`) is marked as a success. */
 function hopCard(hop: Hop, at: number, isFinalSuccess: boolean): Card {
-  const { kind, label } = stages[hop.stage]
+  const { kind, label } = cardStyleByStage[hop.stage]
   const object = hop.objects.at(-1)
   const isPassed = hop.verdict === 'reaches'
   const result = hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()
   return {
-    ...plainCard,
+    ...cardDefaults,
     id: `hop-${at}`,
     isHop: true,
     kind: isPassed ? kind : 'outcome',
     label: isPassed ? label : `${label}: ${result}`,
     title: object === undefined ? '' : printRef(object),
     note: hop.what,
-    tone: isPassed && !isFinalSuccess ? 'plain' : tones[hop.verdict],
+    tone: isPassed && !isFinalSuccess ? 'plain' : toneByVerdict[hop.verdict],
     // The card's position in the diagram. The question has position 0.
-    layer: 1 + at,
-    lines: [...causeLines(hop), ...stepLines(hop.steps).slice(0, maxStepLines)],
+    column: 1 + at,
+    detailLines: [...causeLines(hop), ...stepLines(hop.steps).slice(0, maxStepLines)],
     objects: hop.objects,
   }
 }
 
-/** Returns a detail line for the hop's cause, unless the card's note has the same text. `isLit` means not dimmed. */
-function causeLines({ cause, what }: Hop): Card['lines'] {
+/** Returns a detail line for the hop's cause, unless the card's note has the same text. `isHighlighted` means not dimmed. */
+function causeLines({ cause, what }: Hop): Card['detailLines'] {
   if (!cause || cause.message === what) return []
-  return [{ text: cause.field || 'cause', note: cause.message, isLit: true }]
+  return [{ text: cause.field || 'cause', note: cause.message, isHighlighted: true }]
 }
 
 /** Flattens a hop's nested steps (DNS queries, rules or nginx directives) into detail lines. */
-function stepLines(steps: readonly Explanation[] = []): Card['lines'] {
-  return steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...stepLines(step.steps)])
+function stepLines(steps: readonly Explanation[] = []): Card['detailLines'] {
+  return steps.flatMap((step) => [{ text: step.where, note: step.what, isHighlighted: true }, ...stepLines(step.steps)])
 }
 
 function remarksOn({ verdict, summary, cause, fix, hops, notes }: Diagnosis): readonly string[] {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { type LayerWire, layersOf } from './layers.ts'
+import { type ColumnConstraint, computeColumns } from './layers.ts'
 
 describe('the column of a card', () => {
-  const rows: readonly (readonly [string, readonly LayerWire[], Readonly<Record<string, number>>])[] = [
+  const rows: readonly (readonly [string, readonly ColumnConstraint[], Readonly<Record<string, number>>])[] = [
     [
       'is one after what leads to it',
       [
@@ -23,14 +23,14 @@ describe('the column of a card', () => {
     [
       'is the same where a wire runs down',
       [
-        { from: 'a', to: 'b', span: 0 },
+        { from: 'a', to: 'b', minColumnGap: 0 },
         { from: 'b', to: 'c' },
       ],
       { a: 0, b: 0, c: 1 },
     ],
   ]
   test.each(rows)('%s', (_, wires, layers) => {
-    expect(Object.fromEntries(layersOf(['a', 'b', 'c'], wires))).toEqual(layers)
+    expect(Object.fromEntries(computeColumns(['a', 'b', 'c'], wires))).toEqual(layers)
   })
 
   test('a ring ends', () => {
@@ -38,6 +38,6 @@ describe('the column of a card', () => {
       { from: 'a', to: 'b' },
       { from: 'b', to: 'a' },
     ]
-    expect(layersOf(['a', 'b'], ring).size).toBe(2)
+    expect(computeColumns(['a', 'b'], ring).size).toBe(2)
   })
 })

@@ -2,13 +2,13 @@
 // lead to it. A column is called a layer, as in layered graph drawing.
 
 /**
- * A connection between two cards. `to` is placed at least `span` columns to the right of `from`: 1 by default, or 0 to
+ * A connection between two cards. `to` is placed at least `minColumnGap` columns to the right of `from`: 1 by default, or 0 to
  * allow the same column.
  */
-export interface LayerWire {
+export interface ColumnConstraint {
   readonly from: string
   readonly to: string
-  readonly span?: 0 | 1
+  readonly minColumnGap?: 0 | 1
 }
 
 /**
@@ -16,17 +16,20 @@ export interface LayerWire {
  * to the right where a wire requires it. One round per card is enough for a graph without cycles, and that limit keeps
  * an unexpected cycle from causing an endless loop.
  */
-export function layersOf(ids: readonly string[], wires: readonly LayerWire[]): ReadonlyMap<string, number> {
-  const layers = new Map(ids.map((id) => [id, 0]))
+export function computeColumns(
+  ids: readonly string[],
+  wires: readonly ColumnConstraint[],
+): ReadonlyMap<string, number> {
+  const columnsById = new Map(ids.map((id) => [id, 0]))
   for (let round = 0; round < ids.length; round++) {
     let isStable = true
-    for (const { from, to, span = 1 } of wires) {
-      const minLayer = (layers.get(from) ?? 0) + span
-      if ((layers.get(to) ?? 0) >= minLayer) continue
-      layers.set(to, minLayer)
+    for (const { from, to, minColumnGap = 1 } of wires) {
+      const minColumn = (columnsById.get(from) ?? 0) + minColumnGap
+      if ((columnsById.get(to) ?? 0) >= minColumn) continue
+      columnsById.set(to, minColumn)
       isStable = false
     }
     if (isStable) break
   }
-  return layers
+  return columnsById
 }

@@ -1,66 +1,73 @@
 // Converts a simulated DNS lookup into the web UI's diagram. Each name that the client queried, for example through its
 // search list, gets a row of cards (boxes): the question, each plugin of the Corefile's server block, and the outcome.
-// A card's `layer` is its column. Wires (lines) connect the cards. Those on the query's path are highlighted (`isLit`).
+// A card's `column` is its column. Wires (lines) connect the cards. Those on the query's path are highlighted (`isLit`).
 
-import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
+import { explainLookupResult, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import type { ObjectIndex } from './object-index.ts'
-import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
+import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
 /** Returns the diagram, headline and steps of a DNS trace. The last query determines the headline. */
-export function namePath(listener: Listener, type: string, answer: NameLookupResult, index: ObjectIndex): PathAnswer {
+export function buildDnsResult(
+  listener: Listener,
+  type: string,
+  lookup: NameLookupResult,
+  objectIndex: ObjectIndex,
+): TraceResult {
   const cards: Card[] = []
   const wires: Wire[] = []
-  for (const [row, tried] of answer.tried.entries()) {
-    const drawn = drawRow(listener, type, tried, row, index)
+  for (const [row, tried] of lookup.attempts.entries()) {
+    const drawn = buildQueryRow(listener, type, tried, row, objectIndex)
     cards.push(...drawn.cards)
     wires.push(...drawn.wires)
   }
-  const last = answer.tried.at(-1)
-  const { code, records } = readReply(last?.explanation)
-  const count = answer.tried.length
+  const last = lookup.attempts.at(-1)
+  const { code, records } = parseResponseSummary(last?.explanation)
+  const count = lookup.attempts.length
   return {
     headline: headline(code, records),
     tone: records.length > 0 ? 'good' : 'bad',
     remarks: [
-      // `isWalk` means that the name was expanded with the client's search list.
-      ...(answer.isWalk ? [`${count} ${count === 1 ? 'query' : 'queries'} through the search list`] : []),
-      ...answer.notes,
+      // `usesSearchList` means that the name was expanded with the client's search list.
+      ...(lookup.usesSearchList ? [`${count} ${count === 1 ? 'query' : 'queries'} through the search list`] : []),
+      ...lookup.notes,
     ],
-    path: { cards, wires },
-    explanation: explainNameAnswer(answer),
+    diagram: { cards, wires },
+    explanation: explainLookupResult(lookup),
   }
 }
 
-function drawRow(
+function buildQueryRow(
   listener: Listener,
   type: string,
-  { name, explanation }: NameLookupResult['tried'][number],
+  { name, explanation }: NameLookupResult['attempts'][number],
   row: number,
-  index: ObjectIndex,
+  objectIndex: ObjectIndex,
 ): { readonly cards: Card[]; readonly wires: Wire[] } {
   const reached = reachedPlugins(explanation)
   // The block's plugins, including those that the query did not reach, followed by any other plugin that it reached.
-  const names = [...new Set([...blockPlugins(listener, name), ...reached.keys()])]
-  const questionId = `question ${row}`
-  const cards: Card[] = [{ ...plainCard, id: questionId, kind: 'question', label: type, title: name, layer: 0, row }]
+  const pluginNames = [...new Set([...blockPlugins(listener, name), ...reached.keys()])]
+  const queryCardId = `question ${row}`
+  const cards: Card[] = [
+    { ...cardDefaults, id: queryCardId, kind: 'question', label: type, title: name, column: 0, row },
+  ]
   const wires: Wire[] = []
   // A step's `result` is `next` if the plugin only passed the query on. The last plugin with another result answered.
   const answering = [...reached].findLast(([, step]) => step.result !== 'next')?.[0]
-  let lastLit = questionId
-  for (const [at, plugin] of names.entries()) {
+  let lastReachedId = queryCardId
+  for (const [at, plugin] of pluginNames.entries()) {
     const step = reached.get(plugin)
     const id = `plugin ${row} ${plugin}`
-    cards.push(pluginCard(plugin, step, plugin === answering, { id, row, layer: at + 1 }))
-    const previousId = at === 0 ? questionId : `plugin ${row} ${names[at - 1]}`
-    wires.push({ from: previousId, to: id, isLit: step !== undefined && lastLit === previousId })
-    if (step !== undefined) lastLit = id
+    cards.push(pluginCard(plugin, step, plugin === answering, { id, row, column: at + 1 }))
+    const previousId = at === 0 ? queryCardId : `plugin ${row} ${pluginNames[at - 1]}`
+    wires.push({ from: previousId, to: id, isHighlighted: step !== undefined && lastReachedId === previousId })
+    if (step !== undefined) lastReachedId = id
   }
-  const end = outcomeCard(explanation, index, { id: `outcome ${row}`, row, layer: names.length + 1 })
+  const end = outcomeCard(explanation, objectIndex, { id: `outcome ${row}`, row, column: pluginNames.length + 1 })
   cards.push(end)
-  wires.push({ from: lastLit, to: end.id, isLit: true })
+  wires.push({ from: lastReachedId, to: end.id, isHighlighted: true })
   return { cards, wires }
 }
 
@@ -68,21 +75,21 @@ function pluginCard(
   plugin: string,
   step: Explanation | undefined,
   isAnswering: boolean,
-  position: Pick<Card, 'id' | 'row' | 'layer'>,
+  position: Pick<Card, 'id' | 'row' | 'column'>,
 ): Card {
   const note = pluginNote(step, isAnswering)
   return {
-    ...plainCard,
+    ...cardDefaults,
     ...position,
     kind: 'plugin',
     label: 'plugin',
     title: plugin,
     note,
-    isLit: step !== undefined,
+    isHighlighted: step !== undefined,
     tone: 'plain',
-    lines: [
-      ...(step?.changed === undefined ? [] : [{ text: step.changed, isLit: true }]),
-      ...(step === undefined ? [] : [{ text: step.what, isLit: isAnswering }]),
+    detailLines: [
+      ...(step?.changed === undefined ? [] : [{ text: step.changed, isHighlighted: true }]),
+      ...(step === undefined ? [] : [{ text: step.what, isHighlighted: isAnswering }]),
     ],
   }
 }
@@ -96,31 +103,33 @@ function pluginNote(step: Explanation | undefined, isAnswering: boolean): string
 
 function outcomeCard(
   explanation: QueryExplanation,
-  index: ObjectIndex,
-  position: Pick<Card, 'id' | 'row' | 'layer'>,
+  objectIndex: ObjectIndex,
+  position: Pick<Card, 'id' | 'row' | 'column'>,
 ): Card {
-  const { code, records } = readReply(explanation)
+  const { code, records } = parseResponseSummary(explanation)
   // The objects that own the addresses in the answer. An address is the last field of its record.
-  const objects = uniqueRefs(records.flatMap((record) => index.ofAddress(record.split(/\s+/).at(-1) ?? '')))
+  const objects = uniqueRefs(
+    records.flatMap((record) => objectIndex.objectsWithAddress(record.split(/\s+/).at(-1) ?? '')),
+  )
   const [owner] = objects
-  const ownerNote = owner === undefined ? noteOf(code) : printRef(owner)
-  const note = records.length > 1 ? records.map(dataOf).join(', ') : ownerNote
+  const ownerNote = owner === undefined ? responseCodeNote(code) : printRef(owner)
+  const note = records.length > 1 ? records.map(rdataOf).join(', ') : ownerNote
   return {
-    ...plainCard,
+    ...cardDefaults,
     ...position,
     kind: 'outcome',
     label: records.length > 0 ? 'answer' : 'no answer',
     title: outcomeTitle(code, records),
     ...(note === '' ? {} : { note }),
     tone: records.length > 0 ? 'good' : 'bad',
-    lines: records.map((text) => ({ text, isLit: true })),
+    detailLines: records.map((text) => ({ text, isHighlighted: true })),
     objects,
   }
 }
 
 function outcomeTitle(code: string, records: readonly string[]): string {
   if (records.length === 0) return code
-  return records.length === 1 ? dataOf(records[0] ?? '') : `${records.length} records`
+  return records.length === 1 ? rdataOf(records[0] ?? '') : `${records.length} records`
 }
 
 /** Walks the tree of trace steps, and returns the first step of each plugin that the query reached, in order. */
@@ -154,7 +163,7 @@ function blockPlugins(listener: Listener, name: string): readonly string[] {
  * Parses the response code and records from a trace's summary line, which has the form
  * `QUESTION → CODE, RECORD | RECORD`. An example is `A x. → NOERROR, x. 30 IN A 10.96.0.1`.
  */
-function readReply(explanation: QueryExplanation | undefined): {
+function parseResponseSummary(explanation: QueryExplanation | undefined): {
   readonly code: string
   readonly records: readonly string[]
 } {
@@ -170,19 +179,19 @@ const forwardedCode = 'forwarded'
 
 function headline(code: string, records: readonly string[]): string {
   const [first = ''] = records
-  if (records.length === 1) return `Answers ${dataOf(first)}`
-  if (records.length > 1) return `Answers ${records.length} records: ${records.map(dataOf).join(', ')}`
+  if (records.length === 1) return `Answers ${rdataOf(first)}`
+  if (records.length > 1) return `Answers ${records.length} records: ${records.map(rdataOf).join(', ')}`
   if (code === forwardedCode) return 'Forwarded to an upstream resolver; its response is not known offline'
   if (code === 'NXDOMAIN') return 'The name does not exist (NXDOMAIN)'
   if (code.startsWith('NODATA')) return 'The name exists, but has no record of this type'
   return `Answers ${code}`
 }
 
-function noteOf(code: string): string {
+function responseCodeNote(code: string): string {
   return code === 'NXDOMAIN' ? 'the name does not exist' : ''
 }
 
 /** Returns the data of a record: `tea. 30 IN A 10.96.10.1` gives `10.96.10.1`. */
-function dataOf(record: string): string {
+function rdataOf(record: string): string {
   return /^\S+\s+\d+\s+\S+\s+\S+\s+(.*)$/s.exec(record)?.[1] ?? record
 }

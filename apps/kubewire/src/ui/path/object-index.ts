@@ -7,13 +7,13 @@ import type { AssumedPod } from '@kubewire/kube-model/infer'
 /** An index of one snapshot's objects by IP address. */
 export interface ObjectIndex {
   /** Returns the objects that have this address: Services, Pods, and then each endpoint's Pod or else its Service. */
-  ofAddress(address: string): readonly ObjectRef[]
+  objectsWithAddress(address: string): readonly ObjectRef[]
   /**
    * Returns the texts for an endpoint in a diagram: the `title` and `label` of its card (`10.244.1.5`, `endpoint
    * :8080`), and its full `name` (`10.244.1.5:8080`). If the address was made up for the simulation, they name the
    * workload instead.
    */
-  endpoint(
+  describeEndpoint(
     address: string,
     port: number | undefined,
   ): { readonly title: string; readonly label: string; readonly name: string }
@@ -32,8 +32,8 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
     if (pod.ipv6 !== undefined) podsByAssumedAddress.set(pod.ipv6, pod)
   }
   return {
-    ofAddress: (address) => byAddress.get(address) ?? [],
-    endpoint: (address, port) => {
+    objectsWithAddress: (address) => byAddress.get(address) ?? [],
+    describeEndpoint: (address, port) => {
       const pod = podsByAssumedAddress.get(address)
       const name = port === undefined ? address : joinHostPort(address, port)
       // Put the port in the label, because a long title is truncated.
@@ -49,9 +49,9 @@ function objectsByAddress(snapshot: ClusterSnapshot): ReadonlyMap<string, readon
   const byAddress = new Map<string, ObjectRef[]>()
   const add = (address: string | undefined, ref: ObjectRef): void => {
     if (address === undefined || address === '' || address === 'None') return
-    const known = byAddress.get(address)
-    if (known === undefined) byAddress.set(address, [ref])
-    else if (!known.some(({ kind, name }) => kind === ref.kind && name === ref.name)) known.push(ref)
+    const existingRefs = byAddress.get(address)
+    if (existingRefs === undefined) byAddress.set(address, [ref])
+    else if (!existingRefs.some(({ kind, name }) => kind === ref.kind && name === ref.name)) existingRefs.push(ref)
   }
   for (const service of snapshot.services) {
     const { clusterIP, clusterIPs = [], externalIPs = [] } = service.spec ?? {}

@@ -8,14 +8,14 @@ import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 export type CardKind = 'question' | 'plugin' | 'chain' | 'server' | 'location' | 'backend' | 'endpoint' | 'outcome'
 
 /** Whether a step or result is a success, a failure, or neither. */
-export type Tone = 'plain' | 'good' | 'bad'
+export type ResultTone = 'plain' | 'good' | 'bad'
 
 /** One line of a card's details, such as a rule, a directive or a record. */
 export interface CardLine {
   readonly text: string
   /** What this line did to the traced request. */
   readonly note?: string
-  readonly isLit: boolean
+  readonly isHighlighted: boolean
 }
 
 /** One box of the diagram. */
@@ -32,13 +32,13 @@ export interface Card {
   /** A short description below the title. */
   readonly note?: string
   /** Whether the traced request passes this card. */
-  readonly isLit: boolean
-  readonly tone: Tone
+  readonly isHighlighted: boolean
+  readonly tone: ResultTone
   /** The column, from 0; the request is in the first. Connected cards of one column are stacked vertically. */
-  readonly layer: number
+  readonly column: number
   /** The row, in a diagram with fixed rows (one per name of a DNS search list). */
   readonly row?: number
-  readonly lines: readonly CardLine[]
+  readonly detailLines: readonly CardLine[]
   readonly objects: readonly ObjectRef[]
 }
 
@@ -46,13 +46,13 @@ export interface Card {
 export interface Wire {
   readonly from: string
   readonly to: string
-  readonly isLit: boolean
+  readonly isHighlighted: boolean
   /** The probability of this branch, such as `33.3%`. */
-  readonly label?: string
+  readonly probabilityLabel?: string
 }
 
 /** The diagram of one trace. */
-export interface Path {
+export interface TraceDiagram {
   readonly cards: readonly Card[]
   readonly wires: readonly Wire[]
   /** Whether the cards form a single sequence, which is shown as a list with their full text. */
@@ -60,17 +60,17 @@ export interface Path {
 }
 
 /** The result of one trace, as the page shows it. */
-export interface PathAnswer {
+export interface TraceResult {
   /** The result in one line, capitalized and without a full stop. */
   readonly headline: string
-  readonly tone: Tone
+  readonly tone: ResultTone
   /** Qualifications of the headline, such as that the packet is masqueraded or that something was assumed. */
   readonly remarks: readonly string[]
   /** What could still fail, each with a command that checks it. */
   readonly assumptions?: readonly { readonly what: string; readonly check: string }[]
-  readonly path: Path
+  readonly diagram: TraceDiagram
   readonly explanation: Explanation
 }
 
 /** Default values for a card. */
-export const plainCard = { tone: 'plain', isLit: true, lines: [], objects: [] } as const
+export const cardDefaults = { tone: 'plain', isHighlighted: true, detailLines: [], objects: [] } as const

@@ -6,7 +6,7 @@
 // `denied`. With weighted backends, a request has several branches, each with its own trace and decision. The `Model`
 // is the controller's translation of the Kubernetes objects into nginx servers, locations and backends.
 
-import { explainAnswer, explainGateway, printMatch } from '@kubewire/analysis/internal'
+import { explainGateway, explainHttpOutcome, printMatch } from '@kubewire/analysis/internal'
 import { groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
 import {
   type Backend,
@@ -19,18 +19,18 @@ import {
 } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import {
-  type ControllerResult,
+  type ControllerSimulation,
   type Decision,
-  hostBlock,
+  equivalentServerBlock,
   isBuiltInBackend,
   type RequestBranch,
 } from '@kubewire/nginx-gen/internal'
-import { collapsePath } from './collapse-path.ts'
+import { collapseLongColumns } from './collapse-path.ts'
 import type { ObjectIndex } from './object-index.ts'
-import { type Card, type CardLine, type PathAnswer, plainCard, type Tone, type Wire } from './path.ts'
+import { type Card, type CardLine, cardDefaults, type ResultTone, type TraceResult, type Wire } from './path.ts'
 
 /**
- * A diagram under construction. Wires are the lines between cards. A card's `layer` is its column, and `isLit` means
+ * A diagram under construction. Wires are the lines between cards. A card's `column` is its column, and `isLit` means
  * that the request passes it. The `draw` functions add to it, and connect their cards to the card with the ID `from`.
  */
 interface Drawing {
@@ -49,48 +49,49 @@ const maxRules = 5
  * Returns the diagram, headline and steps of a request that Ingresses serve. The result's `tone` (`good`, `bad` or
  * `plain`) selects the headline's colour, and its `remarks` qualify the headline.
  */
-export function urlPath(
+export function buildIngressResult(
   model: Model,
   request: SimulatedRequest,
   { trace, decision }: RequestBranch,
-  index: ObjectIndex,
-): PathAnswer {
-  const explanation = explainAnswer(request, trace, model)
+  objectIndex: ObjectIndex,
+): TraceResult {
+  const explanation = explainHttpOutcome(request, trace, model)
   const drawing: Drawing = { cards: [requestCard(request)], wires: [] }
-  const server = drawServers(drawing, serversAround(model, trace, decision), trace)
-  const location = drawLocations(drawing, trace, server)
-  if (decision.backends.length > 0) drawBackends(drawing, decision.backends, location, index)
-  else drawNginxResponse(drawing, trace, location)
-  return { ...summary(trace, decision), path: collapsePath(drawing), explanation }
+  const serverCardId = drawServers(drawing, serversAround(model, trace, decision), trace)
+  const locationCardId = drawLocations(drawing, trace, serverCardId)
+  if (decision.receivingBackends.length > 0)
+    drawBackends(drawing, decision.receivingBackends, locationCardId, objectIndex)
+  else drawNginxResponse(drawing, trace, locationCardId)
+  return { ...summarizeDecision(trace, decision), diagram: collapseLongColumns(drawing), explanation }
 }
 
 /**
- * Like `urlPath`, for a request that a Gateway serves. The columns are the listener, up to five matching rules, and the
+ * Like `buildIngressResult`, for a request that a Gateway serves. The columns are the listener, up to five matching rules, and the
  * weighted backends of the first rule.
  */
-export function gatewayPath(
+export function buildGatewayResult(
   model: Model,
   request: SimulatedRequest,
   gatewayTrace: GatewayTrace,
-  branches: ControllerResult['branches'],
-  index: ObjectIndex,
-): PathAnswer {
+  branches: ControllerSimulation['branches'],
+  objectIndex: ObjectIndex,
+): TraceResult {
   const explanation = explainGateway(model, request, gatewayTrace)
   const drawing: Drawing = { cards: [requestCard(request)], wires: [] }
-  const listener = drawListener(drawing, gatewayTrace)
-  const rule = drawRules(drawing, gatewayTrace, branches[0].trace, listener)
+  const listenerCardId = drawListener(drawing, gatewayTrace)
+  const ruleCardId = drawRules(drawing, gatewayTrace, branches[0].trace, listenerCardId)
   // nginx itself answers some branches, such as the share of requests for an invalid backendRef. The first such branch,
   // or else the first branch, determines the tone and remarks.
   const answeredByNginx = branches.find((branch) => upstreamOf(branch) === '')
-  if (answeredByNginx !== undefined) drawNginxResponse(drawing, answeredByNginx.trace, rule)
-  drawBackends(drawing, weightedBackends(branches), rule, index)
+  if (answeredByNginx !== undefined) drawNginxResponse(drawing, answeredByNginx.trace, ruleCardId)
+  drawBackends(drawing, weightedBackends(branches), ruleCardId, objectIndex)
   const { trace, decision } = answeredByNginx ?? branches[0]
-  const { tone, remarks } = summary(trace, decision)
+  const { tone, remarks } = summarizeDecision(trace, decision)
   return {
     headline: explanation.what.replace(/^./, (first) => first.toUpperCase()),
     tone,
     remarks: [...branches.flatMap(({ target }) => target?.failure ?? []), ...remarks],
-    path: collapsePath(drawing),
+    diagram: collapseLongColumns(drawing),
     explanation,
   }
 }
@@ -99,16 +100,16 @@ export function gatewayPath(
 function drawListener(drawing: Drawing, { listener }: GatewayTrace): string {
   const id = 'listener'
   drawing.cards.push({
-    ...plainCard,
+    ...cardDefaults,
     id,
     kind: 'server',
     label: `listener ${listener.object.name}`,
     title: `${listener.hostname}:${listener.object.port}`,
     note: printRef(listener.ref),
-    layer: 1,
+    column: 1,
     objects: [listener.ref],
   })
-  drawing.wires.push({ from: requestCardId, to: id, isLit: true })
+  drawing.wires.push({ from: requestCardId, to: id, isHighlighted: true })
   return id
 }
 
@@ -116,20 +117,20 @@ function drawListener(drawing: Drawing, { listener }: GatewayTrace): string {
 function drawRules(drawing: Drawing, { rules }: GatewayTrace, trace: Trace, from: string): string {
   for (const [at, { route, rule, match }] of rules.slice(0, maxRules).entries()) {
     const id = `rule ${at}`
-    const isLit = at === 0
+    const isHighlighted = at === 0
     drawing.cards.push({
-      ...plainCard,
+      ...cardDefaults,
       id,
       kind: 'location',
       label: `${route.kind} rule ${rule.index}`,
       title: `${route.namespace}/${route.name}`,
       note: printMatch(match),
-      isLit,
-      layer: 2,
-      lines: isLit ? stepLines(withoutRoutingSteps(trace)) : [],
+      isHighlighted,
+      column: 2,
+      detailLines: isHighlighted ? stepLines(withoutRoutingSteps(trace)) : [],
       objects: [route],
     })
-    drawing.wires.push({ from, to: id, isLit })
+    drawing.wires.push({ from, to: id, isHighlighted })
   }
   return rules.length > 0 ? 'rule 0' : from
 }
@@ -140,11 +141,11 @@ function upstreamOf({ trace: { outcome } }: RequestBranch): string {
 }
 
 /** Returns the backends of each upstream, with the summed probability of the branches that lead to it. */
-function weightedBackends(branches: ControllerResult['branches']): readonly ServingBackend[] {
+function weightedBackends(branches: ControllerSimulation['branches']): readonly ServingBackend[] {
   return [...groupBy(branches, upstreamOf).values()].flatMap((group) => {
     const probability = group.reduce((sum, branch) => sum + branch.probability, 0)
     // The branches of one upstream have the same backends.
-    const backends = group[0]?.decision.backends ?? []
+    const backends = group[0]?.decision.receivingBackends ?? []
     return backends.map(({ backend }) => ({ backend, probability }))
   })
 }
@@ -160,7 +161,7 @@ function withoutRoutingSteps(trace: Trace): Trace {
 
 function requestCard({ scheme = 'http', method = 'GET', host, path = '/' }: SimulatedRequest): Card {
   const title = `${host}${path}`
-  return { ...plainCard, id: requestCardId, kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
+  return { ...cardDefaults, id: requestCardId, kind: 'question', label: `${method} ${scheme}`, title, column: 0 }
 }
 
 /**
@@ -173,33 +174,33 @@ function serversAround(model: Model, trace: Trace, decision: Decision): readonly
   if (chosenBlock === undefined) return []
   if (decision.server === undefined) return [chosenBlock]
   return neighbours(model.servers, model.servers.indexOf(decision.server), maxServers).flatMap(([, server]) =>
-    server === decision.server ? chosenBlock : (hostBlock(model, server.host)?.server ?? []),
+    server === decision.server ? chosenBlock : (equivalentServerBlock(model, server.host)?.server ?? []),
   )
 }
 
 /** Adds a card for each server. Returns the ID of the chosen server's card, or else of the request's card. */
 function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Trace): string {
-  let chosen = requestCardId
+  let chosenCardId = requestCardId
   for (const [at, server] of servers.entries()) {
-    const isLit = server === trace.server
+    const isHighlighted = server === trace.server
     const id = `server ${at}`
-    if (isLit) chosen = id
-    const step = isLit ? trace.steps.find(({ phase }) => phase === 'server') : undefined
+    if (isHighlighted) chosenCardId = id
+    const step = isHighlighted ? trace.steps.find(({ phase }) => phase === 'server') : undefined
     drawing.cards.push({
-      ...plainCard,
+      ...cardDefaults,
       id,
       kind: 'server',
       label: 'server',
-      title: namesOf(server).join(' ') || '""',
+      title: serverNamesOf(server).join(' ') || '""',
       ...(step?.why === undefined ? {} : { note: step.why }),
-      isLit,
-      layer: 1,
-      lines: directiveLines(server),
+      isHighlighted,
+      column: 1,
+      detailLines: directiveLines(server),
       objects: [],
     })
-    drawing.wires.push({ from: requestCardId, to: id, isLit })
+    drawing.wires.push({ from: requestCardId, to: id, isHighlighted })
   }
-  return chosen
+  return chosenCardId
 }
 
 /** Adds cards for the chosen location and its neighbours. Returns the ID of its card, or else `from`. */
@@ -209,28 +210,33 @@ function drawLocations(drawing: Drawing, trace: Trace, from: string): string {
   const centre = chosen === undefined ? 0 : locations.indexOf(chosen)
   let chosenId = from
   for (const [at, location] of neighbours(locations, centre, maxLocations)) {
-    const isLit = location === chosen
+    const isHighlighted = location === chosen
     const id = `location ${at}`
     const step = trace.steps.find(({ phase, node }) => phase === 'location' && node === location)
     drawing.cards.push({
-      ...plainCard,
+      ...cardDefaults,
       id,
       kind: 'location',
       label: 'location',
       title: location.args.join(' '),
       ...(step?.why === undefined ? {} : { note: step.why }),
-      isLit,
-      layer: 2,
-      lines: [...(isLit ? stepLines(trace) : []), ...directiveLines(location)],
+      isHighlighted,
+      column: 2,
+      detailLines: [...(isHighlighted ? stepLines(trace) : []), ...directiveLines(location)],
       objects: originOf(location),
     })
-    drawing.wires.push({ from, to: id, isLit })
-    if (isLit) chosenId = id
+    drawing.wires.push({ from, to: id, isHighlighted })
+    if (isHighlighted) chosenId = id
   }
   return chosenId
 }
 
-function drawBackends(drawing: Drawing, serving: readonly ServingBackend[], from: string, index: ObjectIndex): void {
+function drawBackends(
+  drawing: Drawing,
+  serving: readonly ServingBackend[],
+  from: string,
+  objectIndex: ObjectIndex,
+): void {
   const endpoints = new Map<string, Card>()
   for (const { backend, probability, why } of serving) {
     const id = `backend ${backend.name}`
@@ -238,25 +244,25 @@ function drawBackends(drawing: Drawing, serving: readonly ServingBackend[], from
     drawing.wires.push({
       from,
       to: id,
-      isLit: true,
-      ...(probability === 1 ? {} : { label: printPercent(probability) }),
+      isHighlighted: true,
+      ...(probability === 1 ? {} : { probabilityLabel: printPercent(probability) }),
     })
     for (const { address, port } of backend.endpoints) {
-      const { title, label } = index.endpoint(address, port)
-      const objects = index.ofAddress(address)
+      const { title, label } = objectIndex.describeEndpoint(address, port)
+      const objects = objectIndex.objectsWithAddress(address)
       const card: Card = {
-        ...plainCard,
+        ...cardDefaults,
         id: `endpoint ${joinHostPort(address, port)}`,
         kind: 'endpoint',
         label,
         title,
         tone: isBuiltInBackend(backend) ? 'bad' : 'good',
-        layer: 4,
+        column: 4,
         objects,
         ...endpointNote(backend, objects),
       }
       endpoints.set(card.id, card)
-      drawing.wires.push({ from: id, to: card.id, isLit: true })
+      drawing.wires.push({ from: id, to: card.id, isHighlighted: true })
     }
   }
   drawing.cards.push(...endpoints.values())
@@ -273,19 +279,19 @@ function backendCard(id: string, backend: Backend, why: string | undefined): Car
   const { length } = backend.endpoints
   const note = `${length} ${length === 1 ? 'endpoint' : 'endpoints'}, ${backend.balancing.kind}`
   return {
-    ...plainCard,
+    ...cardDefaults,
     id,
     kind: 'backend',
     label: backend.canary === undefined ? 'backend' : 'canary backend',
     title: backend.name,
     note: why === undefined ? note : why,
-    layer: 3,
-    lines: [
-      { text: note, isLit: true },
+    column: 3,
+    detailLines: [
+      { text: note, isHighlighted: true },
       ...(backend.affinity === undefined
         ? []
-        : [{ text: `cookie affinity: ${backend.affinity.cookieName}`, isLit: true }]),
-      ...backend.alternatives.map((name) => ({ text: `alternative: ${name}`, isLit: false })),
+        : [{ text: `cookie affinity: ${backend.affinity.cookieName}`, isHighlighted: true }]),
+      ...backend.alternatives.map((name) => ({ text: `alternative: ${name}`, isHighlighted: false })),
     ],
     objects: backend.service === undefined ? [] : [backend.service],
   }
@@ -295,29 +301,29 @@ function backendCard(id: string, backend: Backend, why: string | undefined): Car
 function drawNginxResponse(drawing: Drawing, trace: Trace, from: string): void {
   const { outcome } = trace
   const status = outcome.kind === 'answer' ? outcome.status : undefined
-  const layer = Math.max(...drawing.cards.map((card) => card.layer)) + 1
+  const column = Math.max(...drawing.cards.map((card) => card.column)) + 1
   drawing.cards.push({
-    ...plainCard,
+    ...cardDefaults,
     id: 'outcome',
     kind: 'outcome',
     label: 'answer',
     title: status === undefined ? printOutcome(outcome) : String(status),
     ...(outcome.kind === 'answer' && outcome.location !== undefined ? { note: `to ${outcome.location}` } : {}),
     tone: toneOf(status),
-    layer,
-    lines: [{ text: printOutcome(outcome), isLit: true }],
+    column,
+    detailLines: [{ text: printOutcome(outcome), isHighlighted: true }],
   })
-  drawing.wires.push({ from, to: 'outcome', isLit: true })
+  drawing.wires.push({ from, to: 'outcome', isHighlighted: true })
 }
 
-function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
+function summarizeDecision(trace: Trace, decision: Decision): Pick<TraceResult, 'headline' | 'tone' | 'remarks'> {
   const { outcome } = trace
   // A remark names the nginx variables whose values the simulation cannot know. `$request_id` is omitted, because it is
   // random for every request.
   const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
   const variableList = unknownVariables.map((name) => `$${name}`).join(', ')
   const remarks = unknownVariables.length === 0 ? [] : [`only a running nginx knows ${variableList}`]
-  const service = decision.backends[0]?.backend.service
+  const service = decision.receivingBackends[0]?.backend.service
   const text = printOutcome(outcome.kind === 'proxy' && service ? { ...outcome, upstream: printRef(service) } : outcome)
   const headline = `${text.charAt(0).toUpperCase()}${text.slice(1)}`
   switch (decision.kind) {
@@ -338,7 +344,7 @@ function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' 
   }
 }
 
-function toneOf(status: number | undefined): Tone {
+function toneOf(status: number | undefined): ResultTone {
   if (status === undefined) return 'plain'
   if (status >= 400) return 'bad'
   return status >= 300 ? 'plain' : 'good'
@@ -350,7 +356,7 @@ function neighbours<T>(all: readonly T[], chosen: number, count: number): readon
   return [...all.entries()].slice(first, first + count)
 }
 
-function namesOf(server: SourceNode): readonly string[] {
+function serverNamesOf(server: SourceNode): readonly string[] {
   return server.children.filter(({ name }) => name === 'server_name').flatMap(({ args }) => args)
 }
 
@@ -360,7 +366,7 @@ function stepLines(trace: Trace): readonly CardLine[] {
     .filter(({ phase }) => phase !== 'server' && phase !== 'location')
     .map(({ phase, what, why }) => ({
       text: `${phase}: ${what}`,
-      isLit: true,
+      isHighlighted: true,
       ...(why === undefined ? {} : { note: why }),
     }))
 }
@@ -369,7 +375,7 @@ function stepLines(trace: Trace): readonly CardLine[] {
 function directiveLines({ children }: SourceNode): readonly CardLine[] {
   return children
     .filter((node) => node.children.length === 0 && node.code === undefined)
-    .map(({ name, args }) => ({ text: `${[name, ...args].join(' ')};`, isLit: false }))
+    .map(({ name, args }) => ({ text: `${[name, ...args].join(' ')};`, isHighlighted: false }))
 }
 
 function originOf({ source }: SourceNode): readonly ObjectRef[] {

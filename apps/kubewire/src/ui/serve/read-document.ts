@@ -3,10 +3,10 @@
 
 import * as crypto from 'node:crypto'
 import { type Input, lint } from '@kubewire/analysis'
-import { isReadKind, selectInput, unreadFindings } from '@kubewire/analysis/internal'
+import { inputProblemFindings, isAnalysedKind, selectInput } from '@kubewire/analysis/internal'
 import { createKeyMatcher } from '@kubewire/nginx-gen'
 import { UsageError } from '../../exit-code.ts'
-import { type InputValues, pathsOf, readFiles } from '../../input/read-input.ts'
+import { type InputValues, inputPathsOf, readFiles } from '../../input/read-input.ts'
 import type { Output } from '../../output/output.ts'
 import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { redactObject } from './redact-object.ts'
@@ -17,13 +17,13 @@ import { redactObject } from './redact-object.ts'
  *
  * @throws UsageError when both files and a cluster are named. Errors from reading the input are passed on.
  */
-export async function readDocument(
+export async function readClusterDocument(
   values: InputValues,
   flags: DocumentFlags,
   output: Output,
 ): Promise<Omit<ClusterDocument, 'generation'>> {
   const { context } = values
-  const paths = pathsOf(values)
+  const paths = inputPathsOf(values)
   const isCluster = paths.length === 0
   if (!isCluster && (context !== '' || values.kubeconfig !== '')) {
     throw new UsageError('expected files or a cluster, found both')
@@ -41,8 +41,8 @@ export async function readDocument(
     source: isCluster ? clusterName : (values.environment?.name ?? paths.join(', ')),
     isCluster,
     // `objects` has the kinds that the DNS, proxy and ingress libraries read, and `others` the rest, such as workloads.
-    objects: redacted.filter(isReadKind),
-    others: redacted.filter((object) => !isReadKind(object)),
+    objects: redacted.filter(isAnalysedKind),
+    others: redacted.filter((object) => !isAnalysedKind(object)),
     problems,
     // `partial` has the kinds that could not be listed in all namespaces of the cluster.
     ...(input.partial === undefined ? {} : { partial: input.partial }),
@@ -51,8 +51,8 @@ export async function readDocument(
     skipped: (input.skipped ?? []).map(({ values: _, ...rest }) => rest),
     positions: [...positions],
     today,
-    // `unreadFindings` reports the input that was unreadable, rejected or duplicated.
-    findings: [...unreadFindings(linted.problems), ...linted.findings],
+    // `inputProblemFindings` reports the input that was unreadable, rejected or duplicated.
+    findings: [...inputProblemFindings(linted.problems), ...linted.findings],
     flags,
   }
 }

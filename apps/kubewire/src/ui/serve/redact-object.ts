@@ -5,7 +5,7 @@
 import { createPublicKey } from 'node:crypto'
 import type { KubeObject, Secret } from '@kubewire/kube-model'
 
-const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
+const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration'
 
 // The Secret keys whose content is not confidential: certificates, revocation lists and Diffie-Hellman parameters.
 const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
@@ -14,10 +14,10 @@ const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.
  * Tags of DER, the binary ASN.1 encoding of keys. A DER element is a tag byte, a length and a value. A length below
  * 0x80 is one byte. Otherwise the first byte is 0x80 plus the number of length bytes that follow.
  */
-const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, contextField1: 0xa1 }
+const derTags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, contextField1: 0xa1 }
 
 /** The placeholder for a confidential value. */
-const hidden = Buffer.from('hidden\n').toString('base64')
+const redactedValue = Buffer.from('hidden\n').toString('base64')
 
 /**
  * Returns the object with a Secret's confidential values replaced. Other kinds only lose kubectl's
@@ -37,7 +37,7 @@ export function redactObject(object: KubeObject): KubeObject {
 function redactEntry([key, base64]: readonly [string, string]): readonly [string, string] {
   if (publicSecretKeys.has(key)) return [key, withoutPrivateKeys(base64)]
   if (key === 'tls.key') return [key, publicOnlyKey(base64)]
-  return [key, hidden]
+  return [key, redactedValue]
 }
 
 /** Strips private keys from a certificate file, which may be a combined PEM. */
@@ -48,17 +48,17 @@ function withoutPrivateKeys(base64: string): string {
 }
 
 /**
- * Returns a stub private key file in RSA (PKCS#1) or EC (SEC1) format that contains only public data. Returns `hidden`
+ * Returns a stub private key file in RSA (PKCS#1) or EC (SEC1) format that contains only public data. Returns `redactedValue`
  * if the key cannot be parsed. Every key other than RSA gets the EC format. Argument and result are base64-encoded PEM.
  */
 function publicOnlyKey(base64: string): string {
   try {
     const publicKey = createPublicKey(Buffer.from(base64, 'base64').toString('latin1'))
-    const bits = bitStringOf(publicKey.export({ type: 'spki', format: 'der' }))
+    const bits = publicKeyBitsOf(publicKey.export({ type: 'spki', format: 'der' }))
     if (publicKey.asymmetricKeyType === 'rsa') return base64Pem('RSA PRIVATE KEY', rsaStub(bits))
     return base64Pem('EC PRIVATE KEY', ecStub(bits))
   } catch {
-    return hidden
+    return redactedValue
   }
 }
 
@@ -70,8 +70,12 @@ function rsaStub(publicKeyBits: Buffer): Buffer {
 /** Encodes SEQUENCE { version 1, empty private key, [1] public key }. */
 function ecStub(publicKeyBits: Buffer): Buffer {
   // A BIT STRING starts with its number of unused bits, which is 0 here.
-  const publicKey = tlv(tags.bitString, Buffer.concat([Buffer.of(0), publicKeyBits]))
-  return derSequence(derInteger(1), tlv(tags.octetString, Buffer.alloc(0)), tlv(tags.contextField1, publicKey))
+  const publicKey = derElement(derTags.bitString, Buffer.concat([Buffer.of(0), publicKeyBits]))
+  return derSequence(
+    derInteger(1),
+    derElement(derTags.octetString, Buffer.alloc(0)),
+    derElement(derTags.contextField1, publicKey),
+  )
 }
 
 function base64Pem(label: string, der: Buffer): string {
@@ -80,21 +84,21 @@ function base64Pem(label: string, der: Buffer): string {
 }
 
 // Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.
-function bitStringOf(spki: Buffer): Buffer {
-  const algorithmAndKey = contentOf(spki)
-  const algorithmLength = lengthOf(algorithmAndKey)
+function publicKeyBitsOf(spki: Buffer): Buffer {
+  const algorithmAndKey = derContentOf(spki)
+  const algorithmLength = derElementLength(algorithmAndKey)
   // The first byte of a BIT STRING is its number of unused bits, which is 0 here.
-  return contentOf(algorithmAndKey.subarray(algorithmLength)).subarray(1)
+  return derContentOf(algorithmAndKey.subarray(algorithmLength)).subarray(1)
 }
 
 // Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.
 function rsaModulusOf(bits: Buffer): Buffer {
-  const inner = contentOf(bits)
-  return inner.subarray(0, lengthOf(inner))
+  const inner = derContentOf(bits)
+  return inner.subarray(0, derElementLength(inner))
 }
 
 /** Returns the length in bytes of the first DER element, including its tag and length bytes. */
-function lengthOf(der: Buffer): number {
+function derElementLength(der: Buffer): number {
   const first = der[1] ?? 0
   if (first < 0x80) return 2 + first
   const bytes = first & 0x7f
@@ -102,27 +106,27 @@ function lengthOf(der: Buffer): number {
 }
 
 /** Returns the value of the first DER element, without its tag and length bytes. */
-function contentOf(der: Buffer): Buffer {
+function derContentOf(der: Buffer): Buffer {
   const first = der[1] ?? 0
-  return der.subarray(first < 0x80 ? 2 : 2 + (first & 0x7f), lengthOf(der))
+  return der.subarray(first < 0x80 ? 2 : 2 + (first & 0x7f), derElementLength(der))
 }
 
 function derSequence(...parts: readonly Buffer[]): Buffer {
-  return tlv(tags.sequence, Buffer.concat(parts))
+  return derElement(derTags.sequence, Buffer.concat(parts))
 }
 
 function derInteger(value: number): Buffer {
-  return tlv(tags.integer, Buffer.of(value))
+  return derElement(derTags.integer, Buffer.of(value))
 }
 
 /** Encodes a DER element: tag, length, value. */
-function tlv(tag: number, body: Buffer): Buffer {
+function derElement(tag: number, body: Buffer): Buffer {
   const { length } = body
-  return Buffer.concat([Buffer.of(tag, ...derLength(length)), body])
+  return Buffer.concat([Buffer.of(tag, ...encodeDerLength(length)), body])
 }
 
 /** Encodes a DER length of up to 65535 bytes. */
-function derLength(length: number): readonly number[] {
+function encodeDerLength(length: number): readonly number[] {
   if (length < 0x80) return [length]
   return length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
 }
@@ -134,7 +138,7 @@ function derLength(length: number): readonly number[] {
 function withoutAnnotationCopies(object: KubeObject): KubeObject {
   const all = Object.entries(object.metadata?.annotations ?? {})
   const isCopy = (key: string, value: string): boolean =>
-    key === lastApplied || (object.kind === 'Secret' && /"(?:data|stringData)"/.test(value))
+    key === lastAppliedAnnotation || (object.kind === 'Secret' && /"(?:data|stringData)"/.test(value))
   const kept = all.filter(([key, value]) => !isCopy(key, value))
   if (kept.length === all.length) return object
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } }

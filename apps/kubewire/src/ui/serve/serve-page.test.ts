@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { rejectionOf } from './serve-page.ts'
+import { rejectionResponseFor } from './serve-page.ts'
 
 describe('who may read the page', () => {
   const host = '127.0.0.1:8080'
@@ -26,6 +26,6 @@ describe('who may read the page', () => {
     ],
     ['whoever wants to write', 'POST', { host }, 405],
   ])('%s', (_, method, headers, status) => {
-    expect(rejectionOf({ method, headers })?.status).toBe(status)
+    expect(rejectionResponseFor({ method, headers })?.status).toBe(status)
   })
 })

@@ -18,20 +18,20 @@ export async function servePage(files: readonly PageFile[], source: UiSource, po
   const byPath = new Map(files.map((file) => [file.path, file]))
   const routes: Record<string, EndpointHandler> = {
     // This route also matches every unknown path, so that error responses get the security headers too.
-    '/': guarded(({ path }) => {
+    '/': withRequestChecks(({ path }) => {
       const file = byPath.get(path)
       return file === undefined
         ? { status: 404, body: 'no such page\n' }
         : { contentType: file.contentType, body: file.body }
     }),
-    '/cluster.json': guarded(async () => ({
+    '/cluster.json': withRequestChecks(async () => ({
       contentType: 'application/json; charset=utf-8',
       body: JSON.stringify(await source.read()),
     })),
     // The `generation` of /cluster.json increases each time the objects are read again. This long poll waits until it
     // exceeds `?after=`, but at most `longestWaitMs`, and returns its current value.
-    '/changes': guarded(async ({ query }) => {
-      const generation = await source.changedSince(Number(query.get('after') ?? 0), longestWaitMs)
+    '/changes': withRequestChecks(async ({ query }) => {
+      const generation = await source.waitForChange(Number(query.get('after') ?? 0), longestWaitMs)
       return { contentType: 'application/json; charset=utf-8', body: JSON.stringify({ generation }) }
     }),
   }
@@ -62,15 +62,15 @@ const headers = {
 } as const
 
 /** Wraps a handler so that it runs only for allowed requests, and every response has the security headers above. */
-function guarded(handler: EndpointHandler): EndpointHandler {
+function withRequestChecks(handler: EndpointHandler): EndpointHandler {
   return async (request) => {
-    const reply = rejectionOf(request) ?? (await handler(request))
+    const reply = rejectionResponseFor(request) ?? (await handler(request))
     return { ...reply, headers: { ...headers, ...reply.headers } }
   }
 }
 
 /** Returns the error response for a request that is not allowed, or `undefined` if it is allowed. */
-export function rejectionOf({
+export function rejectionResponseFor({
   method,
   headers: requestHeaders,
 }: Pick<EndpointRequest, 'method' | 'headers'>): EndpointReply | undefined {

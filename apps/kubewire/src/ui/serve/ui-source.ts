@@ -9,7 +9,7 @@ import type { ClusterDocument } from '../cluster-document.ts'
 export interface UiSource {
   read(): Promise<ClusterDocument>
   /** Resolves with the current `generation`: at once if it exceeds `after`, or else on a read, `close` or timeout. */
-  changedSince(after: number, waitMs: number): Promise<number>
+  waitForChange(afterGeneration: number, waitMs: number): Promise<number>
   close(): void
 }
 
@@ -20,11 +20,15 @@ export interface UiSourceOptions {
   /** Emits whenever the input has changed. It need not emit for the initial state. */
   readonly changes: Observable<unknown>
   /** Whether every `UiSource.read()` but the first reads the input again, for input that does not report changes. */
-  readonly isAlwaysRead: boolean
+  readonly rereadsOnEveryRequest: boolean
 }
 
 /** Reads the input once and returns the source. Rejects if that first read fails. */
-export async function createUiSource({ read: readInput, changes, isAlwaysRead }: UiSourceOptions): Promise<UiSource> {
+export async function createUiSource({
+  read: readInput,
+  changes,
+  rereadsOnEveryRequest,
+}: UiSourceOptions): Promise<UiSource> {
   let document: ClusterDocument = { ...(await readInput()), generation: 1 }
   let reading: Promise<void> | undefined
   let isStale = false
@@ -56,11 +60,11 @@ export async function createUiSource({ read: readInput, changes, isAlwaysRead }:
   const subscription: Subscription = changes.subscribe(() => void requestReread())
   return {
     read: async () => {
-      if (isAlwaysRead && !isFirstRead) await requestReread()
+      if (rereadsOnEveryRequest && !isFirstRead) await requestReread()
       isFirstRead = false
       return document
     },
-    changedSince: (after, waitMs) => {
+    waitForChange: (after, waitMs) => {
       if (document.generation > after) return Promise.resolve(document.generation)
       return new Promise((resolve) => {
         const end = (): void => {

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest'
-import { type Address, parseAddress, printAddress } from './address.ts'
+import { type PageLocation, parseFragment, printFragment } from './address.ts'
 
 describe('a link to what is shown', () => {
-  const rows: readonly (readonly [Address, string, string])[] = [
+  const rows: readonly (readonly [PageLocation, string, string])[] = [
     [{ view: 'map' }, '#map', 'the map'],
     [{ view: 'findings' }, '#findings', 'the findings'],
     [
-      { view: 'path', card: '', traceRequest: { kind: 'name', name: 'tea.shop', type: 'A', client: '' } },
+      { view: 'path', selectedCardId: '', traceRequest: { kind: 'name', name: 'tea.shop', type: 'A', client: '' } },
       '#name?name=tea.shop',
       'a name; what is usual is left out',
     ],
     [
       {
         view: 'path',
-        card: 'plugin 0 kubernetes',
+        selectedCardId: 'plugin 0 kubernetes',
         traceRequest: { kind: 'name', name: 'tea', type: 'SRV', client: 'pod/shop/toolbox' },
       },
       '#name?name=tea&type=SRV&client=pod%2Fshop%2Ftoolbox&at=plugin+0+kubernetes',
@@ -22,7 +22,7 @@ describe('a link to what is shown', () => {
     [
       {
         view: 'path',
-        card: '',
+        selectedCardId: '',
         traceRequest: {
           kind: 'connection',
           from: '2001:db8::9',
@@ -37,7 +37,7 @@ describe('a link to what is shown', () => {
     [
       {
         view: 'path',
-        card: '',
+        selectedCardId: '',
         traceRequest: {
           kind: 'url',
           method: 'POST',
@@ -50,11 +50,11 @@ describe('a link to what is shown', () => {
     ],
   ]
   test.each(rows)('%j is %s: %s', (address, hash) => {
-    expect(printAddress(address)).toBe(hash)
-    expect(parseAddress(hash)).toEqual(address)
+    expect(printFragment(address)).toBe(hash)
+    expect(parseFragment(hash)).toEqual(address)
   })
 
   test.each(['', '#', '#nonsense', '#nonsense?name=x', '?'])('%j, which means nothing, leads to the map', (hash) => {
-    expect(parseAddress(hash)).toEqual({ view: 'map' })
+    expect(parseFragment(hash)).toEqual({ view: 'map' })
   })
 })

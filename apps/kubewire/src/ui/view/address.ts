@@ -5,19 +5,19 @@
 
 import type { TraceRequest } from '../engine/trace-request.ts'
 
-/** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram (`at` in the fragment). */
-export type Address =
+/** A view of the UI. For a trace, `selectedCardId` is the ID of the selected box in the diagram (`at` in the fragment). */
+export type PageLocation =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }
-  | { readonly view: 'path'; readonly traceRequest: TraceRequest; readonly card: string }
+  | { readonly view: 'path'; readonly traceRequest: TraceRequest; readonly selectedCardId: string }
 
 /**
  * Returns the fragment, such as `#url?url=https%3A%2F%2Fshop.example.org%2F`. Fields with their default value are
  * omitted.
  */
-export function printAddress(address: Address): string {
-  if (address.view !== 'path') return `#${address.view}`
-  const { traceRequest, card } = address
+export function printFragment(pageLocation: PageLocation): string {
+  if (pageLocation.view !== 'path') return `#${pageLocation.view}`
+  const { traceRequest, selectedCardId } = pageLocation
   const fields = new URLSearchParams()
   const add = (name: string, value: string, defaultValue = ''): void => {
     if (value !== defaultValue) fields.append(name, value)
@@ -43,31 +43,31 @@ export function printAddress(address: Address): string {
       add('url', traceRequest.url)
       for (const header of traceRequest.headers) add('header', header)
   }
-  add('at', card)
+  add('at', selectedCardId)
   return `#${traceRequest.kind}?${fields.toString()}`
 }
 
 /** Parses a fragment. An empty or unknown fragment gives the map view. */
-export function parseAddress(hash: string): Address {
+export function parseFragment(hash: string): PageLocation {
   const [, viewName = '', query = ''] = /^#?([a-z]*)(?:\?(.*))?$/s.exec(hash) ?? []
   const fields = new URLSearchParams(query)
   const get = (name: string, defaultValue = ''): string => fields.get(name) ?? defaultValue
-  const card = get('at')
+  const selectedCardId = get('at')
   switch (viewName) {
     case 'findings':
       return { view: 'findings' }
     case 'explain':
-      return { view: 'path', card, traceRequest: { kind: 'explain', from: get('from'), to: get('to') } }
+      return { view: 'path', selectedCardId, traceRequest: { kind: 'explain', from: get('from'), to: get('to') } }
     case 'name':
       return {
         view: 'path',
-        card,
+        selectedCardId,
         traceRequest: { kind: 'name', name: get('name'), type: get('type', 'A'), client: get('client') },
       }
     case 'connection':
       return {
         view: 'path',
-        card,
+        selectedCardId,
         traceRequest: {
           kind: 'connection',
           from: get('from'),
@@ -79,7 +79,7 @@ export function parseAddress(hash: string): Address {
     case 'url':
       return {
         view: 'path',
-        card,
+        selectedCardId,
         traceRequest: { kind: 'url', method: get('method', 'GET'), url: get('url'), headers: fields.getAll('header') },
       }
     default:

@@ -1,7 +1,7 @@
 // Selects a card (a box in the web UI's trace diagram): the default selection, and the target of an arrow key.
 
-import type { Card, Path } from '../path/path.ts'
-import type { PathLayout, PlacedCard } from './layout-path.ts'
+import type { Card, TraceDiagram } from '../path/path.ts'
+import type { DiagramLayout, PlacedCard } from './layout-path.ts'
 
 /**
  * Returns the card that best explains the result, for the initial selection.
@@ -9,21 +9,23 @@ import type { PathLayout, PlacedCard } from './layout-path.ts'
  * An end-to-end trace has one "hop" card per step. There, the choice is the first hop that fails, or else the hop that
  * shows the outcome, or else the last one.
  *
- * In other traces, the choice is among the cards that the request passes (`isLit`) and that have details (`lines`). In
+ * In other traces, the choice is among the cards that the request passes (`isHighlighted`) and that have details (`detailLines`). In
  * order of preference, it is the DNS plugin that answers, the nginx location, an iptables chain that belongs to a
  * Kubernetes object, or any chain or outcome.
  */
-export function defaultCard(path: Path): Card | undefined {
-  const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
-  const lit = path.cards.filter(({ isLit, lines }) => isLit && lines.length > 0)
+export function defaultSelectedCard(diagram: TraceDiagram): Card | undefined {
+  const hops = diagram.cards.filter(({ id }) => id.startsWith('hop-'))
+  const highlightedCards = diagram.cards.filter(
+    ({ isHighlighted, detailLines }) => isHighlighted && detailLines.length > 0,
+  )
   return (
     hops.find(({ tone }) => tone === 'bad') ??
     hops.find(({ kind }) => kind === 'outcome') ??
     hops.at(-1) ??
-    lit.findLast(({ kind, note }) => kind === 'plugin' && note === 'answers') ??
-    lit.find(({ kind }) => kind === 'location') ??
-    lit.find(({ kind, objects }) => kind === 'chain' && objects.length > 0) ??
-    lit.find(({ kind }) => kind === 'chain' || kind === 'outcome')
+    highlightedCards.findLast(({ kind, note }) => kind === 'plugin' && note === 'answers') ??
+    highlightedCards.find(({ kind }) => kind === 'location') ??
+    highlightedCards.find(({ kind, objects }) => kind === 'chain' && objects.length > 0) ??
+    highlightedCards.find(({ kind }) => kind === 'chain' || kind === 'outcome')
   )
 }
 
@@ -31,7 +33,7 @@ export function defaultCard(path: Path): Card | undefined {
 export type ArrowKey = 'ArrowLeft' | 'ArrowRight' | 'ArrowUp' | 'ArrowDown'
 
 /** Returns the ID of the nearest card in the arrow's direction, else `id`. An unknown `id` gives the first card. */
-export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): string {
+export function nearestCardInDirection(layout: DiagramLayout, id: string, arrow: ArrowKey): string {
   const from = layout.cards.find(({ card }) => card.id === id)
   if (from === undefined) return layout.cards[0]?.card.id ?? id
   const isSideways = arrow === 'ArrowLeft' || arrow === 'ArrowRight'

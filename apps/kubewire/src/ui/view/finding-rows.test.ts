@@ -1,7 +1,7 @@
 import type { RuleFinding } from '@kubewire/analysis'
 import type { Problem } from '@kubewire/kube-model'
 import { describe, expect, test } from 'vitest'
-import { findingRows, rowsByObject } from './finding-rows.ts'
+import { buildFindingRows, rowsByObject } from './finding-rows.ts'
 
 const object = { kind: 'Service', namespace: 'shop', name: 'tea' }
 const problem: Problem = {
@@ -17,7 +17,7 @@ const finding: RuleFinding = { rule: 'ndots-cost', severity: 'note', object, pat
 
 describe('findings and problems as one list', () => {
   test('the worst comes first, what is set aside last', () => {
-    const rows = findingRows(
+    const rows = buildFindingRows(
       [
         finding,
         { ...finding, severity: 'error', message: 'set aside', suppression: { until: '2030-01-01', reason: 'known' } },
@@ -34,15 +34,15 @@ describe('findings and problems as one list', () => {
   })
 
   test('a problem says what happens now, and where', () => {
-    expect(findingRows([], [problem])[0]).toMatchObject({
-      fallback: 'the default certificate is served',
+    expect(buildFindingRows([], [problem])[0]).toMatchObject({
+      consequence: 'the default certificate is served',
       fileLocation: 'front.yaml:3:5',
       code: 'NGX_CERTIFICATE',
     })
   })
 
   test('rows are found by their object', () => {
-    const about = rowsByObject(findingRows([finding], [problem]))
+    const about = rowsByObject(buildFindingRows([finding], [problem]))
     expect([...about.keys()]).toEqual(['Ingress shop/front', 'Service shop/tea'])
   })
 })

@@ -12,10 +12,10 @@ export interface FindingRow {
   readonly severity: (typeof severities)[number]
   readonly message: string
   /** For a problem, its consequence, such as `the default of 60 s is used`. Empty for a finding. */
-  readonly fallback: string
+  readonly consequence: string
   readonly object: ObjectRef
   /** The field within the object, such as `spec.ports[0].nodePort`. */
-  readonly path: string
+  readonly fieldPath: string
   /** The lint rule's ID, or the problem code. */
   readonly code: string
   /** `file:line[:column]`, or empty if it is not known. */
@@ -25,7 +25,10 @@ export interface FindingRow {
 }
 
 /** Returns the rows sorted by severity, with suppressed findings last. The sort is stable. */
-export function findingRows(findings: readonly RuleFinding[], problems: readonly Problem[]): readonly FindingRow[] {
+export function buildFindingRows(
+  findings: readonly RuleFinding[],
+  problems: readonly Problem[],
+): readonly FindingRow[] {
   const rows = [...findings.map(rowOfFinding), ...problems.map(rowOfProblem)]
   const rank = ({ severity, suppression }: FindingRow): number =>
     severities.indexOf(severity) + (suppression === undefined ? 0 : severities.length)
@@ -37,26 +40,34 @@ export function rowsByObject(rows: readonly FindingRow[]): ReadonlyMap<string, r
   return groupBy(rows, (row) => printRef(row.object))
 }
 
-function rowOfFinding({ severity, message, object, path, rule, position, suppression }: RuleFinding): FindingRow {
+function rowOfFinding({
+  severity,
+  message,
+  object,
+  path: fieldPath,
+  rule,
+  position,
+  suppression,
+}: RuleFinding): FindingRow {
   return {
     severity,
     message,
-    fallback: '',
+    consequence: '',
     object,
-    path,
+    fieldPath,
     code: rule,
     fileLocation: printPosition(position),
     suppression: suppression === undefined ? undefined : `until ${suppression.until}: ${suppression.reason}`,
   }
 }
 
-function rowOfProblem({ severity, message, fallback, object, path, code, position }: Problem): FindingRow {
+function rowOfProblem({ severity, message, fallback, object, path: fieldPath, code, position }: Problem): FindingRow {
   return {
     severity,
     message,
-    fallback: fallback,
+    consequence: fallback,
     object,
-    path,
+    fieldPath,
     code,
     fileLocation: printPosition(position),
     suppression: undefined,

@@ -4,10 +4,10 @@
 // A box is either a group of Services, a group of client Pods (`clients`), or the external clients (`outside`). dagre
 // arranges the boxes in columns. This file then widens them and computes the arrows.
 import { Graph, layout } from '@dagrejs/dagre'
-import type { Box, MapArrow, MapGraph } from './map-graph.ts'
+import type { MapArrow, MapBox, MapGraph } from './map-graph.ts'
 
 /** In pixels: a character's width, a line's height, a box's padding, and the height of its namespace caption. */
-export const boxSizes = { character: 7.9, line: 20, padding: 10, caption: 14 } as const
+export const boxSizes = { charWidth: 7.9, lineHeight: 20, padding: 10, captionHeight: 14 } as const
 
 interface Point {
   readonly x: number
@@ -15,7 +15,7 @@ interface Point {
 }
 
 /** A box with its top left corner and size. */
-export type PlacedBox = Box & Point & { readonly width: number; readonly height: number }
+export type PlacedBox = MapBox & Point & { readonly width: number; readonly height: number }
 
 /** A graph with coordinates. */
 export interface MapLayout {
@@ -23,7 +23,7 @@ export interface MapLayout {
   readonly height: number
   readonly boxes: readonly PlacedBox[]
   /** The arrows, each with the `d` attribute of its SVG path. */
-  readonly arrows: readonly (MapArrow & { readonly path: string })[]
+  readonly arrows: readonly (MapArrow & { readonly svgPath: string })[]
 }
 
 /** Lays the graph out with dagre. */
@@ -64,7 +64,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
       return [box.id, { ...box, ...size, x: x - size.width / 2, y: y - size.height / 2 }]
     }),
   )
-  const pathOf = ({ from, to }: MapArrow): string => {
+  const svgPathOf = ({ from, to }: MapArrow): string => {
     const fromCentre = graph.node(from)
     const toCentre = graph.node(to)
     // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
@@ -82,7 +82,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
     width,
     height,
     boxes: [...placed.values()],
-    arrows: arrows.map((arrow) => ({ ...arrow, path: pathOf(arrow) })),
+    arrows: arrows.map((arrow) => ({ ...arrow, svgPath: svgPathOf(arrow) })),
   }
 }
 
@@ -107,14 +107,17 @@ function columnCrossings(
   })
 }
 
-function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
-  const { character, line, padding, caption } = boxSizes
+function sizeOf({ namespace, lines }: MapBox): { width: number; height: number } {
+  const { charWidth, lineHeight, padding, captionHeight } = boxSizes
   // The namespace caption, and a line that has a verdict, are drawn after a symbol, which takes two more characters.
   const longest = Math.max(
     2 + (namespace?.length ?? 0),
     ...lines.map(({ text, verdict }) => text.length + (verdict ? 2 : 0)),
   )
-  return { width: longest * character + 2 * padding, height: lines.length * line + padding + (namespace ? caption : 0) }
+  return {
+    width: longest * charWidth + 2 * padding,
+    height: lines.length * lineHeight + padding + (namespace ? captionHeight : 0),
+  }
 }
 
 /**

@@ -3,7 +3,7 @@
 // stacked instead, with the wires in a gutter on the left. Sizes are in CSS pixels. "Lit" cards and wires are those
 // that the request passes through.
 
-import type { Card, Path } from '../path/path.ts'
+import type { Card, TraceDiagram } from '../path/path.ts'
 
 /** A card with its position and size. */
 export interface PlacedCard {
@@ -13,21 +13,21 @@ export interface PlacedCard {
   readonly width: number
   readonly height: number
   /** The probability of reaching this card, such as `33.3%`, if the path branches before it. */
-  readonly share: string | undefined
+  readonly probabilityLabel: string | undefined
 }
 
 /** A wire with its geometry. */
 export interface PlacedWire {
   readonly id: string
-  readonly isLit: boolean
+  readonly isHighlighted: boolean
   /** The `d` attribute of the SVG path. */
-  readonly line: string
+  readonly svgPath: string
   /** The column in which the wire ends. The animation highlights wires in this order. */
-  readonly layer: number
+  readonly endColumn: number
 }
 
 /** A diagram with all positions computed. */
-export interface PathLayout {
+export interface DiagramLayout {
   /** `across` is the left-to-right layout, and `down` is the stacked one. */
   readonly flow: 'across' | 'down'
   readonly width: number
@@ -49,7 +49,7 @@ const titleCharWidth = 8.3
 const titleLineHeight = 18
 const titleInset = 26
 // In the stacked layout, a card that the request does not pass shows only its name.
-const unlitHeight = 36
+const dimmedCardHeight = 36
 // The vertical gap between cards in the left-to-right layout.
 const rowGap = 18
 // In the stacked layout: the room for wires on the left, and the vertical gap between cards.
@@ -59,59 +59,66 @@ const stackGap = 14
 const margin = 2
 
 /** Lays out a diagram for the available width. */
-export function layoutPath(path: Path, width: number): PathLayout {
-  const columnCount = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
+export function layoutDiagram(diagram: TraceDiagram, width: number): DiagramLayout {
+  const columnCount = Math.max(0, ...diagram.cards.map(({ column }) => column)) + 1
   const isWideEnough = columnCount * minWidth + (columnCount - 1) * minGap <= width - 2 * margin
-  return isWideEnough && !path.isList ? layoutAcross(path, width, columnCount) : layoutDown(path, width)
+  return isWideEnough && !diagram.isList
+    ? layoutLeftToRight(diagram, width, columnCount)
+    : layoutStacked(diagram, width)
 }
 
-function layoutAcross(path: Path, width: number, columnCount: number): PathLayout {
+function layoutLeftToRight(diagram: TraceDiagram, width: number, columnCount: number): DiagramLayout {
   const room = width - 2 * margin
   // The gaps take the room that cards of the preferred width would leave, within limits. The cards share the rest.
   const gap = Math.min(maxGap, Math.max(minGap, (room - columnCount * preferredWidth) / Math.max(1, columnCount - 1)))
   const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (columnCount - 1)) / columnCount))
-  const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => extraTitleHeight(card, cardWidth)))
-  const columns = columnsOf(path, columnCount)
+  const cardHeight = minHeight + Math.max(0, ...diagram.cards.map((card) => extraTitleHeight(card, cardWidth)))
+  const columns = columnsOf(diagram, columnCount)
   // Cards have a fixed `row` in the diagram of a DNS search list, one row per name. Otherwise each column is centred.
-  const hasRows = path.cards.some(({ row }) => row !== undefined)
+  const hasRows = diagram.cards.some(({ row }) => row !== undefined)
   const rows = hasRows
-    ? Math.max(...path.cards.map(({ row = 0 }) => row)) + 1
+    ? Math.max(...diagram.cards.map(({ row = 0 }) => row)) + 1
     : Math.max(1, ...columns.map(({ length }) => length))
   const height = rows * cardHeight + (rows - 1) * rowGap + 2 * margin
   const placedCards = new Map<string, PlacedCard>()
-  for (const [layer, column] of columns.entries()) {
+  for (const [columnIndex, column] of columns.entries()) {
     const columnHeight = column.length * cardHeight + (column.length - 1) * rowGap
     for (const [index, card] of column.entries()) {
       const top = hasRows
         ? margin + (card.row ?? 0) * (cardHeight + rowGap)
         : (height - columnHeight) / 2 + index * (cardHeight + rowGap)
-      const x = margin + layer * (cardWidth + gap)
-      const share = shareOf(path, card.id)
-      placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
+      const x = margin + columnIndex * (cardWidth + gap)
+      const probabilityLabel = probabilityLabelOf(diagram, card.id)
+      placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, probabilityLabel })
     }
   }
   const usedWidth = margin * 2 + columnCount * cardWidth + (columnCount - 1) * gap
-  return { flow: 'across', width: usedWidth, height, ...withWires(path, placedCards, lineAcross) }
+  return { flow: 'across', width: usedWidth, height, ...withWires(diagram, placedCards, wirePathLeftToRight) }
 }
 
-function layoutDown(path: Path, width: number): PathLayout {
+function layoutStacked(diagram: TraceDiagram, width: number): DiagramLayout {
   const placedCards = new Map<string, PlacedCard>()
   // Sort by row first, so that the cards of each query of a DNS search list stay together.
-  const ordered = path.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.layer - b.layer)
+  const ordered = diagram.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.column - b.column)
   let y = margin
   for (const card of ordered) {
-    const height = (card.isLit ? minHeight : unlitHeight) + extraTitleHeight(card, width - gutter - margin)
+    const height = (card.isHighlighted ? minHeight : dimmedCardHeight) + extraTitleHeight(card, width - gutter - margin)
     placedCards.set(card.id, {
       card,
       x: gutter,
       y,
       width: width - gutter - margin,
       height,
-      share: shareOf(path, card.id),
+      probabilityLabel: probabilityLabelOf(diagram, card.id),
     })
     y += height + stackGap
   }
-  return { flow: 'down', width, height: Math.max(0, y - stackGap + margin), ...withWires(path, placedCards, lineDown) }
+  return {
+    flow: 'down',
+    width,
+    height: Math.max(0, y - stackGap + margin),
+    ...withWires(diagram, placedCards, wirePathStacked),
+  }
 }
 
 /** Returns the extra height that a title needs beyond its first line. */
@@ -124,65 +131,79 @@ function extraTitleHeight({ title }: Card, width: number): number {
  * Groups the cards by column. Each column is sorted by the mean vertical position of each card's predecessors, so that
  * few wires cross.
  */
-function columnsOf(path: Path, columnCount: number): readonly (readonly Card[])[] {
+function columnsOf(diagram: TraceDiagram, columnCount: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: columnCount }, () => [])
-  for (const card of path.cards) columns[card.layer]?.push(card)
+  for (const card of diagram.cards) columns[card.column]?.push(card)
   // Maps a card's ID to its distance from the middle of its column, in rows. Three cards have -1, 0 and 1, top first.
   const verticalPositions = new Map<string, number>()
   for (const column of columns) {
     const idsInColumn = new Set(column.map(({ id }) => id))
     // A column with wires between its own cards keeps its order, so that each card stays below its predecessor.
-    const keepsOrder = path.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))
-    if (!keepsOrder) sortByPredecessors(column, path, verticalPositions)
+    const keepsOrder = diagram.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))
+    if (!keepsOrder) sortByPredecessors(column, diagram, verticalPositions)
     for (const [index, card] of column.entries()) verticalPositions.set(card.id, index - (column.length - 1) / 2)
   }
   return columns
 }
 
 /** Sorts a column in place. For a card without a predecessor in `verticalPositions`, the sort key is its index. */
-function sortByPredecessors(column: Card[], path: Path, verticalPositions: ReadonlyMap<string, number>): void {
+function sortByPredecessors(
+  column: Card[],
+  diagram: TraceDiagram,
+  verticalPositions: ReadonlyMap<string, number>,
+): void {
   const sortKeys = new Map(
-    column.map((card, index) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? index]),
+    column.map((card, index) => [card.id, meanPredecessorPosition(diagram, card.id, verticalPositions) ?? index]),
   )
   column.sort((a, b) => (sortKeys.get(a.id) ?? 0) - (sortKeys.get(b.id) ?? 0))
 }
 
 function meanPredecessorPosition(
-  path: Path,
+  diagram: TraceDiagram,
   id: string,
   verticalPositions: ReadonlyMap<string, number>,
 ): number | undefined {
-  const positions = path.wires.filter(({ to }) => to === id).flatMap(({ from }) => verticalPositions.get(from) ?? [])
+  const positions = diagram.wires.filter(({ to }) => to === id).flatMap(({ from }) => verticalPositions.get(from) ?? [])
   return positions.length === 0 ? undefined : positions.reduce((sum, position) => sum + position, 0) / positions.length
 }
 
 /** Returns the probability of reaching a card, which is the label of a wire that leads to it. */
-function shareOf({ wires }: Path, id: string): string | undefined {
-  return wires.find(({ to, label }) => to === id && label !== undefined)?.label
+function probabilityLabelOf({ wires }: TraceDiagram, id: string): string | undefined {
+  return wires.find(({ to, probabilityLabel }) => to === id && probabilityLabel !== undefined)?.probabilityLabel
 }
 
 /** Returns the `d` attribute of the SVG path between two cards. */
-type Line = (from: PlacedCard, to: PlacedCard) => string
+type WirePathFunction = (from: PlacedCard, to: PlacedCard) => string
 
 function withWires(
-  path: Path,
+  diagram: TraceDiagram,
   placedCards: ReadonlyMap<string, PlacedCard>,
-  lineOf: Line,
-): Pick<PathLayout, 'cards' | 'wires'> {
-  const wires = path.wires.flatMap((wire): PlacedWire[] => {
+  wirePathOf: WirePathFunction,
+): Pick<DiagramLayout, 'cards' | 'wires'> {
+  const wires = diagram.wires.flatMap((wire): PlacedWire[] => {
     const from = placedCards.get(wire.from)
     const to = placedCards.get(wire.to)
     if (from === undefined || to === undefined) return []
-    return [{ id: `${wire.from}→${wire.to}`, isLit: wire.isLit, line: lineOf(from, to), layer: to.card.layer }]
+    return [
+      {
+        id: `${wire.from}→${wire.to}`,
+        isHighlighted: wire.isHighlighted,
+        svgPath: wirePathOf(from, to),
+        endColumn: to.card.column,
+      },
+    ]
   })
   // Lit wires come last, so that they are drawn on top.
-  return { cards: [...placedCards.values()], wires: wires.sort((a, b) => Number(a.isLit) - Number(b.isLit)) }
+  return {
+    cards: [...placedCards.values()],
+    wires: wires.sort((a, b) => Number(a.isHighlighted) - Number(b.isHighlighted)),
+  }
 }
 
 // For the left-to-right layout: an S-curve from the right edge of one card to the left edge of the other. `bend` is the
 // horizontal distance of each Bézier control point from its end of the curve.
-const lineAcross: Line = (from, to) => {
-  if (from.x === to.x) return lineBelow(from, to)
+const wirePathLeftToRight: WirePathFunction = (from, to) => {
+  if (from.x === to.x) return wirePathWithinColumn(from, to)
   const x1 = from.x + from.width
   const y1 = from.y + from.height / 2
   const x2 = to.x
@@ -193,17 +214,17 @@ const lineAcross: Line = (from, to) => {
 
 // A vertical line within a column. It passes behind any cards in between. A line to an unlit card is offset, so that it
 // does not coincide with one to a lit card.
-const lineBelow: Line = (from, to) => {
-  const x = from.x + (to.card.isLit ? from.width / 2 : from.width / 2 + 14)
+const wirePathWithinColumn: WirePathFunction = (from, to) => {
+  const x = from.x + (to.card.isHighlighted ? from.width / 2 : from.width / 2 + 14)
   return `M${x} ${from.y + from.height}L${x} ${to.y}`
 }
 
 // For the stacked layout: the wire curves from one card's left edge into the gutter, runs down, and curves back to the
 // other card. It runs 13 pixels left of the cards if both are lit, and otherwise 23, to keep the two kinds apart.
-const lineDown: Line = (from, to) => {
+const wirePathStacked: WirePathFunction = (from, to) => {
   const y1 = from.y + from.height / 2
   const y2 = to.y + to.height / 2
-  const left = gutter - (to.card.isLit && from.card.isLit ? 13 : 23)
+  const left = gutter - (to.card.isHighlighted && from.card.isHighlighted ? 13 : 23)
   const bend = Math.min(18, (y2 - y1) / 2)
   return [
     `M${gutter} ${y1}C${left} ${y1} ${left} ${y1} ${left} ${y1 + bend}`,

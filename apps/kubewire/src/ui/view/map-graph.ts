@@ -5,11 +5,11 @@
 //   (only some source ranges may connect), `login` (the client needs credentials) or `fails`.
 // - A trace is the view that follows one connection hop by hop. A click on an arrow opens it.
 // - A folded namespace is collapsed into a single box.
-import type { Callers } from '@kubewire/analysis/internal'
+import type { CallerGroup } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
-import { clientName, serviceAddress } from '../engine/trace-request.ts'
+import { printClient, printServiceHostPort } from '../engine/trace-request.ts'
 
 /** The client and destination of the trace that a click opens. An empty `from` is an external client. */
 export interface MapConnection {
@@ -26,7 +26,7 @@ export interface BoxLine {
 }
 
 /** A box of the map: external clients, client Pods, a group of similar Services, or a collapsed namespace. */
-export interface Box {
+export interface MapBox {
   readonly id: string
   readonly kind: 'outside' | 'clients' | 'services' | 'folded'
   readonly namespace?: string | undefined
@@ -44,37 +44,47 @@ export interface MapArrow {
 
 /** The map before layout. */
 export interface MapGraph {
-  readonly boxes: readonly Box[]
+  readonly boxes: readonly MapBox[]
   readonly arrows: readonly MapArrow[]
 }
 
 /** A Service with its survey: its callers, and the verdicts of its entry points. */
-export type Surveyed = MapService & ServiceSurvey
+export type SurveyedService = MapService & ServiceSurvey
 
 /** One client's connection to a Service: from outside through an entry point, or from a group of Pods. */
 interface Call {
-  readonly service: Surveyed
+  readonly service: SurveyedService
   /** The box to draw for the client, unless it already belongs to another box. */
-  readonly client: Box
+  readonly client: MapBox
   /** The client as `printRef` formats it, such as `Deployment shop/tea`, if it is a single workload. */
-  readonly workload?: string | undefined
+  readonly clientWorkloadKey?: string | undefined
   readonly verdict: EntryPointVerdict
   readonly connection: MapConnection | undefined
 }
 
 const maxLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
-const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
+const verdictsMostOpenFirst: readonly EntryPointVerdict[] = [
+  'reaches',
+  'partly',
+  'unknown',
+  'restricted',
+  'login',
+  'fails',
+]
 
 /** Builds the graph: a box for each group of Services and for each other client, and the arrows between them. */
-export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
+export function buildMapGraph(
+  services: readonly SurveyedService[],
+  isFolded: (namespace: string) => boolean,
+): MapGraph {
   const callsByService = new Map(
     services.map((service) => [service, [...callsFromOutside(service), ...callsFromPods(service)]]),
   )
   // By ID: `outside`, `clients NAME`, `services NUMBER` or `folded NAMESPACE`.
-  const boxes = new Map<string, Box>()
+  const boxes = new Map<string, MapBox>()
   // The box of each Service and workload, by `printRef`.
-  const boxByRef = new Map<string | undefined, Box>()
+  const boxByRef = new Map<string | undefined, MapBox>()
   for (const group of groupServices(services, callsByService, isFolded)) {
     const namespace = group[0]?.ref.namespace ?? ''
     const box = isFolded(namespace)
@@ -87,10 +97,10 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   // Sort the most permissive calls first, because the first call between two boxes determines their arrow.
   const sortedCalls = [...callsByService.values()]
     .flat()
-    .sort((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
-  for (const { service, client, workload, verdict, connection } of sortedCalls) {
+    .sort((a, b) => verdictsMostOpenFirst.indexOf(a.verdict) - verdictsMostOpenFirst.indexOf(b.verdict))
+  for (const { service, client, clientWorkloadKey, verdict, connection } of sortedCalls) {
     // A client gets a box of its own only if it is neither behind a Service nor in a folded namespace.
-    const clientBox = boxByRef.get(workload) ?? boxes.get(foldedBoxId(client.namespace)) ?? client
+    const clientBox = boxByRef.get(clientWorkloadKey) ?? boxes.get(foldedBoxId(client.namespace)) ?? client
     boxes.set(clientBox.id, clientBox)
     const from = clientBox.id
     const to = boxByRef.get(printRef(service.ref))?.id ?? ''
@@ -105,16 +115,16 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
  * the same callers and whose Pods may call the same Services.
  */
 function groupServices(
-  services: readonly Surveyed[],
-  callsByService: ReadonlyMap<Surveyed, readonly Call[]>,
+  services: readonly SurveyedService[],
+  callsByService: ReadonlyMap<SurveyedService, readonly Call[]>,
   isFolded: (namespace: string) => boolean,
-): Iterable<readonly Surveyed[]> {
-  const callsByWorkload = groupBy([...callsByService.values()].flat(), ({ workload }) => workload)
+): Iterable<readonly SurveyedService[]> {
+  const callsByWorkload = groupBy([...callsByService.values()].flat(), ({ clientWorkloadKey }) => clientWorkloadKey)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
   // Services with the same workloads pool their callers, so that a workload with several Services gets one box.
-  const workloadsKey = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
+  const workloadsKey = ({ ref, workloads }: SurveyedService): string => workloads.map(printRef).join() || printRef(ref)
   const servicesByWorkloads = groupBy(services, workloadsKey)
-  const groupKey = (service: Surveyed): string => {
+  const groupKey = (service: SurveyedService): string => {
     const { namespace = '' } = service.ref
     if (isFolded(namespace)) return namespace
     const callers = (servicesByWorkloads.get(workloadsKey(service)) ?? [])
@@ -128,22 +138,22 @@ function groupServices(
   return groupBy(services, groupKey).values()
 }
 
-function callsFromOutside(service: Surveyed): readonly Call[] {
-  const outside: Box = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
+function callsFromOutside(service: SurveyedService): readonly Call[] {
+  const outside: MapBox = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
   return service.entryPoints.map(({ url }) => ({
     service,
     client: outside,
-    verdict: service.verdicts[url]?.verdict ?? 'unknown',
+    verdict: service.verdictsByUrl[url]?.verdict ?? 'unknown',
     connection: { from: '', to: url },
   }))
 }
 
 /**
  * Returns a call for each group of Pods that NetworkPolicy does not deny. `service.called` lists the Service's ports
- * with these groups (`Callers`). A group's `scope` says whether it is one workload or one namespace, and is absent for
+ * with these groups (`CallerGroup`). A group's `scope` says whether it is one workload or one namespace, and is absent for
  * a wider group such as "any Pod". Its `example` is one workload in the group, if there is any.
  */
-function callsFromPods(service: Surveyed): readonly Call[] {
+function callsFromPods(service: SurveyedService): readonly Call[] {
   const calls: Call[] = []
   for (const { ports, callers } of service.called) {
     for (const group of callers) {
@@ -153,9 +163,9 @@ function callsFromPods(service: Surveyed): readonly Call[] {
       calls.push({
         service,
         client: { id: `clients ${name}`, kind: 'clients', namespace, lines: [{ text: callersLabel(group) }] },
-        workload: scope === 'workload' && example ? printRef(example) : undefined,
+        clientWorkloadKey: scope === 'workload' && example ? printRef(example) : undefined,
         verdict: verdictOfAccess[access],
-        connection: example && { from: clientName(example), to: serviceAddress(service.ref, ports[0]) },
+        connection: example && { from: printClient(example), to: printServiceHostPort(service.ref, ports[0]) },
       })
     }
   }
@@ -163,7 +173,7 @@ function callsFromPods(service: Surveyed): readonly Call[] {
 }
 
 /** Returns the text of a client box. It omits the namespace, which is the box's caption. */
-function callersLabel({ name, scope, example }: Callers): string {
+function callersLabel({ name, scope, example }: CallerGroup): string {
   if (scope === 'workload') return example?.name ?? name
   return scope === 'namespace' ? 'all its Pods' : name
 }
@@ -172,13 +182,13 @@ function foldedBoxId(namespace: string | undefined): string {
   return `folded ${namespace}`
 }
 
-function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
+function foldedBox(namespace: string, services: readonly SurveyedService[]): MapBox {
   const published = services.filter(({ entryPoints }) => entryPoints.length > 0).length
   const text = `${services.length} ${services.length === 1 ? 'Service' : 'Services'}${published > 0 ? `, ${published} published` : ''}`
   return { id: foldedBoxId(namespace), kind: 'folded', namespace, lines: [{ text }] }
 }
 
-function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {
+function servicesBox(id: string, namespace: string, services: readonly SurveyedService[]): MapBox {
   const lines = services.flatMap((service) => [nameLine(service), ...entryPointLines(service)])
   // A single extra line is shown, because the summary would take up a line too.
   const shown =
@@ -189,16 +199,16 @@ function servicesBox(id: string, namespace: string, services: readonly Surveyed[
 }
 
 /** A click on the Service's name traces a call to its first port, from any caller that has an example workload. */
-function nameLine({ ref, called: [firstPortGroup] }: Surveyed): BoxLine {
+function nameLine({ ref, called: [firstPortGroup] }: SurveyedService): BoxLine {
   const client = firstPortGroup?.callers.find(({ example }) => example)?.example
-  const connection = client && { from: clientName(client), to: serviceAddress(ref, firstPortGroup?.ports[0]) }
+  const connection = client && { from: printClient(client), to: printServiceHostPort(ref, firstPortGroup?.ports[0]) }
   return { text: ref.name, connection }
 }
 
-function entryPointLines({ entryPoints, verdicts }: Surveyed): readonly BoxLine[] {
+function entryPointLines({ entryPoints, verdictsByUrl }: SurveyedService): readonly BoxLine[] {
   return entryPoints.map(({ host, path, url }) => ({
     text: `${host || 'any host'}${path}`,
-    verdict: verdicts[url]?.verdict ?? 'unknown',
+    verdict: verdictsByUrl[url]?.verdict ?? 'unknown',
     connection: { from: '', to: url },
   }))
 }

@@ -23,7 +23,7 @@ export interface MapRows {
  * `namespace/name`, type, address, ports or entry point URLs. An entry point is a way in from outside the cluster, such
  * as an Ingress path or a node port. The word `outside` matches every Service that has one.
  */
-export function mapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
+export function selectMapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
   const matching = summary.services.filter((service) => matchesWords(service, words))
   const sortRank = ({ entryPoints }: MapService): number => (entryPoints.length > 0 ? 0 : 1)

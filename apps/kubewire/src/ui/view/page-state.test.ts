@@ -1,39 +1,39 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { TraceRequest } from '../engine/trace-request.ts'
-import type { PathAnswer } from '../path/path.ts'
-import { emptyPage, type PageEvent, type PageState, type PageStep, stepPage } from './page-state.ts'
+import type { TraceResult } from '../path/path.ts'
+import { applyPageEvent, initialPageState, type PageEvent, type PageState, type PageUpdate } from './page-state.ts'
 
 const tea: TraceRequest = { kind: 'name', name: 'tea.shop', type: 'A', client: '' }
 const milk: TraceRequest = { ...tea, name: 'milk.shop' }
-const answer: PathAnswer = {
+const result: TraceResult = {
   headline: 'Answers 10.96.10.1',
   tone: 'good',
   remarks: [],
-  path: { cards: [], wires: [] },
+  diagram: { cards: [], wires: [] },
   explanation: { where: 'dns', what: 'answers' },
 }
 const summary: ClusterSummary = {
-  source: 'examples/shop',
+  inputName: 'examples/shop',
   generation: 1,
-  failure: undefined,
+  loadError: undefined,
   counts: [],
   services: [],
   nodes: [],
   pods: [],
 }
 
-function play(events: readonly PageEvent[], from: PageState = emptyPage): PageStep {
-  return events.reduce<PageStep>(({ state }, event) => stepPage(state, event), { state: from, effects: [] })
+function play(events: readonly PageEvent[], from: PageState = initialPageState): PageUpdate {
+  return events.reduce<PageUpdate>(({ state }, event) => applyPageEvent(state, event), { state: from, effects: [] })
 }
 
 describe('the page', () => {
   test('a question is asked, shown and put into the address', () => {
     const { state, effects } = play([{ kind: 'asked', traceRequest: tea }])
-    expect(state).toMatchObject({ view: 'path', form: 'name', currentRequest: tea, answer: { kind: 'asking' } })
+    expect(state).toMatchObject({ view: 'path', formTab: 'name', currentRequest: tea, traceState: { kind: 'asking' } })
     expect(effects).toEqual([
       { kind: 'ask', sequenceNumber: 1, traceRequest: tea },
-      { kind: 'go', hash: '#name?name=tea.shop', isNew: true },
+      { kind: 'go', hash: '#name?name=tea.shop', addsHistoryEntry: true },
     ])
   })
 
@@ -41,22 +41,22 @@ describe('the page', () => {
     const { state } = play([
       { kind: 'asked', traceRequest: tea },
       { kind: 'asked', traceRequest: milk },
-      { kind: 'answered', sequenceNumber: 1, answer },
+      { kind: 'answered', sequenceNumber: 1, result },
     ])
-    expect(state.answer.kind).toBe('asking')
-    expect(play([{ kind: 'answered', sequenceNumber: 2, answer }], state).state.answer).toEqual({
+    expect(state.traceState.kind).toBe('asking')
+    expect(play([{ kind: 'answered', sequenceNumber: 2, result }], state).state.traceState).toEqual({
       kind: 'answered',
-      answer,
+      result,
     })
   })
 
   test('while the next one is asked the last answer stays', () => {
     const { state } = play([
       { kind: 'asked', traceRequest: tea },
-      { kind: 'answered', sequenceNumber: 1, answer },
+      { kind: 'answered', sequenceNumber: 1, result },
       { kind: 'asked', traceRequest: milk },
     ])
-    expect(state.answer).toEqual({ kind: 'asking', last: answer })
+    expect(state.traceState).toEqual({ kind: 'asking', previousResult: result })
   })
 
   test('a question that means nothing is refused in words', () => {
@@ -64,15 +64,20 @@ describe('the page', () => {
       { kind: 'asked', traceRequest: tea },
       { kind: 'refused', sequenceNumber: 1, message: 'expected a name' },
     ])
-    expect(state.answer).toEqual({ kind: 'refused', message: 'expected a name' })
+    expect(state.traceState).toEqual({ kind: 'refused', message: 'expected a name' })
   })
 
   test('a link asks, fills the form, and asks nothing when it leads back to the same question', () => {
-    const first = play([{ kind: 'moved', address: { view: 'path', traceRequest: tea, card: 'plugin 0 cache' } }])
-    expect(first.state).toMatchObject({ card: 'plugin 0 cache', drafts: { name: tea } })
+    const first = play([
+      { kind: 'moved', pageLocation: { view: 'path', traceRequest: tea, selectedCardId: 'plugin 0 cache' } },
+    ])
+    expect(first.state).toMatchObject({ selectedCardId: 'plugin 0 cache', drafts: { name: tea } })
     expect(first.effects).toEqual([{ kind: 'ask', sequenceNumber: 1, traceRequest: tea }])
-    const away = play([{ kind: 'moved', address: { view: 'map' } }], first.state)
-    const back = play([{ kind: 'moved', address: { view: 'path', traceRequest: tea, card: '' } }], away.state)
+    const away = play([{ kind: 'moved', pageLocation: { view: 'map' } }], first.state)
+    const back = play(
+      [{ kind: 'moved', pageLocation: { view: 'path', traceRequest: tea, selectedCardId: '' } }],
+      away.state,
+    )
     expect(back.state.view).toBe('path')
     expect(back.effects).toEqual([])
   })
@@ -80,19 +85,19 @@ describe('the page', () => {
   test('a card is part of the address, but no page of its own', () => {
     const { effects } = play([
       { kind: 'asked', traceRequest: tea },
-      { kind: 'card-chosen', card: 'plugin 0 cache' },
+      { kind: 'card-chosen', selectedCardId: 'plugin 0 cache' },
     ])
-    expect(effects).toEqual([{ kind: 'go', hash: '#name?name=tea.shop&at=plugin+0+cache', isNew: false }])
+    expect(effects).toEqual([{ kind: 'go', hash: '#name?name=tea.shop&at=plugin+0+cache', addsHistoryEntry: false }])
   })
 
   test('when the input changed what is shown is asked again, and everything is checked', () => {
     const { state, effects } = play([
       { kind: 'asked', traceRequest: tea },
-      { kind: 'answered', sequenceNumber: 1, answer },
-      { kind: 'loaded', summary: { ...summary, generation: 2, failure: 'a file is gone' } },
+      { kind: 'answered', sequenceNumber: 1, result },
+      { kind: 'loaded', summary: { ...summary, generation: 2, loadError: 'a file is gone' } },
     ])
     expect(effects).toEqual([{ kind: 'ask', sequenceNumber: 2, traceRequest: tea }, { kind: 'check' }])
-    expect(state).toMatchObject({ failure: 'a file is gone', answer: { kind: 'asking', last: answer } })
+    expect(state).toMatchObject({ loadError: 'a file is gone', traceState: { kind: 'asking', previousResult: result } })
   })
 
   test('each form keeps what was typed into it', () => {
@@ -100,9 +105,9 @@ describe('the page', () => {
     const { state } = play([
       { kind: 'drafted', traceRequest: tea },
       { kind: 'drafted', traceRequest: url },
-      { kind: 'form-chosen', form: 'name' },
+      { kind: 'form-chosen', formTab: 'name' },
     ])
-    expect(state).toMatchObject({ form: 'name', drafts: { name: tea, url } })
+    expect(state).toMatchObject({ formTab: 'name', drafts: { name: tea, url } })
   })
 
   test('an object that was closed before it was read stays closed', () => {
@@ -113,7 +118,7 @@ describe('the page', () => {
       [{ kind: 'object-closed' }, { kind: 'object-read', ref, text: 'kind: Service\n' }],
       opened.state,
     )
-    expect(state.object).toBeUndefined()
+    expect(state.dialogObject).toBeUndefined()
   })
 
   test('an object that was read, be it a copy of its name, is shown', () => {
@@ -123,11 +128,11 @@ describe('the page', () => {
       { kind: 'object-wanted', ref },
       { kind: 'object-read', ref: { ...ref }, text },
     ])
-    expect(state.object).toEqual({ ref, text })
+    expect(state.dialogObject).toEqual({ ref, text })
   })
 
   test('a new filter starts with the first portion of the map again', () => {
     const { state } = play([{ kind: 'more-wanted' }, { kind: 'filtered', filter: 'tea' }])
-    expect(state).toMatchObject({ filter: 'tea', rowLimit: emptyPage.rowLimit })
+    expect(state).toMatchObject({ filter: 'tea', rowLimit: initialPageState.rowLimit })
   })
 })

@@ -5,50 +5,50 @@
 // - `findings` shows the problems that the worker found in the input.
 // - `path` shows a trace: the simulated path of one DNS query, connection or HTTP request through the cluster.
 //
-// An `Address` is the parsed URL fragment.
+// An `PageLocation` is the parsed URL fragment.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type {
-  ConnectionTraceRequest,
+  DnsTraceRequest,
   ExplainTraceRequest,
-  NameTraceRequest,
+  HttpTraceRequest,
+  PacketTraceRequest,
   TraceKind,
   TraceRequest,
-  UrlTraceRequest,
 } from '../engine/trace-request.ts'
-import type { PathAnswer } from '../path/path.ts'
-import { type Address, printAddress } from './address.ts'
+import type { TraceResult } from '../path/path.ts'
+import { type PageLocation, printFragment } from './address.ts'
 
 /** The current content of each trace form: end to end (`explain`), DNS query, packet and HTTP request. */
-export interface Drafts {
+export interface TraceDrafts {
   readonly explain: ExplainTraceRequest
-  readonly name: NameTraceRequest
-  readonly connection: ConnectionTraceRequest
-  readonly url: UrlTraceRequest
+  readonly name: DnsTraceRequest
+  readonly connection: PacketTraceRequest
+  readonly url: HttpTraceRequest
 }
 
-/** The progress of the current trace. While it runs, `last` keeps a directly preceding result visible. */
-export type AnswerState =
+/** The progress of the current trace. While it runs, `previousResult` keeps a directly preceding result visible. */
+export type TraceState =
   | { readonly kind: 'none' }
-  | { readonly kind: 'asking'; readonly last: PathAnswer | undefined }
-  | { readonly kind: 'answered'; readonly answer: PathAnswer }
+  | { readonly kind: 'asking'; readonly previousResult: TraceResult | undefined }
+  | { readonly kind: 'answered'; readonly result: TraceResult }
   | { readonly kind: 'refused'; readonly message: string }
 
 /** Everything that the page shows. */
 export interface PageState {
-  readonly view: Address['view']
-  readonly form: TraceKind
-  readonly drafts: Drafts
+  readonly view: PageLocation['view']
+  readonly formTab: TraceKind
+  readonly drafts: TraceDrafts
   /** The request whose trace is shown. */
   readonly currentRequest: TraceRequest | undefined
   /** Identifies the latest trace request. Replies with another number are ignored. */
   readonly sequenceNumber: number
-  readonly answer: AnswerState
+  readonly traceState: TraceState
   /** The ID of the selected card (a box in the trace diagram), or empty for the default. */
-  readonly card: string
+  readonly selectedCardId: string
   readonly summary: ClusterSummary | undefined
   /** The callers and entry point verdicts of each Service, keyed by its object reference as text (`printRef`). */
   readonly surveys: { readonly [service: string]: ServiceSurvey }
@@ -60,9 +60,9 @@ export interface PageState {
   /** The maximum number of Services that the map's table shows. */
   readonly rowLimit: number
   /** The object in the open dialog. `text` is its YAML, once the worker has sent it. */
-  readonly object: { readonly ref: ObjectRef; readonly text: string | undefined } | undefined
+  readonly dialogObject: { readonly ref: ObjectRef; readonly text: string | undefined } | undefined
   /** Why the input could not be loaded, so that the page is empty or out of date. */
-  readonly failure: string | undefined
+  readonly loadError: string | undefined
 }
 
 /** A user action, or a reply from the worker. */
@@ -73,16 +73,16 @@ export type PageEvent =
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
   // The URL fragment changed.
-  | { readonly kind: 'moved'; readonly address: Address }
+  | { readonly kind: 'moved'; readonly pageLocation: PageLocation }
   // The user edited a trace form (`drafted`), switched to another, or submitted one (`asked`).
   | { readonly kind: 'drafted'; readonly traceRequest: TraceRequest }
-  | { readonly kind: 'form-chosen'; readonly form: TraceKind }
+  | { readonly kind: 'form-chosen'; readonly formTab: TraceKind }
   | { readonly kind: 'asked'; readonly traceRequest: TraceRequest }
   // The worker finished a trace, or could not run it.
-  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
+  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly result: TraceResult }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   // The user selected a card, filtered the map, or clicked "Show more" in the map's table.
-  | { readonly kind: 'card-chosen'; readonly card: string }
+  | { readonly kind: 'card-chosen'; readonly selectedCardId: string }
   | { readonly kind: 'filtered'; readonly filter: string }
   | { readonly kind: 'more-wanted' }
   // The dialog with an object's YAML was opened, received its text from the worker, or was closed.
@@ -91,17 +91,17 @@ export type PageEvent =
   | { readonly kind: 'object-closed' }
 
 /**
- * A side effect: a request to the worker, or (`go`) an update of the URL fragment. With `isNew`, `go` adds a browser
+ * A side effect: a request to the worker, or (`go`) an update of the URL fragment. With `addsHistoryEntry`, `go` adds a browser
  * history entry instead of replacing the current one.
  */
 export type PageEffect =
   | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
   | { readonly kind: 'check' }
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
-  | { readonly kind: 'go'; readonly hash: string; readonly isNew: boolean }
+  | { readonly kind: 'go'; readonly hash: string; readonly addsHistoryEntry: boolean }
 
 /** The next state, and the effects to run. */
-export interface PageStep {
+export interface PageUpdate {
   readonly state: PageState
   readonly effects: readonly PageEffect[]
 }
@@ -110,9 +110,9 @@ export interface PageStep {
 const mapPageSize = 300
 
 /** The initial state. */
-export const emptyPage: PageState = {
+export const initialPageState: PageState = {
   view: 'map',
-  form: 'explain',
+  formTab: 'explain',
   drafts: {
     explain: { kind: 'explain', from: '', to: '' },
     name: { kind: 'name', name: '', type: 'A', client: '' },
@@ -121,119 +121,123 @@ export const emptyPage: PageState = {
   },
   currentRequest: undefined,
   sequenceNumber: 0,
-  answer: { kind: 'none' },
-  card: '',
+  traceState: { kind: 'none' },
+  selectedCardId: '',
   summary: undefined,
   surveys: {},
   problems: undefined,
   findings: undefined,
   filter: '',
   rowLimit: mapPageSize,
-  object: undefined,
-  failure: undefined,
+  dialogObject: undefined,
+  loadError: undefined,
 }
 
 /** Applies one event to the state. */
-export function stepPage(state: PageState, event: PageEvent): PageStep {
+export function applyPageEvent(state: PageState, event: PageEvent): PageUpdate {
   switch (event.kind) {
     case 'loaded': {
-      const next = { ...state, summary: event.summary, surveys: {}, failure: event.summary.failure }
+      const next = { ...state, summary: event.summary, surveys: {}, loadError: event.summary.loadError }
       // Run the current trace again, because its result may have changed with the input.
-      const again =
+      const retraced =
         state.currentRequest === undefined ? { state: next, effects: [] } : startTrace(next, state.currentRequest)
-      return { state: again.state, effects: [...again.effects, { kind: 'check' }] }
+      return { state: retraced.state, effects: [...retraced.effects, { kind: 'check' }] }
     }
     case 'surveyed':
       return withoutEffects({ ...state, surveys: { ...state.surveys, [printRef(event.ref)]: event.survey } })
     case 'checked':
       return withoutEffects({ ...state, problems: event.problems, findings: event.findings })
     case 'failed':
-      return withoutEffects({ ...state, failure: event.message })
+      return withoutEffects({ ...state, loadError: event.message })
     case 'moved':
-      return navigate(state, event.address)
+      return navigate(state, event.pageLocation)
     case 'drafted':
       return withoutEffects({
         ...state,
-        form: event.traceRequest.kind,
+        formTab: event.traceRequest.kind,
         drafts: withDraft(state.drafts, event.traceRequest),
       })
     case 'form-chosen':
-      return withoutEffects({ ...state, form: event.form })
+      return withoutEffects({ ...state, formTab: event.formTab })
     case 'asked': {
-      const step = startTrace({ ...state, view: 'path', card: '', object: undefined }, event.traceRequest)
-      const hash = printAddress({ view: 'path', traceRequest: event.traceRequest, card: '' })
-      return { state: step.state, effects: [...step.effects, { kind: 'go', hash, isNew: true }] }
+      const step = startTrace(
+        { ...state, view: 'path', selectedCardId: '', dialogObject: undefined },
+        event.traceRequest,
+      )
+      const hash = printFragment({ view: 'path', traceRequest: event.traceRequest, selectedCardId: '' })
+      return { state: step.state, effects: [...step.effects, { kind: 'go', hash, addsHistoryEntry: true }] }
     }
     case 'answered':
       if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
-      return withoutEffects({ ...state, answer: { kind: 'answered', answer: event.answer } })
+      return withoutEffects({ ...state, traceState: { kind: 'answered', result: event.result } })
     case 'refused':
       if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
-      return withoutEffects({ ...state, answer: { kind: 'refused', message: event.message } })
+      return withoutEffects({ ...state, traceState: { kind: 'refused', message: event.message } })
     case 'card-chosen':
-      return chooseCard(state, event.card)
+      return selectCard(state, event.selectedCardId)
     case 'filtered':
       return withoutEffects({ ...state, filter: event.filter, rowLimit: mapPageSize })
     case 'more-wanted':
       return withoutEffects({ ...state, rowLimit: state.rowLimit + mapPageSize })
     case 'object-wanted':
       return {
-        state: { ...state, object: { ref: event.ref, text: undefined } },
+        state: { ...state, dialogObject: { ref: event.ref, text: undefined } },
         effects: [{ kind: 'read-object', ref: event.ref }],
       }
     case 'object-read':
       // Compare by value, because references come back from the worker as copies.
-      return state.object !== undefined && printRef(state.object.ref) === printRef(event.ref)
-        ? withoutEffects({ ...state, object: { ref: event.ref, text: event.text } })
+      return state.dialogObject !== undefined && printRef(state.dialogObject.ref) === printRef(event.ref)
+        ? withoutEffects({ ...state, dialogObject: { ref: event.ref, text: event.text } })
         : withoutEffects(state)
     case 'object-closed':
-      return withoutEffects({ ...state, object: undefined })
+      return withoutEffects({ ...state, dialogObject: undefined })
   }
 }
 
-function withoutEffects(state: PageState): PageStep {
+function withoutEffects(state: PageState): PageUpdate {
   return { state, effects: [] }
 }
 
-function startTrace(state: PageState, traceRequest: TraceRequest): PageStep {
+function startTrace(state: PageState, traceRequest: TraceRequest): PageUpdate {
   const sequenceNumber = state.sequenceNumber + 1
-  const last = state.answer.kind === 'answered' ? state.answer.answer : undefined
+  const previousResult = state.traceState.kind === 'answered' ? state.traceState.result : undefined
   return {
     state: {
       ...state,
       sequenceNumber,
       currentRequest: traceRequest,
-      form: traceRequest.kind,
+      formTab: traceRequest.kind,
       drafts: withDraft(state.drafts, traceRequest),
-      answer: { kind: 'asking', last },
+      traceState: { kind: 'asking', previousResult },
     },
     effects: [{ kind: 'ask', sequenceNumber, traceRequest }],
   }
 }
 
 /** Handles a change of the URL fragment, caused by a link or the browser's back and forward buttons. */
-function navigate(state: PageState, address: Address): PageStep {
-  if (address.view !== 'path') return withoutEffects({ ...state, view: address.view, object: undefined })
-  const next = { ...state, view: 'path', card: address.card, object: undefined } as const
-  const isSame = state.currentRequest !== undefined && isSameRequest(state.currentRequest, address.traceRequest)
-  return isSame ? withoutEffects(next) : startTrace(next, address.traceRequest)
+function navigate(state: PageState, pageLocation: PageLocation): PageUpdate {
+  if (pageLocation.view !== 'path')
+    return withoutEffects({ ...state, view: pageLocation.view, dialogObject: undefined })
+  const next = { ...state, view: 'path', selectedCardId: pageLocation.selectedCardId, dialogObject: undefined } as const
+  const isSame = state.currentRequest !== undefined && isSameRequest(state.currentRequest, pageLocation.traceRequest)
+  return isSame ? withoutEffects(next) : startTrace(next, pageLocation.traceRequest)
 }
 
 // Selects a card. This replaces the current history entry, so that Back leads to the previous trace.
-function chooseCard(state: PageState, card: string): PageStep {
-  const next = { ...state, card }
+function selectCard(state: PageState, selectedCardId: string): PageUpdate {
+  const next = { ...state, selectedCardId }
   if (state.currentRequest === undefined) return withoutEffects(next)
-  const hash = printAddress({ view: 'path', traceRequest: state.currentRequest, card })
-  return { state: next, effects: [{ kind: 'go', hash, isNew: false }] }
+  const hash = printFragment({ view: 'path', traceRequest: state.currentRequest, selectedCardId })
+  return { state: next, effects: [{ kind: 'go', hash, addsHistoryEntry: false }] }
 }
 
-function withDraft(drafts: Drafts, traceRequest: TraceRequest): Drafts {
+function withDraft(drafts: TraceDrafts, traceRequest: TraceRequest): TraceDrafts {
   return { ...drafts, [traceRequest.kind]: traceRequest }
 }
 
 function isSameRequest(a: TraceRequest, b: TraceRequest): boolean {
   return (
-    printAddress({ view: 'path', traceRequest: a, card: '' }) ===
-    printAddress({ view: 'path', traceRequest: b, card: '' })
+    printFragment({ view: 'path', traceRequest: a, selectedCardId: '' }) ===
+    printFragment({ view: 'path', traceRequest: b, selectedCardId: '' })
   )
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { TraceRequest } from '../engine/trace-request.ts'
-import { readTyped } from './read-typed.ts'
+import { parseTraceRequest } from './read-typed.ts'
 
 describe('one line as it is typed or pasted', () => {
   const connection = { kind: 'connection', protocol: '', node: '' } as const
@@ -31,6 +31,6 @@ describe('one line as it is typed or pasted', () => {
     ],
     ['192.0.2.9 to 10.96.0.1:80', { ...connection, from: '192.0.2.9', to: '10.96.0.1:80' }, 'the word to'],
   ])('%j is %j: %s', (text, traceRequest) => {
-    expect(readTyped(text)).toEqual(traceRequest)
+    expect(parseTraceRequest(text)).toEqual(traceRequest)
   })
 })

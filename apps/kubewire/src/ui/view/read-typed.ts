@@ -7,7 +7,7 @@ import type { TraceRequest } from '../engine/trace-request.ts'
  * Parses a line such as `GET https://…`, `pod/shop/tea-1 → service/shop/milk` or `tea.shop AAAA`. Returns `undefined`
  * for an empty line.
  */
-export function readTyped(text: string): TraceRequest | undefined {
+export function parseTraceRequest(text: string): TraceRequest | undefined {
   const line = text.trim()
   if (line === '') return undefined
   const [, method, url] = /^(?:([A-Za-z]+)\s+)?(https?:\/\/\S*)$/i.exec(line) ?? []

@@ -14,7 +14,7 @@ export interface SampleTrace {
  * Returns up to three examples: a DNS name, a connection and a URL. The connection needs a Service that looks
  * reachable, as one with a ready endpoint does. The DNS name prefers such a Service.
  */
-export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
+export function buildSampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const samples: SampleTrace[] = []
   // Manifests usually have no endpoints. If they are unknown, a Service counts as reachable unless it is only
   // referenced and does not exist (`isMissing`).

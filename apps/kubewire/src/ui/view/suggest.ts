@@ -20,7 +20,7 @@ export interface Suggestion {
 export type SuggestField = 'source' | 'target' | 'name' | 'client' | 'from' | 'to' | 'url' | 'node'
 
 /** Returns all suggestions for a field. */
-export function suggestions(summary: ClusterSummary, field: SuggestField): readonly Suggestion[] {
+export function listSuggestions(summary: ClusterSummary, field: SuggestField): readonly Suggestion[] {
   const pods = summary.pods.map((key): Suggestion => ({ value: `pod/${key}`, hint: 'pod' }))
   const nodes = summary.nodes.map((name): Suggestion => ({ value: `node/${name}`, hint: 'node' }))
   switch (field) {
@@ -29,7 +29,7 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
       return (summary.clients ?? []).map((value) => ({ value, hint: value.split('/')[0] ?? '' }))
     case 'target':
       return [
-        ...suggestions(summary, 'url'),
+        ...listSuggestions(summary, 'url'),
         ...summary.services.map(({ ref, type, firstPort = 80 }) => ({
           value: `${ref.name}.${ref.namespace}:${firstPort}`,
           hint: type,
@@ -72,10 +72,10 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
  * `.` or `/`, then the others.
  */
 export function matchSuggestions(all: readonly Suggestion[], typed: string, limit = 8): readonly Suggestion[] {
-  const wanted = typed.trim().toLowerCase()
-  if (wanted === '') return all.slice(0, limit)
+  const searchText = typed.trim().toLowerCase()
+  if (searchText === '') return all.slice(0, limit)
   const ranked = all
-    .map((suggestion) => ({ suggestion, rank: rankOf(suggestion.value.toLowerCase(), wanted) }))
+    .map((suggestion) => ({ suggestion, rank: rankOf(suggestion.value.toLowerCase(), searchText) }))
     .filter(({ rank }) => rank !== ranks.noMatch)
     .sort((a, b) => a.rank - b.rank)
   return ranked.slice(0, limit).map(({ suggestion }) => suggestion)
@@ -83,9 +83,9 @@ export function matchSuggestions(all: readonly Suggestion[], typed: string, limi
 
 const ranks = { atStart: 0, afterSeparator: 1, elsewhere: 2, noMatch: 3 }
 
-function rankOf(value: string, wanted: string): number {
-  if (value.startsWith(wanted)) return ranks.atStart
-  const at = value.indexOf(wanted)
+function rankOf(value: string, searchText: string): number {
+  if (value.startsWith(searchText)) return ranks.atStart
+  const at = value.indexOf(searchText)
   if (at < 0) return ranks.noMatch
   return /[./]/.test(value.charAt(at - 1)) ? ranks.afterSeparator : ranks.elsewhere
 }

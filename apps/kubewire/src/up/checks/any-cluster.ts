@@ -3,10 +3,10 @@
 //
 // `kubewire up` runs a demo cluster on one machine, with mock Pods. A check is a command and its expected output. The
 // command runs in the network namespace of a Pod (`client`) or of an external client (`outside`). A check with
-// `isInTour` may also be printed after startup, for the user to try. A check with `needsNode` needs kube-proxy's rules,
+// `isInTour` may also be printed after startup, for the user to try. A check with `needsFullDemo` needs kube-proxy's rules,
 // which the demo installs only when it runs as root.
 
-import { readyEndpoints, sampleUrl, slicesOf } from '@kubewire/analysis/internal'
+import { endpointSlicesOf, readyEndpoints, sampleUrl } from '@kubewire/analysis/internal'
 import type { Cluster, Resource } from '@kubewire/informer'
 import { ConfigMaps, EndpointSlices, Ingresses, Services } from '@kubewire/informer/resources'
 import {
@@ -22,7 +22,7 @@ import {
 import type { DemoContext } from '../context.ts'
 import { type DemoCheck, programCheck } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
-import { curlHost } from './ingress.ts'
+import { curlViaIngress } from './ingress.ts'
 
 // The demo's own infrastructure Services, which are not checked.
 const infrastructureServices = new Set([
@@ -32,11 +32,11 @@ const infrastructureServices = new Set([
 ])
 
 // At most this many Services and Ingresses are checked, which is enough to show that the demo works.
-const maxOfEach = 15
+const maxObjectsPerKind = 15
 
-/** Returns checks for the Services and Ingresses of the running cluster, up to `maxOfEach` of each. */
-export async function anyClusterChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
-  const { snapshot, services, ingresses } = await userObjects(context)
+/** Returns checks for the Services and Ingresses of the running cluster, up to `maxObjectsPerKind` of each. */
+export async function generateChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
+  const { snapshot, services, ingresses } = await listUserObjects(context)
   const settings = snapshot.configMaps.get('ingress-nginx-controller', 'ingress-nginx')?.data
   return [
     ...services.flatMap((service) => serviceChecks(snapshot, service)),
@@ -44,20 +44,20 @@ export async function anyClusterChecks(context: DemoContext): Promise<readonly D
   ]
 }
 
-/** Returns a snapshot of the running cluster, and the first `maxOfEach` of the user's Services and Ingresses. */
-export async function userObjects(
+/** Returns a snapshot of the running cluster, and the first `maxObjectsPerKind` of the user's Services and Ingresses. */
+export async function listUserObjects(
   context: DemoContext,
 ): Promise<{ snapshot: ClusterSnapshot; services: readonly Service[]; ingresses: readonly Ingress[] }> {
-  const snapshot = await snapshotOfCluster(context)
+  const snapshot = await readClusterSnapshot(context)
   const services = sortedObjects(snapshot.services).filter((service) => !infrastructureServices.has(keyOf(service)))
   return {
     snapshot,
-    services: services.slice(0, maxOfEach),
-    ingresses: sortedObjects(snapshot.ingresses).slice(0, maxOfEach),
+    services: services.slice(0, maxObjectsPerKind),
+    ingresses: sortedObjects(snapshot.ingresses).slice(0, maxObjectsPerKind),
   }
 }
 
-async function snapshotOfCluster({ cluster }: DemoContext): Promise<ClusterSnapshot> {
+async function readClusterSnapshot({ cluster }: DemoContext): Promise<ClusterSnapshot> {
   return snapshotOf([
     ...(await listAll(cluster, Services)),
     ...(await listAll(cluster, EndpointSlices)),
@@ -83,7 +83,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
-  const isReady = readyEndpoints(slicesOf(snapshot, service)).length > 0
+  const isReady = readyEndpoints(endpointSlicesOf(snapshot, service)).length > 0
   const dnsOptions = { isInTour: true }
   if (type === 'ExternalName') {
     const target = service.spec?.externalName ?? ''
@@ -113,7 +113,7 @@ const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
 
 /** Checks that a mock Pod replies, which it does with `NAME at ADDRESS got GET / host …`. */
 function respondsCheck(serviceName: string, url: string): DemoCheck {
-  const options = { isInTour: true, needsNode: true }
+  const options = { isInTour: true, needsFullDemo: true }
   return programCheck(`${serviceName} answers`, 'client', [...curl, url], / got GET \/ host /, options)
 }
 
@@ -121,11 +121,11 @@ function respondsCheck(serviceName: string, url: string): DemoCheck {
 function refusesCheck(serviceName: string, url: string): DemoCheck {
   const title = `${serviceName} has no endpoints and refuses connections`
   const command = [...curl, '-o', '/dev/null', '-w', 'exit %{exitcode}', url] as const
-  return programCheck(title, 'client', command, 'exit 7', { needsNode: true })
+  return programCheck(title, 'client', command, 'exit 7', { needsFullDemo: true })
 }
 
 /** The data of the ingress controller's ConfigMap. */
-type Settings = { readonly [key: string]: string }
+type ControllerSettings = { readonly [key: string]: string }
 
 /**
  * The statuses that an annotation or a key of the controller's ConfigMap can cause, in addition to a mock Pod's 200.
@@ -140,7 +140,7 @@ const statusesByKey: readonly (readonly [key: RegExp, statuses: readonly number[
 ]
 
 /** Returns the statuses that the annotations and `settings` can cause, including those of a snippet's `return`. */
-function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[] {
+function configuredStatuses({ metadata }: Ingress, settings: ControllerSettings): readonly number[] {
   const prefix = 'nginx.ingress.kubernetes.io/'
   const statuses = Object.entries(settings).flatMap(([key, value]) => statusesCausedBy(key, value))
   for (const [key, value] of Object.entries(metadata?.annotations ?? {}))
@@ -159,11 +159,11 @@ function statusesCausedBy(key: string, value: string): readonly number[] {
  * Returns a check for a sample URL of each path of the Ingress. The check accepts 200, any status that the annotations
  * or the ConfigMap `settings` can cause, and for an HTTP URL a redirect to HTTPS on the same host.
  */
-export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly DemoCheck[] {
-  const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')
-  return urlsOf(ingress).map((url) => {
+export function ingressChecksOf(ingress: Ingress, settings: ControllerSettings = {}): readonly DemoCheck[] {
+  const statuses = [...new Set([200, ...configuredStatuses(ingress, settings)])].join('|')
+  return sampleUrlsOf(ingress).map((url) => {
     // curl prints the status and the redirect target, such as `308 https://shop.example.org/`.
-    const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
+    const command = curlViaIngress(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
     const { protocol, host } = new URL(url)
     const httpsRedirectPattern = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
     const expected = new RegExp(`^(?:${statuses})\\b${httpsRedirectPattern}`)
@@ -174,7 +174,7 @@ export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): read
 }
 
 /** Returns a sample URL for each path of an Ingress. Wildcard hosts are skipped. */
-export function urlsOf(ingress: Ingress): readonly string[] {
+export function sampleUrlsOf(ingress: Ingress): readonly string[] {
   const tlsHosts = new Set((ingress.spec?.tls ?? []).flatMap(({ hosts = [] }) => hosts))
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }) => {
     if (host?.startsWith('*')) return []

@@ -1,15 +1,15 @@
 // The checks of `kubewire up --once` that modify the running examples/shop cluster, and verify that each change takes
 // effect without a restart. Commands run in the network namespace of a Pod (`client`) or of an external client
 // (`outside`). 10.96.10.1 is the cluster IP of the Service `tea`, and curl repeats a URL that has a range like
-// `[1-40]`. Each mock Pod replies `NAME at ADDRESS …`, and `endpointsOf` lists the distinct addresses that replied.
+// `[1-40]`. Each mock Pod replies `NAME at ADDRESS …`, and `replyAddressesOf` lists the distinct addresses that replied.
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { writeAtomic } from '@kubewire/daemon-kit'
 import type { DemoContext } from '../context.ts'
 import { demoNetwork } from '../plan.ts'
-import { type DemoCheck, endpointsOf, eventually } from './check.ts'
-import { curlHost } from './ingress.ts'
+import { type DemoCheck, pollWithElapsedTime, replyAddressesOf } from './check.ts'
+import { curlViaIngress } from './ingress.ts'
 
 const slicePath = '/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices/tea-a'
 /** The file of examples/shop that a check edits. */
@@ -20,7 +20,7 @@ const addedAddress = '10.244.1.13'
 
 /**
  * The order matters, because a check may depend on the changes that earlier ones made. The ` after ` in `expected`
- * matches the elapsed time that `eventually` appends to a result, as in `404 after 120 ms`.
+ * matches the elapsed time that `pollWithElapsedTime` appends to a result, as in `404 after 120 ms`.
  */
 export const changeChecks: readonly DemoCheck[] = [
   {
@@ -30,7 +30,10 @@ export const changeChecks: readonly DemoCheck[] = [
     perform: async (context) => {
       await addEndpoint(context)
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://10.96.10.1/[1-40]'] as const
-      return eventually(async () => endpointsOf((await context.run('client', command)).stdout), hasAddedEndpoint)
+      return pollWithElapsedTime(
+        async () => replyAddressesOf((await context.run('client', command)).stdout),
+        hasAddedEndpoint,
+      )
     },
   },
   {
@@ -39,13 +42,13 @@ export const changeChecks: readonly DemoCheck[] = [
     expected: /10\.244\.1\.13[\s\S]* after .*; same workers$/,
     describeAction: () => '[outside] curl https://shop.example.org/',
     perform: async (context) => {
-      const before = await nginxWorkers(context)
-      const command = curlHost('https://shop.example.org/[1-30]', '-k')
-      const output = await eventually(
-        async () => endpointsOf((await context.run('outside', command)).stdout),
+      const before = await readNginxWorkerPids(context)
+      const command = curlViaIngress('https://shop.example.org/[1-30]', '-k')
+      const output = await pollWithElapsedTime(
+        async () => replyAddressesOf((await context.run('outside', command)).stdout),
         hasAddedEndpoint,
       )
-      const after = await nginxWorkers(context)
+      const after = await readNginxWorkerPids(context)
       return `${output}; ${before !== '' && before === after ? 'same workers' : `workers ${before} became ${after}`}`
     },
   },
@@ -61,8 +64,8 @@ export const changeChecks: readonly DemoCheck[] = [
         body: { spec: { replicas: 4 } },
       })
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://milk/[1-60]'] as const
-      const listEndpoints = async (): Promise<string> => endpointsOf((await context.run('client', command)).stdout)
-      return eventually(listEndpoints, (output) => output.split('\n').length === 4)
+      const listEndpoints = async (): Promise<string> => replyAddressesOf((await context.run('client', command)).stdout)
+      return pollWithElapsedTime(listEndpoints, (output) => output.split('\n').length === 4)
     },
   },
   {
@@ -73,8 +76,8 @@ export const changeChecks: readonly DemoCheck[] = [
       const path = join(context.input.path, editedFile)
       const text = await readFile(path, 'utf8')
       await writeAtomic(path, text.replace(/(hostname: db-2, .*)ready: false/, '$1ready: true'))
-      const command = ['dig', '+short', `@${demoNetwork.dnsService}`, 'db-2.db.data.svc.cluster.local'] as const
-      return eventually(
+      const command = ['dig', '+short', `@${demoNetwork.dnsServiceIp}`, 'db-2.db.data.svc.cluster.local'] as const
+      return pollWithElapsedTime(
         async () => (await context.run('client', command)).stdout.trim(),
         (output) => output !== '',
       )
@@ -90,8 +93,8 @@ export const changeChecks: readonly DemoCheck[] = [
     perform: async (context) => {
       await createIngress(context, 'broken', 'broken.example.org', '/a(b')
       await createIngress(context, 'fresh', 'fresh.example.org', '/')
-      const command = curlHost('http://fresh.example.org/')
-      return eventually(
+      const command = curlViaIngress('http://fresh.example.org/')
+      return pollWithElapsedTime(
         async () => (await context.run('outside', command)).stdout.trim(),
         (output) => output.startsWith('tea'),
       )
@@ -103,7 +106,7 @@ export const changeChecks: readonly DemoCheck[] = [
     expected: /^orders at /,
     describeAction: () => '[outside] curl http://api.example.org/v1/ping',
     perform: async (context) =>
-      (await context.run('outside', curlHost('http://api.example.org/v1/ping'))).stdout.trim(),
+      (await context.run('outside', curlViaIngress('http://api.example.org/v1/ping'))).stdout.trim(),
   },
   {
     name: 'a deleted Ingress is no longer served',
@@ -114,8 +117,8 @@ export const changeChecks: readonly DemoCheck[] = [
       for (const name of ['broken', 'fresh']) {
         await context.cluster.request({ method: 'DELETE', path: `${ingressesPath}/${name}` })
       }
-      const command = curlHost('http://fresh.example.org/', '-o', '/dev/null', '-w', '%{http_code}')
-      return eventually(
+      const command = curlViaIngress('http://fresh.example.org/', '-o', '/dev/null', '-w', '%{http_code}')
+      return pollWithElapsedTime(
         async () => (await context.run('outside', command)).stdout.trim(),
         (output) => output === '404',
       )
@@ -156,9 +159,9 @@ async function createIngress(context: DemoContext, name: string, host: string, p
 }
 
 /** Returns the PIDs of the current nginx workers. They change with every reload. */
-async function nginxWorkers(context: DemoContext): Promise<string> {
+async function readNginxWorkerPids(context: DemoContext): Promise<string> {
   // nginx runs in the network namespace `addons`.
-  const { stdout } = await context.runOnHost(['ip', 'netns', 'pids', context.plan.namespaces.addons])
+  const { stdout } = await context.runOnHost(['ip', 'netns', 'pids', context.layout.networkNamespaces.addons])
   const workers: string[] = []
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {
     const title = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')

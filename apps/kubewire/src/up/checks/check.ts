@@ -3,7 +3,7 @@
 
 import { type DemoContext, shellQuote } from '../context.ts'
 import { hasIpv6 } from '../netns.ts'
-import type { DemoNamespace } from '../plan.ts'
+import type { DemoNetworkNamespace } from '../plan.ts'
 
 /** One check. `Context` is what it runs against: the running demo, or the objects of a simulated cluster. */
 export interface DemoCheck<Context = DemoContext> {
@@ -19,7 +19,7 @@ export interface DemoCheck<Context = DemoContext> {
   /** Whether the action is a DNS query. Such a check runs even without root and nginx. */
   readonly isDnsQuery?: boolean
   /** Whether the check needs the demo's node (network namespaces and kube-proxy), and so needs root. */
-  readonly needsNode?: boolean
+  readonly needsFullDemo?: boolean
   /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
   /** Returns the reason to skip the check on this machine, or `undefined` to run it. */
@@ -33,22 +33,24 @@ export interface CheckResult {
   readonly line: string
 }
 
-/** Runs one check, numbered `number` in the TAP output. An error thrown by its action counts as its output. */
+/** Runs one check, numbered `testNumber` in the TAP output. An error thrown by its action counts as its output. */
 export async function runCheck<Context>(
   check: DemoCheck<Context>,
   context: Context,
-  number: number,
+  testNumber: number,
 ): Promise<CheckResult> {
   const reason = await check.skipReason?.(context)
-  if (reason !== undefined) return { verdict: 'skipped', line: `ok ${number} - ${check.name} # SKIP ${reason}` }
+  if (reason !== undefined) return { verdict: 'skipped', line: `ok ${testNumber} - ${check.name} # SKIP ${reason}` }
   const output = await check.perform(context).catch((error: unknown) => `error: ${(error as Error).message}`)
   const { expected } = check
   const isOk = isExpected(check, output)
   const verdict = isOk ? 'ok' : 'not ok'
-  const wanted = isOk ? '' : ` (expected ${expected instanceof RegExp ? String(expected) : JSON.stringify(expected)})`
+  const expectedNote = isOk
+    ? ''
+    : ` (expected ${expected instanceof RegExp ? String(expected) : JSON.stringify(expected)})`
   return {
     verdict,
-    line: `${verdict} ${number} - ${check.name}: ${check.describeAction(context)} → ${oneLine(output)}${wanted}`,
+    line: `${verdict} ${testNumber} - ${check.name}: ${check.describeAction(context)} → ${oneLine(output)}${expectedNote}`,
   }
 }
 
@@ -60,12 +62,12 @@ export function isExpected({ expected }: Pick<DemoCheck, 'expected'>, output: st
 /** The flags of a check that runs a program, and how its output is processed. */
 export interface ProgramCheckOptions {
   readonly isInTour?: boolean
-  readonly needsNode?: boolean
+  readonly needsFullDemo?: boolean
   readonly needsIpv6?: boolean
   /** Reduces the output to the text that is compared. */
   readonly reduceOutput?: (output: string, exitCode: number) => string
   /** The shell equivalent of `reduceOutput`, shown after the command. */
-  readonly pipe?: string
+  readonly shellFilter?: string
 }
 
 /**
@@ -74,22 +76,22 @@ export interface ProgramCheckOptions {
  */
 export function programCheck(
   name: string,
-  namespace: DemoNamespace,
+  networkNamespace: DemoNetworkNamespace,
   command: readonly [string, ...string[]],
   expected: string | RegExp,
   options: ProgramCheckOptions = {},
 ): DemoCheck {
-  const { isInTour = false, needsNode = false, needsIpv6 = false, reduceOutput, pipe } = options
+  const { isInTour = false, needsFullDemo = false, needsIpv6 = false, reduceOutput, shellFilter } = options
   return {
     name,
     expected,
     isInTour,
-    needsNode,
+    needsFullDemo,
     skipReason: async () => (needsIpv6 && !hasIpv6 ? 'this kernel has no IPv6' : undefined),
     describeAction: () =>
-      `[${namespace}] ${[...command.map(shellQuote), ...(pipe === undefined ? [] : ['|', pipe])].join(' ')}`,
+      `[${networkNamespace}] ${[...command.map(shellQuote), ...(shellFilter === undefined ? [] : ['|', shellFilter])].join(' ')}`,
     perform: async (context) => {
-      const { stdout, stderr, exitCode = -1 } = await context.run(namespace, command)
+      const { stdout, stderr, exitCode = -1 } = await context.run(networkNamespace, command)
       const output = stdout.trim()
       return reduceOutput?.(output, exitCode) ?? (output === '' && exitCode !== 0 ? stderr.trim() : output)
     },
@@ -100,37 +102,37 @@ export function programCheck(
  * Calls `attempt` until its result satisfies `isDone` or the time is up. Returns the last result with the elapsed time
  * appended, such as `404 after 120 ms`.
  */
-export async function eventually(
+export async function pollWithElapsedTime(
   attempt: () => Promise<string>,
   isDone: (output: string) => boolean,
-  limitMs = 5000,
+  timeoutMs = 5000,
 ): Promise<string> {
   const startMs = performance.now()
   for (;;) {
     const output = await attempt()
     const tookMs = Math.round(performance.now() - startMs)
     if (isDone(output)) return `${output} after ${tookMs} ms`
-    if (tookMs > limitMs) return `${output}, still after ${tookMs} ms`
+    if (tookMs > timeoutMs) return `${output}, still after ${tookMs} ms`
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
 }
 
 /** Options for `programCheck` that reduce the replies of the demo's mock Pods to the addresses that responded. */
-export const answeringEndpoints: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
-  reduceOutput: endpointsOf,
-  pipe: "cut -d' ' -f3 | sort -u",
+export const reduceToReplyAddresses: Pick<ProgramCheckOptions, 'reduceOutput' | 'shellFilter'> = {
+  reduceOutput: replyAddressesOf,
+  shellFilter: "cut -d' ' -f3 | sort -u",
 }
 
 /** Returns the sorted, distinct addresses from replies of the form `NAME at ADDRESS got …`. */
-export function endpointsOf(output: string): string {
+export function replyAddressesOf(output: string): string {
   const addresses = output.split('\n').map((line) => line.split(' ')[2] ?? '')
   return [...new Set(addresses.filter((address) => address !== ''))].sort().join('\n')
 }
 
 /** Options that sort the output lines, for output whose order varies. */
-export const sortedLines: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
+export const reduceToSortedLines: Pick<ProgramCheckOptions, 'reduceOutput' | 'shellFilter'> = {
   reduceOutput: (output) => output.split('\n').sort().join('\n'),
-  pipe: 'sort',
+  shellFilter: 'sort',
 }
 
 function oneLine(text: string): string {

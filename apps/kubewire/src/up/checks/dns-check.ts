@@ -10,26 +10,32 @@ import { type DemoCheck, type ProgramCheckOptions, programCheck } from './check.
 export interface DnsCheckOptions extends ProgramCheckOptions {
   readonly usesTcp?: boolean
   /** Whether to compare the response code instead of the records. */
-  readonly showsStatus?: boolean
+  readonly comparesResponseCode?: boolean
 }
 
-type Question = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
+type DnsQuestion = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
 
 /**
- * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With `showsStatus`, the
+ * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With `comparesResponseCode`, the
  * output is the response code instead, and `options.reduceOutput` (a filter applied before comparing) is ignored.
  */
 export function dnsCheck(
   name: string,
-  question: Question,
+  question: DnsQuestion,
   expected: string | RegExp,
   options: DnsCheckOptions = {},
 ): DemoCheck {
   const [dnsName, type = 'A'] = question
-  const { usesTcp = false, showsStatus = false, reduceOutput } = options
-  const flags = [...(showsStatus ? ['+noall', '+comments'] : ['+short']), ...(usesTcp ? ['+tcp'] : [])]
-  const command = ['dig', ...flags, `@${demoNetwork.dnsService}`, dnsName, type] as const
-  const dig = programCheck(name, 'client', command, expected, showsStatus ? { reduceOutput: statusOf } : options)
+  const { usesTcp = false, comparesResponseCode = false, reduceOutput } = options
+  const flags = [...(comparesResponseCode ? ['+noall', '+comments'] : ['+short']), ...(usesTcp ? ['+tcp'] : [])]
+  const command = ['dig', ...flags, `@${demoNetwork.dnsServiceIp}`, dnsName, type] as const
+  const dig = programCheck(
+    name,
+    'client',
+    command,
+    expected,
+    comparesResponseCode ? { reduceOutput: responseCodeOf } : options,
+  )
   return {
     ...dig,
     isDnsQuery: true,
@@ -39,7 +45,7 @@ export function dnsCheck(
       const reply = await context.queryDns(queryOf(dnsName, rrType[type]), usesTcp)
       // A string is an error message.
       if (typeof reply === 'string') return reply
-      if (showsStatus) return rcodeName(reply.rcode)
+      if (comparesResponseCode) return rcodeName(reply.rcode)
       // A record's data is the last of its tab-separated fields.
       const records = reply.answer.map((record) => printRecord(record, '\t').split('\t').at(-1)).join('\n')
       // 0 stands for the exit code of a successful dig.
@@ -48,6 +54,6 @@ export function dnsCheck(
   }
 }
 
-function statusOf(output: string): string {
+function responseCodeOf(output: string): string {
   return /status: (\w+)/.exec(output)?.[1] ?? output
 }

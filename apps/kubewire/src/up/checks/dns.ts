@@ -2,15 +2,15 @@
 // examples/shop. When the demo has network namespaces, a client Pod queries the DNS Service's cluster IP, so each check
 // also exercises kube-proxy's rules. A check with `isInTour` is also printed after startup, as a command to try.
 
-import { type DemoCheck, sortedLines } from './check.ts'
+import { type DemoCheck, reduceToSortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 
 const zone = 'cluster.local'
-const comparesResponseCode = { showsStatus: true }
+const reduceToResponseCode = { comparesResponseCode: true }
 
 /**
  * The arguments of `dnsCheck` are a title, the question (of type A by default), the expected output of `dig +short`,
- * and options. With `comparesResponseCode`, the expected output is the response code instead. `sortedLines` sorts the
+ * and options. With `reduceToResponseCode`, the expected output is the response code instead. `reduceToSortedLines` sorts the
  * records before they are compared.
  */
 export const dnsChecks: readonly DemoCheck[] = [
@@ -20,7 +20,7 @@ export const dnsChecks: readonly DemoCheck[] = [
     'a single-stack Service has no records of the other IP family',
     [`tea.shop.svc.${zone}`, 'AAAA'],
     'NOERROR',
-    comparesResponseCode,
+    reduceToResponseCode,
   ),
   dnsCheck(
     'a named port has an SRV record',
@@ -45,7 +45,7 @@ export const dnsChecks: readonly DemoCheck[] = [
     `tea.shop.svc.${zone}.\n10.96.10.1`,
   ),
   dnsCheck('a headless Service resolves to its ready endpoints', [`db.data.svc.${zone}`], '10.244.1.91\n10.244.2.91', {
-    ...sortedLines,
+    ...reduceToSortedLines,
     isInTour: true,
   }),
   dnsCheck('an endpoint of a headless Service has its own record', [`db-1.db.data.svc.${zone}`], '10.244.2.91'),
@@ -53,14 +53,14 @@ export const dnsChecks: readonly DemoCheck[] = [
     'an endpoint that is not ready has no record',
     [`db-2.db.data.svc.${zone}`],
     'NXDOMAIN',
-    comparesResponseCode,
+    reduceToResponseCode,
   ),
   dnsCheck(
     'publishNotReadyAddresses publishes endpoints that are not ready',
     [`db-2.db-peers.data.svc.${zone}`],
     '10.244.1.92',
   ),
-  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', comparesResponseCode),
+  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', reduceToResponseCode),
   dnsCheck('queries work over TCP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { usesTcp: true }),
   dnsCheck('an IP-based Pod name resolves', [`10-244-1-200.shop.pod.${zone}`], '10.244.1.200'),
 ]

@@ -27,7 +27,7 @@ function kubectlCheck(name: string, args: readonly string[], expected: RegExp, i
   const command = (context: DemoContext): readonly [string, ...string[]] => [
     'kubectl',
     '--kubeconfig',
-    join(context.plan.stateDirectory, 'kubeconfig'),
+    join(context.layout.stateDirectory, 'kubeconfig'),
     ...args,
   ]
   return {
@@ -40,8 +40,8 @@ function kubectlCheck(name: string, args: readonly string[], expected: RegExp, i
       return stdout.trim() || stderr.trim()
     },
     skipReason: async (context) => {
-      const found = await context.runOnHost(['kubectl', 'version', '--client']).catch(() => undefined)
-      return found?.exitCode === 0 ? undefined : 'kubectl is not installed'
+      const versionResult = await context.runOnHost(['kubectl', 'version', '--client']).catch(() => undefined)
+      return versionResult?.exitCode === 0 ? undefined : 'kubectl is not installed'
     },
   }
 }

@@ -6,17 +6,17 @@
 // the commands to try that `kubewire up` prints.
 //
 // The addresses are those of the Services and Pods in examples/shop. The Pods are mocks that reply `NAME at ADDRESS got
-// METHOD PATH … from CLIENT`, and `answeringEndpoints` reduces replies to their distinct addresses. curl's exit code 7
+// METHOD PATH … from CLIENT`, and `reduceToReplyAddresses` reduces replies to their distinct addresses. curl's exit code 7
 // means a refused connection, and 28 a timeout.
 
 import { demoNetwork } from '../plan.ts'
-import { answeringEndpoints, type DemoCheck, endpointsOf, programCheck } from './check.ts'
+import { type DemoCheck, programCheck, reduceToReplyAddresses, replyAddressesOf } from './check.ts'
 
 // A curl range for forty requests. They miss one of three endpoints only about once in four million runs.
 const fortyRequests = '[1-40]'
 
-function curl(url: string, ...more: readonly string[]): readonly [string, ...string[]] {
-  return ['curl', '-sS', '-g', '--max-time', '10', '-H', 'Connection: close', ...more, url]
+function curl(url: string, ...extraArgs: readonly string[]): readonly [string, ...string[]] {
+  return ['curl', '-sS', '-g', '--max-time', '10', '-H', 'Connection: close', ...extraArgs, url]
 }
 
 // Like `curl`, but sends forty requests, each on a new connection. It omits `-g`, which makes curl take brackets
@@ -39,7 +39,7 @@ export const proxyChecks: readonly DemoCheck[] = [
     'client',
     curlMany('http://10.96.10.1/'),
     '10.244.1.11:8080\n10.244.1.12:8080\n10.244.2.11:8080',
-    { ...answeringEndpoints, isInTour: true },
+    { ...reduceToReplyAddresses, isInTour: true },
   ),
   programCheck(
     'a pod finds a Service by its short name',
@@ -55,16 +55,16 @@ export const proxyChecks: readonly DemoCheck[] = [
     'client',
     curlMany('http://10.96.10.4/'),
     '10.244.1.31:8080',
-    answeringEndpoints,
+    reduceToReplyAddresses,
   ),
   {
     name: 'datagrams reach every endpoint of a UDP Service',
     expected: '10.244.1.51:5005\n10.244.1.52:5005',
     describeAction: () => '[client] 24 datagrams to 10.96.10.6 port 5005',
-    // `runSelf` runs this CLI, whose hidden command `__udp-ask ADDRESS PORT COUNT` sends datagrams and prints the
+    // `runKubewire` runs this CLI, whose hidden command `__udp-ask ADDRESS PORT COUNT` sends datagrams and prints the
     // replies.
     perform: async (context) =>
-      endpointsOf((await context.runSelf('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
+      replyAddressesOf((await context.runKubewire('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
   },
   programCheck(
     'TCP and UDP on one port number are separate Service ports',
@@ -83,7 +83,7 @@ export const proxyChecks: readonly DemoCheck[] = [
     'client',
     curlMany('http://10.96.10.5/'),
     /^10\.244\.[12]\.4[12]:8080$/,
-    answeringEndpoints,
+    reduceToReplyAddresses,
   ),
   programCheck(
     'an IPv6 cluster IP reaches an IPv6 endpoint',
@@ -97,7 +97,7 @@ export const proxyChecks: readonly DemoCheck[] = [
     'outside',
     curlMany(`http://${nodeAddress}:30081/`),
     '10.244.1.21:8080\n10.244.2.21:8080',
-    { ...answeringEndpoints, isInTour: true },
+    { ...reduceToReplyAddresses, isInTour: true },
   ),
   programCheck(
     'a node port masquerades the client IP',
@@ -118,7 +118,7 @@ export const proxyChecks: readonly DemoCheck[] = [
     'outside',
     curlMany('http://203.0.113.20/'),
     '10.244.1.61:8080',
-    answeringEndpoints,
+    reduceToReplyAddresses,
   ),
   programCheck(
     'externalTrafficPolicy Local preserves the client IP',
@@ -136,8 +136,8 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'loadBalancerSourceRanges allows a listed client',
     'outside',
-    // `outsideSecond` is a second address of the external client, in the allowed range.
-    curl('http://203.0.113.21/', '--interface', demoNetwork.outsideSecond),
+    // `externalClientSecondIp` is a second address of the external client, in the allowed range.
+    curl('http://203.0.113.21/', '--interface', demoNetwork.externalClientSecondIp),
     /^partner at 10\.244\.1\.71:8080 /,
   ),
   programCheck(

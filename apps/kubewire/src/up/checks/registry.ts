@@ -9,14 +9,14 @@ import type { DemoContext } from '../context.ts'
 import type { Demo } from '../demo.ts'
 import { readDemoInput } from '../follow-input.ts'
 import { hasProgram } from '../why-no-demo.ts'
-import { anyClusterChecks } from './any-cluster.ts'
+import { generateChecks } from './any-cluster.ts'
 import { changeChecks } from './changes.ts'
 import type { DemoCheck } from './check.ts'
 import { dnsChecks } from './dns.ts'
 import { ingressChecks } from './ingress.ts'
 import { kubectlChecks } from './kubectl.ts'
 import { proxyChecks } from './proxy.ts'
-import { simulatedPackets, simulatedRequests } from './simulated.ts'
+import { simulatedPacketChecks, simulatedRequestChecks } from './simulated.ts'
 
 /** The checks that are written for the manifests in examples/shop. Those that modify the cluster come last. */
 const shopChecks: readonly DemoCheck[] = [
@@ -32,12 +32,12 @@ const shopChecks: readonly DemoCheck[] = [
  * other input. Without root, the checks of examples/shop simulate packets instead of sending them, and also simulate
  * HTTP requests if there is no ingress controller.
  */
-export async function checksFor({ context, api }: Demo): Promise<readonly DemoCheck[]> {
-  if (!(await isShop(context))) return runnableChecks(await anyClusterChecks(context), context)
+export async function selectChecks({ context, api }: Demo): Promise<readonly DemoCheck[]> {
+  if (!(await isShopExample(context))) return runnableChecks(await generateChecks(context), context)
   if (context.isFullDemo) return runnableChecks(shopChecks, context)
   const { objects } = readDemoInput(context.input)
-  const snapshot = snapshotOf([...objects, ...api.secrets.map(({ secret }) => secret)])
-  const simulated = [...simulatedPackets, ...(context.hasIngress ? [] : simulatedRequests)].map(
+  const snapshot = snapshotOf([...objects, ...api.generatedSecrets.map(({ secret }) => secret)])
+  const simulated = [...simulatedPacketChecks, ...(context.hasIngress ? [] : simulatedRequestChecks)].map(
     ({ name, expected, describeAction, perform }): DemoCheck => ({
       name,
       expected,
@@ -52,9 +52,9 @@ export async function checksFor({ context, api }: Demo): Promise<readonly DemoCh
  * Returns the "tour": the checks that `kubewire up` prints as commands for the user to try. Without root, these are at
  * most two DNS queries and two requests, which fit on one screen.
  */
-export async function tourChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
-  const usesShopChecks = context.isFullDemo && (await isShop(context))
-  const all = runnableChecks(usesShopChecks ? shopChecks : await anyClusterChecks(context), context).filter(
+export async function selectTourChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
+  const usesShopChecks = context.isFullDemo && (await isShopExample(context))
+  const all = runnableChecks(usesShopChecks ? shopChecks : await generateChecks(context), context).filter(
     (check) => check.isInTour,
   )
   if (context.isFullDemo) return all
@@ -65,21 +65,21 @@ export async function tourChecks(context: DemoContext): Promise<readonly DemoChe
 }
 
 /** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
-function runnableChecks(list: readonly DemoCheck[], context: DemoContext): readonly DemoCheck[] {
-  if (context.isFullDemo) return list.filter(({ needsIngress }) => context.hasIngress || !needsIngress)
-  // Without root, a check that needs the network namespaces and kube-proxy-ts (`needsNode`) cannot run.
-  const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
-  return list
-    .filter(({ needsNode, isDnsQuery }) => isDnsQuery || (context.hasIngress && !needsNode))
+function runnableChecks(checks: readonly DemoCheck[], context: DemoContext): readonly DemoCheck[] {
+  if (context.isFullDemo) return checks.filter(({ needsIngress }) => context.hasIngress || !needsIngress)
+  // Without root, a check that needs the network namespaces and kube-proxy-ts (`needsFullDemo`) cannot run.
+  const curlSkipReason = hasProgram('curl') ? undefined : 'curl is not installed'
+  return checks
+    .filter(({ needsFullDemo, isDnsQuery }) => isDnsQuery || (context.hasIngress && !needsFullDemo))
     .map((check) => ({
       ...check,
-      describeAction: () => context.commandLine(check.describeAction(context)),
-      skipReason: async () => (check.isDnsQuery ? undefined : noCurl),
+      describeAction: () => context.toPasteableCommand(check.describeAction(context)),
+      skipReason: async () => (check.isDnsQuery ? undefined : curlSkipReason),
     }))
 }
 
 /** Reports whether the cluster is that of `examples/shop`, by looking for its Service `shop/kiosk`. */
-function isShop({ cluster }: DemoContext): Promise<boolean> {
+function isShopExample({ cluster }: DemoContext): Promise<boolean> {
   const path = '/api/v1/namespaces/shop/services/kiosk'
   return cluster.request({ method: 'GET', path }).then(
     () => true,

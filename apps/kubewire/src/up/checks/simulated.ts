@@ -5,16 +5,16 @@
 import type { ProxySettings } from '@kubewire/analysis'
 import {
   localAddresses,
-  nodeOf,
   parseConnectionEnd,
   proxyOptionsOf,
+  selectedNodeOf,
   summarizeOutcomes,
   translateInput,
 } from '@kubewire/analysis/internal'
 import { buildRuleset, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains } from '@kubewire/kube-model'
 import { printOutcome } from '@kubewire/nginx-gen'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { DemoCheck } from './check.ts'
 
 /**
@@ -102,10 +102,10 @@ const requestRows: readonly RequestRow[] = [
 ]
 
 /** The simulated packets that replace the Service checks, because kube-proxy cannot run without root. */
-export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRows.map(packetCheck)
+export const simulatedPacketChecks: readonly DemoCheck<ClusterSnapshot>[] = packetRows.map(packetCheck)
 
 /** The simulated requests that replace the HTTP checks if nginx is not installed. */
-export const simulatedRequests: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
+export const simulatedRequestChecks: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
 const proxySettings: ProxySettings = { node: 'node-1', clusterCidrs: ['10.244.0.0/16', 'fd00:10:244::/48'] }
 
@@ -119,7 +119,7 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
       const source = parseConnectionEnd(from, snapshot)
       const target = parseConnectionEnd(to, snapshot)
       const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxySettings, target.ip.family))
-      const machine = { localAddresses: localAddresses(nodeOf(snapshot, proxySettings)) }
+      const machine = { localAddresses: localAddresses(selectedNodeOf(snapshot, proxySettings)) }
       const isLocal = machine.localAddresses.some((cidr) => contains(cidr, source.ip))
       const packet = {
         // A packet from the node itself starts in the OUTPUT chain, and any other in PREROUTING.
@@ -145,7 +145,7 @@ function requestCheck([url, expected, name]: RequestRow): DemoCheck<ClusterSnaps
       const { protocol, host, pathname, search } = new URL(url)
       const scheme = protocol === 'https:' ? 'https' : 'http'
       const request = { scheme, host, path: pathname + search, headers: {} } as const
-      return printOutcome(simulateIngresses(model, request).trace.outcome)
+      return printOutcome(simulateIngressesOnly(model, request).trace.outcome)
     },
   }
 }

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import { clusterInput, toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
-import { app, deployment, object, peer, policy, service, slice } from '../../testing/objects.ts'
-import { lostEndpoints } from './broken-connections.ts'
-import { serviceEntries, workloadEntries } from './connections.ts'
-import { inSection } from './entry.ts'
+import { app, deployment, endpointSlice, object, peer, policy, service } from '../../testing/objects.ts'
+import { lostEndpointEntries } from './broken-connections.ts'
+import { servicePolicyEntries, workloadPolicyEntries } from './connections.ts'
+import { changesInSection } from './entry.ts'
 
 function connectionChanges(before, after, budget) {
-  const { entries, notCompared } = serviceEntries([before, after], budget)
-  const all = [...lostEndpoints([before, after]), ...entries]
+  const { entries, notCompared } = servicePolicyEntries([before, after], budget)
+  const all = [...lostEndpointEntries([before, after]), ...entries]
   return {
-    ...Object.fromEntries(['cut', 'opened', 'doubtful'].map((section) => [section, inSection(all, section)])),
-    lostIsolation: inSection(workloadEntries([before, after]), 'lostProtections'),
+    ...Object.fromEntries(['cut', 'opened', 'doubtful'].map((section) => [section, changesInSection(all, section)])),
+    lostIsolation: changesInSection(workloadPolicyEntries([before, after]), 'lostProtections'),
     notCompared,
   }
 }
@@ -179,7 +179,7 @@ describe('a Service port', () => {
   ]
   const db = (endpoint, names = ports, spec = {}) => [
     service('db', { ports, ...spec }),
-    slice('db', [{ addresses: ['10.0.0.1'], ...endpoint }], { ports: names }),
+    endpointSlice('db', [{ addresses: ['10.0.0.1'], ...endpoint }], { ports: names }),
   ]
   const unready = db({ conditions: { ready: false } })
 

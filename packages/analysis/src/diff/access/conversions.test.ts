@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { pem } from '../../testing/pem.ts'
 import { diffIngress } from '../diff.ts'
-import { completeSides } from '../evaluate/sides.ts'
+import { prepareDiffSides } from '../evaluate/sides.ts'
 import { diffGateways } from '../fields/gateway-effects.ts'
 
 function site(
@@ -372,7 +372,7 @@ describe('fields that no request shows', () => {
 describe('a diff', () => {
   const stays = [ingress('shop/other', { ingressClassName: 'nginx' })]
   const routed = converted(ruleTo('tea'))
-  const compare = (before, after) => diffGateways(completeSides([toInput(before), toInput(after)], {}))
+  const compare = (before, after) => diffGateways(prepareDiffSides([toInput(before), toInput(after)], {}))
 
   it('without Gateway API objects is left to the other comparisons', () => {
     expect(compare([site()], [])).toBeUndefined()
@@ -386,7 +386,7 @@ describe('a diff', () => {
     ['that moves one host', [...stays, site()], [...stays, ...routed], false, ['host web.test']],
   ])('%s states its limits only if something passes to a route', (_, before, after, isConversion, moved) => {
     const result = compare(before, after)
-    expect([result.isConversion, [...result.moved]]).toEqual([isConversion, moved])
+    expect([result.isMigration, [...result.movedHostSubjects]]).toEqual([isConversion, moved])
     expect(result.notCompared).toHaveLength(isConversion || moved.length > 0 ? 1 : 0)
   })
 

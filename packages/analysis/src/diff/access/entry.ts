@@ -21,6 +21,9 @@ export interface AccessComparison {
 }
 
 /** Returns the changes that belong to `section`. */
-export function inSection(entries: readonly AccessEntry[], section: AccessEntry['section']): readonly EffectChange[] {
+export function changesInSection(
+  entries: readonly AccessEntry[],
+  section: AccessEntry['section'],
+): readonly EffectChange[] {
   return entries.filter((entry) => entry.section === section).map(({ change }) => change)
 }

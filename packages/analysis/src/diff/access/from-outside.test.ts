@@ -8,8 +8,8 @@ import {
   ingress,
   object,
   route,
+  routeRuleTo,
   service,
-  to,
 } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
@@ -245,7 +245,7 @@ describe('a route', () => {
   const site = (spec = {}, rule = {}, data = {}) => [
     gateway('edge', { infrastructure: { parametersRef: { group: '', kind: 'ConfigMap', name: 'edge' } }, ...spec }),
     configMap('edge', data),
-    route('x', [{ ...to('web'), ...rule }]),
+    route('x', [{ ...routeRuleTo('web'), ...rule }]),
   ]
   const filtered = (...filters) => site({}, { filters })
   const withParameters = (data) => site({}, {}, data)
@@ -288,7 +288,7 @@ describe('a route', () => {
     ],
     ['that loses a header filter', filtered({ type: 'RequestHeaderModifier', requestHeaderModifier: {} }), site(), []],
     ['that gets a listener without TLS', site({ listeners: [https] }), site({ listeners: [http, https] }), lost('TLS')],
-    ['whose Gateway leaves the files', site({ listeners: [https] }), route('x', [to('web')]), []],
+    ['whose Gateway leaves the files', site({ listeners: [https] }), route('x', [routeRuleTo('web')]), []],
     [
       'whose Gateway loses authentication',
       withParameters({ 'auth-url': 'http://sso' }),
@@ -385,7 +385,7 @@ describe('an open route on the host of a protected Ingress', () => {
     service('web'),
     gatewayClass('edge', controller),
     gateway('edge', { gatewayClassName: 'edge' }),
-    route('open', [to('web')]),
+    route('open', [routeRuleTo('web')]),
   ]
   const lost = (before, after) => compare(before, after).lostProtections.map(({ question }) => question)
 

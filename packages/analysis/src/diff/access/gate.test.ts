@@ -1,29 +1,29 @@
 // One weakening at a time, and what the gate makes of it.
 import { describe, expect, it } from 'vitest'
 import { explain } from '../../explain/explain.ts'
-import { nameOfObject } from '../../input/environments.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import { controllerSettings, secret } from '../../testing/changes.ts'
 import {
   app,
   configMap,
-  controller,
+  controllerDeployment,
+  controllerService,
   deployment,
-  front,
   gateway,
   ingress,
   object,
   peer,
   policy,
   route,
+  routeRuleTo,
   service,
-  to,
 } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 import { printDiff } from '../report/print-diff.ts'
 
 const base = [...app('web'), ...app('admin'), deployment('job')]
 /** Of two objects with one name, the later one counts. */
-const withBase = (objects) => [...new Map([...base, objects].flat().map((one) => [nameOfObject(one), one])).values()]
+const withBase = (objects) => [...new Map([...base, objects].flat().map((one) => [printObjectRef(one), one])).values()]
 const compare = (before, after) => diff(withBase(before), withBase(after))
 /** The sections of a gate that fail. */
 function failing(before, after) {
@@ -36,7 +36,10 @@ const site = (annotations, more, ...paths) =>
 const routed = (data) => [
   gateway('edge', { gatewayClassName: 'kubewire' }),
   route('x', [
-    { ...to('web'), filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }] },
+    {
+      ...routeRuleTo('web'),
+      filters: [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }],
+    },
   ]),
   configMap('own', data),
 ]
@@ -214,13 +217,13 @@ describe('on a host with a rule for /', () => {
   const paths = (...more) => site({}, {}, '/ Prefix web', ...more)
   const rules = (match) => [
     gateway('edge'),
-    route('x', [to('web'), to('admin', { path: { value: '/api' }, ...match })]),
+    route('x', [routeRuleTo('web'), routeRuleTo('admin', { path: { value: '/api' }, ...match })]),
   ]
   const listeners = [
     { name: 'http', protocol: 'HTTP', port: 80 },
     { name: 'https', protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'tls' }] } },
   ]
-  const on = (sectionName, rule = to('web'), name = 'x') => [
+  const on = (sectionName, rule = routeRuleTo('web'), name = 'x') => [
     gateway('edge', { listeners }),
     route(name, [rule], { parentRefs: [{ name: 'edge', sectionName }] }),
   ]
@@ -230,13 +233,13 @@ describe('on a host with a rule for /', () => {
   ]
   const login = (target) =>
     object('gateway.envoyproxy.io/v1alpha1 SecurityPolicy', 'p', { targetRefs: [target], oidc: {} })
-  const renamed = (target) => ['x', 'y'].map((name) => [...on('https', to('web'), name), login(target)])
+  const renamed = (target) => ['x', 'y'].map((name) => [...on('https', routeRuleTo('web'), name), login(target)])
   const behind = (annotations, settings = {}) =>
     ['Local', 'Cluster'].map((externalTrafficPolicy) => [
       site(annotations),
       controllerSettings(settings),
-      controller('ingress-nginx'),
-      front('ingress-nginx', { externalTrafficPolicy }),
+      controllerDeployment('ingress-nginx'),
+      controllerService('ingress-nginx', { externalTrafficPolicy }),
     ])
   const nodePorts = (...numbers) =>
     numbers.map((nodePort) => [
@@ -258,7 +261,12 @@ describe('on a host with a rule for /', () => {
     ['HTTP gets a redirect', on(), redirected, ''],
     ['the redirect to HTTPS is lost', redirected, on('https'), 'cut'],
     ['a redirect to another site is lost', site({ 'permanent-redirect': 'https://new.test/' }), [], 'cut'],
-    ['HTTPS comes to lead elsewhere', on('http'), [...on('http'), ...on('https', to('admin'), 'y')], 'exposed'],
+    [
+      'HTTPS comes to lead elsewhere',
+      on('http'),
+      [...on('http'), ...on('https', routeRuleTo('admin'), 'y')],
+      'exposed',
+    ],
     ['HTTPS comes to lead to the same', on('http'), on(), ''],
     ['a route leaves its policy', ...renamed({ kind: 'HTTPRoute', name: 'x' }), 'lostProtections'],
     ["a renamed route keeps its Gateway's policy", ...renamed({ kind: 'Gateway', name: 'edge' }), ''],

@@ -1,7 +1,7 @@
 // Each expected entry is what release 0.2.0 gives for the same objects.
 
 import { expect, it } from 'vitest'
-import { app, configMap, gateway, ingress, route, service, to } from '../../testing/objects.ts'
+import { app, configMap, gateway, ingress, route, routeRuleTo, service } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
 
 const lost = (before, after) => diff([...app('web'), ...before], [...app('web'), ...after]).lostProtections
@@ -11,7 +11,7 @@ const routed = (filters = [], parameters = {}) => [
   gateway('edge', { gatewayClassName: 'kubewire', infrastructure: { parametersRef } }),
   configMap('edge', parameters),
   configMap('limits', { 'limit-rps': '1' }),
-  route('x', [{ ...to('web', { path: { value: '/a/' } }), filters }]),
+  route('x', [{ ...routeRuleTo('web', { path: { value: '/a/' } }), filters }]),
 ]
 
 const nginx = 'nginx.ingress.kubernetes.io'

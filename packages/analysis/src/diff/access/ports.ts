@@ -5,25 +5,25 @@
 // whether one side admits a client, and a finding is a difference between the two answers. Its `section` in the report
 // is, for example, `exposed` (newly reachable) or `cut` (no longer reachable).
 //
-// A `PortPath` is one way to reach a port, with its source ranges and required credentials. Its `subject` names the
+// A `ExposedPortPath` is one way to reach a port, with its source ranges and required credentials. Its `subject` names the
 // object, and its `portLabel` the port.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type Client, isPrivateAddress, printClient } from '../../engine/client.ts'
-import { publicationsOf } from '../../engine/publications.ts'
+import { listPublications } from '../../engine/publications.ts'
 import type { Input } from '../../input/input.ts'
-import { classify, type DiffFinding } from '../classify/classify.ts'
-import { addressesFor, clientsAt } from '../classify/compare-host.ts'
-import { addressToExplain, witnessOf } from '../classify/witness.ts'
-import { type AccessAnswer, answerFor, mayBeAdmitted } from '../evaluate/answer.ts'
+import { classifyDifference, type DiffFinding } from '../classify/classify.ts'
+import { sampleClientAddresses, sampleClientsAt } from '../classify/compare-host.ts'
+import { addressToExplain, buildWitness } from '../classify/witness.ts'
+import { type AccessAnswer, evaluateClientAccess, mayBeAdmitted } from '../evaluate/answer.ts'
 import { portsOfWorkloads } from '../evaluate/backends.ts'
-import { type PortPath, portPaths } from '../evaluate/port-paths.ts'
+import { type ExposedPortPath, listExposedPorts } from '../evaluate/port-paths.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
-import { firstOfEach } from '../samples/clients.ts'
+import { uniqueByJsonKey } from '../samples/clients.ts'
 import { unrenderedOnlyIn } from '../samples/workloads.ts'
 import type { AccessEntry } from './entry.ts'
 
-const closed: AccessAnswer = { outcome: 'not-admitted', text: 'is not open' }
+const portClosedAnswer: AccessAnswer = { outcome: 'not-admitted', text: 'is not open' }
 
 type Inputs = readonly [before: Input, after: Input]
 
@@ -34,48 +34,57 @@ interface PortFinding {
   readonly newAnswer: AccessAnswer
   readonly finding: DiffFinding
   /** The paths to the port on both sides, the new ones first. */
-  readonly paths: readonly PortPath[]
+  readonly paths: readonly ExposedPortPath[]
 }
 
 /** Returns the report's entries for ports that are newly reachable, no longer reachable, or lose a protection. */
-export function portEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
+export function externalPortEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
   const inputs = [before.input, after.input] as const
-  const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
-    groupBy(portPaths(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
-  const [oldPorts, newPorts] = [byPort(before), byPort(after)]
+  const pathsByPort = (side: DiffSide): ReadonlyMap<string, readonly ExposedPortPath[]> =>
+    groupBy(listExposedPorts(side), ({ subject, portLabel }) => `${subject} ${portLabel}`)
+  const [oldPorts, newPorts] = [pathsByPort(before), pathsByPort(after)]
   const allPaths = [...oldPorts.values(), ...newPorts.values()].flat()
   return [...new Set([...newPorts.keys(), ...oldPorts.keys()])]
     .flatMap((key) => comparePort(inputs, oldPorts.get(key) ?? [], newPorts.get(key) ?? []))
-    .map((portFinding) => entryOf(inputs, portFinding, explainArgs(inputs, portFinding, allPaths)))
+    .map((portFinding) => buildPortEntry(inputs, portFinding, explainArgs(inputs, portFinding, allPaths)))
 }
 
 /** Returns the changes of access to one port, at most one for each section and protection. */
 function comparePort(
   [before, after]: Inputs,
-  oldPaths: readonly PortPath[],
-  newPaths: readonly PortPath[],
+  oldPaths: readonly ExposedPortPath[],
+  newPaths: readonly ExposedPortPath[],
 ): readonly PortFinding[] {
-  // The kind `entry` tells `classify` that the clients are outside the cluster. `mayBeServedUnseen` reports whether
+  // The kind `entry` tells `classifyDifference` that the clients are outside the cluster. `mayBeServedElsewhere` reports whether
   // only the new input has a part that was not rendered, such as a remote Helm chart, which might serve the client.
   const context = {
-    kind: 'entry',
-    oldWorkloads: () => portsOfWorkloads(before),
-    mayBeServedUnseen: () => unrenderedOnlyIn(after, before).length > 0,
+    checkKind: 'entry',
+    oldWorkloadPorts: () => portsOfWorkloads(before),
+    mayBeServedElsewhere: () => unrenderedOnlyIn(after, before).length > 0,
   } as const
   const paths = [...newPaths, ...oldPaths]
   // Test one client for each combination of address and credentials that the paths may treat differently.
-  const clients = addressesFor(paths).flatMap((address) => clientsAt(address, paths))
+  const clients = sampleClientAddresses(paths).flatMap((address) => sampleClientsAt(address, paths))
   const findings = clients.flatMap((client) => {
-    const [oldAnswer, newAnswer] = [answerFor(oldPaths, client, closed), answerFor(newPaths, client, closed)]
-    return classify(oldAnswer, newAnswer, context).map((finding) => ({ client, oldAnswer, newAnswer, finding, paths }))
+    const [oldAnswer, newAnswer] = [
+      evaluateClientAccess(oldPaths, client, portClosedAnswer),
+      evaluateClientAccess(newPaths, client, portClosedAnswer),
+    ]
+    return classifyDifference(oldAnswer, newAnswer, context).map((finding) => ({
+      client,
+      oldAnswer,
+      newAnswer,
+      finding,
+      paths,
+    }))
   })
   // The section `changes` has the differences that do not affect access.
   const accessFindings = findings.filter(({ finding }) => finding.section !== 'changes')
-  return firstOfEach(accessFindings, ({ finding }) => [finding.section, finding.protection])
+  return uniqueByJsonKey(accessFindings, ({ finding }) => [finding.section, finding.protection])
 }
 
 /** Builds the report's entry. Its `question` is the heading, and its `witness` the example connection. */
-function entryOf(
+function buildPortEntry(
   inputs: Inputs,
   { client, oldAnswer, newAnswer, finding, paths }: PortFinding,
   explain: readonly string[] | undefined,
@@ -84,8 +93,8 @@ function entryOf(
   const { section, protection } = finding
   // `servedBy` describes what serves the client, such as `a public load balancer`. If it has changed, and the finding
   // is not about a protection, show that change instead of the old and new answers.
-  const isServedByOther = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
-  const [oldText, newText] = isServedByOther
+  const hasServedByChanged = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
+  const [oldText, newText] = hasServedByChanged
     ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
     : [finding.before, finding.after]
   const change = {
@@ -93,7 +102,12 @@ function entryOf(
     question: protection === undefined ? portLabel : `${portLabel}: ${protection}`,
     ...(oldText !== undefined && { before: oldText }),
     ...(newText !== undefined && { after: finding.isGuardRemoved ? 'none' : newText }),
-    witness: witnessOf(inputs, { client: printClient(client), request: portLabel, explain }, oldAnswer, newAnswer),
+    witness: buildWitness(
+      inputs,
+      { client: printClient(client), request: portLabel, explainArgs: explain },
+      oldAnswer,
+      newAnswer,
+    ),
   }
   return { section, change }
 }
@@ -102,19 +116,19 @@ function entryOf(
 function explainArgs(
   inputs: Inputs,
   { client, newAnswer, finding, paths }: PortFinding,
-  allPaths: readonly PortPath[],
+  allPaths: readonly ExposedPortPath[],
 ): readonly string[] | undefined {
-  // `target` is the port's destination argument for `explain`, such as `svc/…`.
-  const { subject, portLabel, target } = paths[0] ?? {}
+  // `explainTarget` is the port's destination argument for `explain`, such as `svc/…`.
+  const { subject, portLabel, explainTarget } = paths[0] ?? {}
   const address = addressToExplain(client, paths)
   const isPartialCut = finding.section === 'cut' && mayBeAdmitted(newAnswer)
-  if (!target || !address || isPartialCut) return undefined
+  if (!explainTarget || !address || isPartialCut) return undefined
   // The command demonstrates nothing about this port if `explain` can reach the Service in another way: by its cluster
-  // IP from a private address, through an Ingress or route (`publicationsOf`), or by another kind of port.
-  if (target.startsWith('svc/')) {
+  // IP from a private address, through an Ingress or route (`listPublications`), or by another kind of port.
+  if (explainTarget.startsWith('svc/')) {
     if (isPrivateAddress(address)) return undefined
-    if (inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject)) return undefined
-    if (allPaths.some((path) => path.target === target && path.portLabel !== portLabel)) return undefined
+    if (inputs.flatMap(listPublications).some(({ service }) => printRef(service) === subject)) return undefined
+    if (allPaths.some((path) => path.explainTarget === explainTarget && path.portLabel !== portLabel)) return undefined
   }
-  return [target, '--from', address]
+  return [explainTarget, '--from', address]
 }

@@ -3,7 +3,7 @@
 //
 // - `exposed`: an external client reaches something for the first time;
 // - `lostProtections`: a protection no longer applies, or is weaker;
-// - `cut`: a connection no longer works;
+// - `lostAccessFindings`: a connection no longer works;
 // - `opened`: NetworkPolicy now allows a connection inside the cluster.
 //
 // An answer is the result for one client on one side (the old or the new input). Its `outcome` is `admitted`,
@@ -29,71 +29,74 @@ export interface DiffFinding {
   /** The guard was removed rather than weakened. */
   readonly isGuardRemoved?: boolean
   /** Only headers or settings differ, or guards were added. */
-  readonly isDetail?: boolean
+  readonly isDetailChange?: boolean
   /**
    * A key that distinguishes the findings for one rule: the guard's ID and levels, or the names of the changed details.
    */
   readonly dedupKey?: readonly unknown[]
   /** Turns the request's `curl` command into one that demonstrates the loss of the guard. */
-  readonly toLossCommand?: Guard['toLossCommand']
+  readonly toReproductionCommand?: Guard['toReproductionCommand']
 }
 
-/** The information that `classify` needs in addition to the two answers. */
+/** The information that `classifyDifference` needs in addition to the two answers. */
 export interface ClassifyContext {
   /**
    * The kind of check. `entry`: whether an external client is admitted. `policy`: whether NetworkPolicy allows a
    * connection. `function`: whether a connection works end to end; if it starts working, that is not a loss of
    * protection.
    */
-  readonly kind: 'entry' | 'policy' | 'function'
+  readonly checkKind: 'entry' | 'policy' | 'function'
   /**
    * For `policy`: the tested client stands for an arbitrary client, or for the clients that the old side's policies
    * explicitly excluded. If the new side admits it, a protection is lost.
    */
-  readonly isExcluded?: boolean
+  readonly wasMeantToBeDenied?: boolean
   /** Report two different denials as a change, even though the client is denied on both sides. */
-  readonly isExact?: boolean
+  readonly reportsChangedDenials?: boolean
   /** For a request: whether it uses HTTPS, and the old and new answers for the same client with the other scheme. */
   readonly schemes?: {
-    readonly isSecure: boolean
-    readonly oldOtherScheme: AccessAnswer
-    readonly newOtherScheme: AccessAnswer
+    readonly isHttps: boolean
+    readonly oldOtherSchemeAnswer: AccessAnswer
+    readonly newOtherSchemeAnswer: AccessAnswer
   }
   /** Reports whether an unrendered or unevaluated part of the new side might serve a request that matches no rule. */
-  readonly mayBeServedUnseen?: () => boolean
+  readonly mayBeServedElsewhere?: () => boolean
   /**
    * The old entry point no longer serves the request, and the new answer comes from another Ingress class or Gateway
    * that does not replace it.
    */
   readonly isEntryPointGone?: boolean
   /** Returns the workloads of the old side, with their ports. */
-  readonly oldWorkloads?: () => ReadonlyMap<string, ReadonlySet<number>>
+  readonly oldWorkloadPorts?: () => ReadonlyMap<string, ReadonlySet<number>>
 }
 
 /** Classifies the difference between two answers. Returns an empty list if they are equivalent. */
-export function classify(
+export function classifyDifference(
   oldAnswer: AccessAnswer,
   newAnswer: AccessAnswer,
   context: ClassifyContext,
 ): readonly DiffFinding[] {
-  const { kind, schemes } = context
-  const cut = (): readonly DiffFinding[] => [
+  const { checkKind, schemes } = context
+  const lostAccessFindings = (): readonly DiffFinding[] => [
     findingOf(oldAnswer, newAnswer, lostAccessSection(newAnswer, context), newAnswer.deniedBy),
   ]
   if (schemes && isOnlyDefaultCertificate(oldAnswer, newAnswer, schemes)) return []
-  if (context.isEntryPointGone) return mayBeAdmitted(oldAnswer) || hasLostRedirect(oldAnswer, newAnswer) ? cut() : []
+  if (context.isEntryPointGone)
+    return mayBeAdmitted(oldAnswer) || hasLostRedirect(oldAnswer, newAnswer) ? lostAccessFindings() : []
   // `uncertainties` are the reasons for an `unknown` outcome. A new one may mean that the connection is cut.
   const hasNewUncertainty = newAnswer.uncertainties?.some((reason) => !oldAnswer.uncertainties?.includes(reason))
   if (mayBeAdmitted(oldAnswer) && hasNewUncertainty) return [findingOf(oldAnswer, newAnswer, 'doubtful')]
   if (oldAnswer.outcome === newAnswer.outcome) {
-    if (kind !== 'entry') return []
+    if (checkKind !== 'entry') return []
     // An external client with the same outcome on both sides may still get other guards, backends or responses.
-    if (mayBeAdmitted(newAnswer)) return classifyAdmitted(oldAnswer, newAnswer, context)
-    return hasLostRedirect(oldAnswer, newAnswer) ? cut() : classifyDenied(oldAnswer, newAnswer, context)
+    if (mayBeAdmitted(newAnswer)) return classifyBothAdmitted(oldAnswer, newAnswer, context)
+    return hasLostRedirect(oldAnswer, newAnswer)
+      ? lostAccessFindings()
+      : classifyBothDenied(oldAnswer, newAnswer, context)
   }
   const hasNarrowed =
     newAnswer.outcome === 'not-admitted' || (newAnswer.outcome === 'partly' && oldAnswer.outcome !== 'not-admitted')
-  if (hasNarrowed) return cut()
+  if (hasNarrowed) return lostAccessFindings()
   // `admitted` has become `unknown`.
   if (oldAnswer.outcome === 'admitted') return [findingOf(oldAnswer, newAnswer, 'changes')]
   return classifyWidened(oldAnswer, newAnswer, context)
@@ -102,10 +105,10 @@ export function classify(
 /** Returns the section for a client that no longer gets what it got before. */
 function lostAccessSection(
   newAnswer: AccessAnswer,
-  { schemes, mayBeServedUnseen }: ClassifyContext,
+  { schemes, mayBeServedElsewhere }: ClassifyContext,
 ): DiffFinding['section'] {
   if (schemes && hasMovedToTls(newAnswer, schemes)) return 'changes'
-  return newAnswer.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut'
+  return newAnswer.rule === undefined && mayBeServedElsewhere?.() ? 'doubtful' : 'cut'
 }
 
 /** Classifies two answers of which the new one gives the client more access. */
@@ -116,21 +119,22 @@ function classifyWidened(
 ): readonly DiffFinding[] {
   const finding = (section: DiffFinding['section'], protection?: string): DiffFinding =>
     findingOf(oldAnswer, newAnswer, section, protection)
-  const { kind, schemes, isExcluded } = context
-  if (kind === 'function') return [finding('changes')]
-  if (kind === 'policy')
-    return isExcluded && newAnswer.outcome !== 'unknown'
+  const { checkKind, schemes, wasMeantToBeDenied } = context
+  if (checkKind === 'function') return [finding('changes')]
+  if (checkKind === 'policy')
+    return wasMeantToBeDenied && newAnswer.outcome !== 'unknown'
       ? [finding('opened'), finding('lostProtections')]
       : [finding('opened')]
   if (oldAnswer.deniedBy !== undefined) return [finding('lostProtections', oldAnswer.deniedBy)]
   // No protection denied the client before. The request is newly exposed, unless the client was admitted over the other
   // scheme.
-  if (schemes === undefined || !mayBeAdmitted(schemes.oldOtherScheme)) return [finding('exposed')]
+  if (schemes === undefined || !mayBeAdmitted(schemes.oldOtherSchemeAnswer)) return [finding('exposed')]
   // The client was admitted only over HTTPS, and now plain HTTP works too.
-  if (!schemes.isSecure) return [finding('lostProtections', 'TLS')]
+  if (!schemes.isHttps) return [finding('lostProtections', 'TLS')]
   // The client was admitted only over plain HTTP. Adding HTTPS for the same backends exposes nothing.
   const hasOnlyGainedTls =
-    oldAnswer.rule === undefined && !reachesMore(newAnswer, schemes.oldOtherScheme, context.oldWorkloads)
+    oldAnswer.rule === undefined &&
+    !reachesExtraBackend(newAnswer, schemes.oldOtherSchemeAnswer, context.oldWorkloadPorts)
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
 
@@ -141,25 +145,26 @@ function findingOf(
   protection?: string,
 ): DiffFinding {
   // For a change of source ranges, show the ranges instead of the responses.
-  const before = oldAnswer.ranges ?? oldAnswer.text
-  const after = newAnswer.ranges ?? newAnswer.text
+  const before = oldAnswer.sourceRangesText ?? oldAnswer.text
+  const after = newAnswer.sourceRangesText ?? newAnswer.text
   if (protection === 'source ranges' && before !== after) return { section, protection, before, after }
   return { section, protection, before: oldAnswer.text, after: newAnswer.text }
 }
 
 /** Classifies two answers of which neither admits the client. */
-function classifyDenied(
+function classifyBothDenied(
   oldAnswer: AccessAnswer,
   newAnswer: AccessAnswer,
-  { isExact }: ClassifyContext,
+  { reportsChangedDenials }: ClassifyContext,
 ): readonly DiffFinding[] {
   const isSameResponse = oldAnswer.status === newAnswer.status && oldAnswer.redirect === newAnswer.redirect
-  const details = isSameResponse && involvesRoute(oldAnswer, newAnswer) ? changedDetails(oldAnswer, newAnswer) : []
+  const details =
+    isSameResponse && involvesGatewayRoute(oldAnswer, newAnswer) ? changedDetailFindings(oldAnswer, newAnswer) : []
   if (oldAnswer.text === newAnswer.text) return details
   const isDeniedByProtection = oldAnswer.deniedBy !== undefined || newAnswer.deniedBy !== undefined
   // Clients follow redirects, so a changed target or status matters.
-  const areRouteRedirects = involvesRoute(oldAnswer, newAnswer) && oldAnswer.redirect && newAnswer.redirect
-  const isReported = isExact || areRouteRedirects || !isDeniedByProtection
+  const areRouteRedirects = involvesGatewayRoute(oldAnswer, newAnswer) && oldAnswer.redirect && newAnswer.redirect
+  const isReported = reportsChangedDenials || areRouteRedirects || !isDeniedByProtection
   return isReported ? [findingOf(oldAnswer, newAnswer, 'changes'), ...details] : details
 }
 
@@ -169,11 +174,11 @@ function classifyDenied(
  */
 function hasMovedToTls(
   newAnswer: AccessAnswer,
-  { isSecure, newOtherScheme }: NonNullable<ClassifyContext['schemes']>,
+  { isHttps, newOtherSchemeAnswer }: NonNullable<ClassifyContext['schemes']>,
 ): boolean {
-  if (isSecure) return false
-  if (newAnswer.redirect === 'https') return mayBeAdmitted(newOtherScheme)
-  return newAnswer.rule === undefined && newOtherScheme.rule?.isOnAssumedGateway === true
+  if (isHttps) return false
+  if (newAnswer.redirect === 'https') return mayBeAdmitted(newOtherSchemeAnswer)
+  return newAnswer.rule === undefined && newOtherSchemeAnswer.rule?.isOnAssumedGateway === true
 }
 
 /**
@@ -198,12 +203,12 @@ function isOnlyDefaultCertificate(
   const isIgnorable = (overHttps: AccessAnswer, overHttp: AccessAnswer): boolean =>
     overHttps.rule?.lacksCertificate === true && (mayBeAdmitted(overHttp) || !mayBeAdmitted(overHttps))
   // The rule must exist on only one side.
-  if (newAnswer.rule === undefined) return isIgnorable(oldAnswer, schemes.oldOtherScheme)
-  return oldAnswer.rule === undefined && isIgnorable(newAnswer, schemes.newOtherScheme)
+  if (newAnswer.rule === undefined) return isIgnorable(oldAnswer, schemes.oldOtherSchemeAnswer)
+  return oldAnswer.rule === undefined && isIgnorable(newAnswer, schemes.newOtherSchemeAnswer)
 }
 
 /** Classifies two answers that both admit the client, by comparing their guards, backends and details. */
-function classifyAdmitted(
+function classifyBothAdmitted(
   oldAnswer: AccessAnswer,
   newAnswer: AccessAnswer,
   context: ClassifyContext,
@@ -215,8 +220,8 @@ function classifyAdmitted(
     losses.push({ section: 'cut', before: `node port ${oldAnswer.nodePort}`, after: `node port ${newAnswer.nodePort}` })
   const sections: DiffFinding['section'][] = []
   // The request now falls through to a broader rule and misses a backend that it used to reach.
-  if (isBroader(newAnswer.rule, oldAnswer.rule) && reachesMore(oldAnswer, newAnswer)) sections.push('cut')
-  if (reachesMore(newAnswer, oldAnswer, context.oldWorkloads)) sections.push('exposed')
+  if (isBroaderRule(newAnswer.rule, oldAnswer.rule) && reachesExtraBackend(oldAnswer, newAnswer)) sections.push('cut')
+  if (reachesExtraBackend(newAnswer, oldAnswer, context.oldWorkloadPorts)) sections.push('exposed')
   if (sections.length === 0 && oldAnswer.text !== newAnswer.text) sections.push('changes')
   const texts =
     oldAnswer.text === newAnswer.text
@@ -226,12 +231,14 @@ function classifyAdmitted(
   // nothing else changed. If a Gateway API route is involved they are always listed, because nothing else would report
   // a lost setting.
   const details =
-    sections.length === 0 || involvesRoute(oldAnswer, newAnswer) ? changedDetails(oldAnswer, newAnswer) : []
+    sections.length === 0 || involvesGatewayRoute(oldAnswer, newAnswer)
+      ? changedDetailFindings(oldAnswer, newAnswer)
+      : []
   return [...losses, ...sections.map((section) => ({ section, ...texts })), ...details]
 }
 
-function involvesRoute(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
-  return oldAnswer.rule?.isRoute === true || newAnswer.rule?.isRoute === true
+function involvesGatewayRoute(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
+  return oldAnswer.rule?.isGatewayApiRoute === true || newAnswer.rule?.isGatewayApiRoute === true
 }
 
 /** Returns the guards of `oldAnswer` that `newAnswer` lacks or has at a more permissive level. */
@@ -239,9 +246,10 @@ function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
   const weakened: Omit<DiffFinding, 'section'>[] = []
   for (const guard of oldAnswer.guards ?? []) {
     // Between two Ingresses, a change of such a guard is deliberate tuning. A migration can drop it unnoticed.
-    if (guard.onlyWithRoutes && !involvesRoute(oldAnswer, newAnswer)) continue
+    if (guard.isReportedOnlyForRoutes && !involvesGatewayRoute(oldAnswer, newAnswer)) continue
     // If the guard that this one is part of is gone too, only that loss is reported.
-    if (guard.partOf !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.partOf)) continue
+    if (guard.parentGuardName !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.parentGuardName))
+      continue
     const newGuard = matchingGuard(guard, newAnswer)
     if (!isWeakened(guard, newGuard)) continue
     weakened.push({
@@ -249,8 +257,8 @@ function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
       before: guard.text ?? 'applies',
       after: newGuard?.text ?? 'does not apply',
       isGuardRemoved: newGuard === undefined,
-      dedupKey: [guard.id, guard.level, newGuard?.level],
-      toLossCommand: guard.toLossCommand,
+      dedupKey: [guard.id, guard.permissiveness, newGuard?.permissiveness],
+      toReproductionCommand: guard.toReproductionCommand,
     })
   }
   return weakened
@@ -259,18 +267,18 @@ function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
 /** A higher level is more permissive. The removal of a guard that was never configured explicitly does not count. */
 function isWeakened(oldGuard: Guard, newGuard: Guard | undefined): boolean {
   if (newGuard === undefined) return !oldGuard.isImplicit
-  return (newGuard.level ?? 0) > (oldGuard.acceptedLevel ?? oldGuard.level ?? 0)
+  return (newGuard.permissiveness ?? 0) > (oldGuard.toleratedPermissiveness ?? oldGuard.permissiveness ?? 0)
 }
 
 /**
- * Reports whether `rule` is less specific than `than`. If both have the same path length and number of conditions, a
+ * Reports whether `rule` is less specific than `baseline`. If both have the same path length and number of conditions, a
  * rule of another object counts as broader, because it was shadowed before, as a rule for a wildcard host is.
  */
-function isBroader(rule: AccessAnswer['rule'], than: AccessAnswer['rule']): boolean {
-  if (rule?.source === undefined || than === undefined) return false
-  if (rule.path.length !== than.path.length) return rule.path.length < than.path.length
-  const extraConditions = (than.conditions ?? 0) - (rule.conditions ?? 0)
-  return extraConditions === 0 ? rule.servedBy !== than.servedBy : extraConditions > 0
+function isBroaderRule(rule: AccessAnswer['rule'], baseline: AccessAnswer['rule']): boolean {
+  if (rule?.ruleId === undefined || baseline === undefined) return false
+  if (rule.path.length !== baseline.path.length) return rule.path.length < baseline.path.length
+  const extraConditions = (baseline.conditionCount ?? 0) - (rule.conditionCount ?? 0)
+  return extraConditions === 0 ? rule.servedBy !== baseline.servedBy : extraConditions > 0
 }
 
 function printWithPods({ text, backends = [] }: AccessAnswer): string {
@@ -281,45 +289,47 @@ function printWithPods({ text, backends = [] }: AccessAnswer): string {
 }
 
 /**
- * Reports whether `answer` reaches a Service port or a backend path that `than` does not. With `oldWorkloads`, a
+ * Reports whether `answer` reaches a Service port or a backend path that `baseline` does not. With `oldWorkloadPorts`, a
  * further workload or target port behind the same Service counts too.
  */
-function reachesMore(
+function reachesExtraBackend(
   answer: AccessAnswer,
-  than: AccessAnswer,
-  oldWorkloads?: ClassifyContext['oldWorkloads'],
+  baseline: AccessAnswer,
+  oldWorkloadPorts?: ClassifyContext['oldWorkloadPorts'],
 ): boolean {
-  // `isAbsent` marks a reference to a port that the Service does not have.
-  const present = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
-    backends.filter(({ isAbsent }) => !isAbsent)
-  return present(answer).some((backend) => isOtherBackend(backend, present(than), oldWorkloads))
+  // `isPortMissing` marks a reference to a port that the Service does not have.
+  const existingBackends = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
+    backends.filter(({ isPortMissing }) => !isPortMissing)
+  return existingBackends(answer).some((backend) =>
+    isExtraBackend(backend, existingBackends(baseline), oldWorkloadPorts),
+  )
 }
 
 /**
  * Reports whether `backend` is new compared with `backends`: it is a different Service port, receives a different path,
  * or leads to a further workload or port.
  */
-function isOtherBackend(
+function isExtraBackend(
   backend: ReachedBackend,
-  backends: readonly ReachedBackend[],
-  oldWorkloads: ClassifyContext['oldWorkloads'],
+  baselineBackends: readonly ReachedBackend[],
+  oldWorkloadPorts: ClassifyContext['oldWorkloadPorts'],
 ): boolean {
-  const oldTargets = backends.flatMap(({ endpoints }) => endpoints)
-  const newTargets = backend.endpoints.filter(
-    ({ workload, port }) => !oldTargets.some((one) => one.workload === workload && one.port === port),
+  const baselineTargets = baselineBackends.flatMap(({ endpoints }) => endpoints)
+  const extraTargets = backend.endpoints.filter(
+    ({ workload, port }) => !baselineTargets.some((one) => one.workload === workload && one.port === port),
   )
   // A renamed Service is the same backend if it leads to the same Pods.
-  const leadsToSamePods = backend.endpoints.length > 0 && newTargets.length === 0
-  const sameBackends = backends.filter((one) => isSamePort(one, backend) || leadsToSamePods)
+  const leadsToSamePods = backend.endpoints.length > 0 && extraTargets.length === 0
+  const sameBackends = baselineBackends.filter((one) => isSamePort(one, backend) || leadsToSamePods)
   const mayGetSamePath = ({ path }: ReachedBackend): boolean =>
     path === undefined || backend.path === undefined || path === backend.path
   if (!sameBackends.some(mayGetSamePath)) return true
   // A workload that was renamed or moved to a new port exposes nothing new. So a newly reached workload counts only if
   // it existed on the old side. A newly reached port of the same workload counts only if the workload already had that
   // port.
-  return newTargets.some(({ workload, port }) => {
-    const ports = oldWorkloads?.().get(workload)
-    const wasTarget = oldTargets.some((one) => one.workload === workload)
+  return extraTargets.some(({ workload, port }) => {
+    const ports = oldWorkloadPorts?.().get(workload)
+    const wasTarget = baselineTargets.some((one) => one.workload === workload)
     return ports !== undefined && (!wasTarget || ports.has(port))
   })
 }
@@ -348,7 +358,7 @@ function usesExternalAuth({ guards = [] }: AccessAnswer): boolean {
  * Returns one finding that lists the changed headers and settings and the new or stricter guards. Returns an empty list
  * if there is nothing to list.
  */
-function changedDetails(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly DiffFinding[] {
+function changedDetailFindings(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly DiffFinding[] {
   const gainedGuards = weakenedGuards(newAnswer, oldAnswer)
   const [oldDetails, newDetails] = [oldAnswer.details ?? {}, newAnswer.details ?? {}]
   const names = Object.keys({ ...oldDetails, ...newDetails }).filter((name) =>
@@ -363,7 +373,7 @@ function changedDetails(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
   return [
     {
       section: 'changes',
-      isDetail: true,
+      isDetailChange: true,
       dedupKey: [names, gainedGuards.map(({ protection }) => protection)],
       before: print(oldDetails, oldGuardLines),
       after: print(newDetails, newGuardLines),

@@ -4,11 +4,11 @@
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { annotations, type SimulatedRequest, settings } from '@kubewire/nginx-gen'
-import { type Client, isListed, isPrivateAddress, privateAddresses } from '../../engine/client.ts'
+import { type Client, isPrivateAddress, rangesContain, samplePrivateAddresses } from '../../engine/client.ts'
 import { leafDigests } from '../../input/digest.ts'
 import type { Input } from '../../input/input.ts'
 import { trafficAnnotations } from '../../input/vendor-objects.ts'
-import { type AccessAnswer, type AccessPath, filtersOf } from '../evaluate/answer.ts'
+import { type AccessAnswer, type AccessPath, addressFiltersOf } from '../evaluate/answer.ts'
 import type { Witness } from '../report/effect.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
 import { differingPaths } from '../uncompared/changed-values.ts'
@@ -19,7 +19,7 @@ import { differingPaths } from '../uncompared/changed-values.ts'
 export interface SampleDescription {
   readonly client: string
   readonly request: string
-  readonly explain?: readonly string[] | undefined
+  readonly explainArgs?: readonly string[] | undefined
 }
 
 const maxFields = 5
@@ -30,9 +30,9 @@ const maxFields = 5
  *
  * @param otherObjects - further objects to examine if none of the objects in the answers has changed
  */
-export function witnessOf(
+export function buildWitness(
   inputs: readonly [Input, Input],
-  { client, request, explain }: SampleDescription,
+  { client, request, explainArgs }: SampleDescription,
   oldAnswer: AccessAnswer,
   newAnswer: AccessAnswer,
   otherObjects: () => readonly ObjectRef[] = () => [],
@@ -45,7 +45,7 @@ export function witnessOf(
     before: oldAnswer.text,
     after: newAnswer.text,
     fields: fields.slice(0, maxFields),
-    ...(explain && { command: ['kubewire explain', ...explain.map(shellArg)].join(' ') }),
+    ...(explainArgs && { command: ['kubewire explain', ...explainArgs.map(shellArg)].join(' ') }),
   }
 }
 
@@ -54,7 +54,7 @@ export function printRequest(request: SimulatedRequest): {
   readonly request: string
   readonly url: string
   readonly curl: string
-  readonly explain: readonly string[]
+  readonly explainArgs: readonly string[]
 } {
   const { scheme, host, port, path, method = 'GET', headers = {}, proxyAddress } = request
   const via = proxyAddress === undefined ? '' : ` via the proxy ${proxyAddress}`
@@ -63,19 +63,19 @@ export function printRequest(request: SimulatedRequest): {
   const url = `${scheme}://${authority}${path}`
   const headerLines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
   const otherMethod = method === 'GET' ? [] : [method]
-  const flags = [...otherMethod.map((one) => `-X ${one}`), ...headerLines.map((line) => `-H ${quoted(line)}`)]
+  const flags = [...otherMethod.map((one) => `-X ${one}`), ...headerLines.map((line) => `-H ${shellQuote(line)}`)]
   return {
     request: `${method} ${url}${via}${headerLines.length === 0 ? '' : ` with ${headerLines.join(', ')}`}`,
     url,
-    curl: ['curl -i', ...flags, quoted(url)].join(' '),
-    explain: [...otherMethod, url, ...headerLines.flatMap((line) => ['-H', line])],
+    curl: ['curl -i', ...flags, shellQuote(url)].join(' '),
+    explainArgs: [...otherMethod, url, ...headerLines.flatMap((line) => ['-H', line])],
   }
 }
 
 /**
  * Returns an address for which `explain --from` gets the same result as the client, or `undefined` if none is found.
  * This is the client's own address, unless one of the network `paths` is reachable only from the private network.
- * `explain` infers from the address whether a client is on that network, so the address must then agree with
+ * `explainArgs` infers from the address whether a client is on that network, so the address must then agree with
  * `isOnPrivateNetwork`, and be in the same allowlists and denylists as the client's.
  */
 export function addressToExplain(
@@ -83,21 +83,21 @@ export function addressToExplain(
   paths: readonly AccessPath[],
 ): string | undefined {
   if (!paths.some(({ isInternal }) => isInternal)) return address
-  const lists = paths.flatMap(filtersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
-  return [address, ...privateAddresses].find(
+  const lists = paths.flatMap(addressFiltersOf).flatMap(({ allowed, denied = [] }) => [allowed, denied])
+  return [address, ...samplePrivateAddresses].find(
     (one) =>
       isPrivateAddress(one) === isOnPrivateNetwork &&
-      lists.every((list) => isListed(list, one) === isListed(list, address)),
+      lists.every((list) => rangesContain(list, one) === rangesContain(list, address)),
   )
 }
 
 /** Formats a workload as an argument of `--from`, such as `deployment/shop/web`. */
-export function clientArg({ kind, namespace, name }: ObjectRef): string {
+export function printFromArgument({ kind, namespace, name }: ObjectRef): string {
   return `${kind.toLowerCase()}/${namespace}/${name}`
 }
 
-const quoted = (arg: string): string => `'${arg.replaceAll("'", "'\\''")}'`
-const shellArg = (arg: string): string => (/^[\w./:=-]+$/.test(arg) ? arg : quoted(arg))
+const shellQuote = (arg: string): string => `'${arg.replaceAll("'", "'\\''")}'`
+const shellArg = (arg: string): string => (/^[\w./:=-]+$/.test(arg) ? arg : shellQuote(arg))
 
 /**
  * Returns the changed fields of the objects, each like `Ingress shop/web spec.tls[0].hosts[0]`. Values are never shown,
@@ -111,7 +111,10 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
       const [oldObject, newObject] = inputs.map((input) => objectsByName(input).get(name))
       if (oldObject === undefined || newObject === undefined) return `${name} (${oldObject ? 'removed' : 'added'})`
       // `leafDigests` maps the path of each field to a digest of its value.
-      const paths = differingPaths(leafDigests(relevantPart(oldObject)), leafDigests(relevantPart(newObject)))
+      const paths = differingPaths(
+        leafDigests(accessRelatedFields(oldObject)),
+        leafDigests(accessRelatedFields(newObject)),
+      )
       return paths.map((path) => `${name} ${path}`)
     })
 }
@@ -123,7 +126,7 @@ const harmlessNames = new Set([
 ])
 
 /** Returns the fields of an object that can affect access, that is, which clients can reach which backends. */
-function relevantPart(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
+function accessRelatedFields(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
   const template = podTemplateOf(object)
   if (template !== undefined) {
     const { hostNetwork, dnsPolicy, dnsConfig, containers = [] } = template.spec ?? {}

@@ -6,7 +6,13 @@
 // protection that is missing or weaker on the new side.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
-import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirement } from '../../engine/client.ts'
+import {
+  type AuthPolicy,
+  type Client,
+  printUnmetRequirement,
+  rangesContain,
+  unmetRequirement,
+} from '../../engine/client.ts'
 
 /** Whether one client is admitted, and which backends it reaches. */
 export interface AccessAnswer {
@@ -28,7 +34,7 @@ export interface AccessAnswer {
    */
   readonly uncertainties?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
-  readonly ranges?: string
+  readonly sourceRangesText?: string
   readonly backends?: readonly ReachedBackend[]
   /** The protections that still apply to an admitted client. */
   readonly guards?: readonly Guard[]
@@ -46,10 +52,10 @@ export interface MatchedRule {
   /** Describes what serves the client, such as `Ingress shop/web, class nginx` or `a public load balancer`. */
   readonly servedBy: string
   /** Identifies the rule, such as `HTTPRoute shop/web spec.rules[0]`. */
-  readonly source?: string
+  readonly ruleId?: string
   /** The number of match conditions besides a path prefix: an exact path, a method, headers and query parameters. */
-  readonly conditions?: number
-  readonly isRoute?: boolean
+  readonly conditionCount?: number
+  readonly isGatewayApiRoute?: boolean
   /** The route's Gateway is not in the input, so the handling of plain HTTP is unknown. */
   readonly isOnAssumedGateway?: boolean
   /** For a route: the index of the rule in `spec.rules`. */
@@ -57,11 +63,11 @@ export interface MatchedRule {
   /** The rule has no certificate of its own, and serves HTTPS only with the controller's default certificate. */
   readonly lacksCertificate?: boolean
   /** The rule's controller is not simulated, so the answer follows the API specification alone. */
-  readonly isBySpecification?: boolean
+  readonly isEvaluatedFromSpec?: boolean
   /**
    * The result depends on the implementation: on its regex dialect or precedence, or on a vendor's filter or backend.
    */
-  readonly isUncertain?: boolean
+  readonly isImplementationSpecific?: boolean
 }
 
 /** A Service port that a client reaches. */
@@ -71,7 +77,7 @@ export interface ReachedBackend {
   /** The port number. Absent if only the port's name is known. */
   readonly port: string | undefined
   /** The Service is in the input but does not have this port. */
-  readonly isAbsent?: boolean
+  readonly isPortMissing?: boolean
   /** The request path that the backend receives, if known. */
   readonly path?: string | undefined
   /** The workloads behind the Service port, each with its target port. */
@@ -89,20 +95,20 @@ export interface Guard {
   /** Distinguishes guards that have the same name. */
   readonly id?: string
   /** A higher level is more permissive. Default: 0. */
-  readonly level?: number
-  /** The highest level on the new side that does not count as a loss. Default: `level`. */
-  readonly acceptedLevel?: number
+  readonly permissiveness?: number
+  /** The highest level on the new side that does not count as a loss. Default: `permissiveness`. */
+  readonly toleratedPermissiveness?: number
   /** The guard was not configured explicitly, so its absence on the new side is not a loss. A higher level still is. */
   readonly isImplicit?: boolean
   /**
    * The loss is reported only if a Gateway API route is involved. Between two Ingresses the change is deliberate
    * tuning, but a migration can drop the guard unnoticed.
    */
-  readonly onlyWithRoutes?: boolean
+  readonly isReportedOnlyForRoutes?: boolean
   /** The name of a broader protection. If that one is lost too, this guard's loss is not reported separately. */
-  readonly partOf?: string
+  readonly parentGuardName?: string
   /** Turns the request's `curl` command into one that demonstrates the loss of this guard. */
-  readonly toLossCommand?: (curl: string) => string
+  readonly toReproductionCommand?: (curl: string) => string
 }
 
 /** One network path that a request or connection may take, with the conditions that a client must meet to use it. */
@@ -114,12 +120,12 @@ export interface AccessPath extends AuthPolicy {
   /** The path is reachable only from the private network. */
   readonly isInternal?: boolean
   /** Source address filters. The client must pass all of them. */
-  readonly filters?: readonly AddressFilter[]
+  readonly addressFilters?: readonly AddressFilter[]
   /**
-   * A filter whose effect `answer` already includes, so `answerFor` does not apply it again. It appears in `ranges`,
+   * A filter whose effect `answer` already includes, so `evaluateClientAccess` does not apply it again. It appears in `sourceRangesText`,
    * and is used to choose further client addresses to test.
    */
-  readonly simulatedFilter?: AddressFilter
+  readonly alreadyAppliedFilter?: AddressFilter
 }
 
 /** An allowlist and a denylist of addresses and CIDRs. An empty `allowed` allows every address. */
@@ -128,20 +134,20 @@ export interface AddressFilter {
   readonly denied?: readonly string[]
 }
 
-/** Returns all address filters of a path, including its `simulatedFilter`. */
-export function filtersOf({ filters = [], simulatedFilter }: AccessPath): readonly AddressFilter[] {
-  return simulatedFilter === undefined ? filters : [...filters, simulatedFilter]
+/** Returns all address filters of a path, including its `alreadyAppliedFilter`. */
+export function addressFiltersOf({ addressFilters = [], alreadyAppliedFilter }: AccessPath): readonly AddressFilter[] {
+  return alreadyAppliedFilter === undefined ? addressFilters : [...addressFilters, alreadyAppliedFilter]
 }
 
 function printRanges(accessPath: AccessPath): string {
-  const filters = filtersOf(accessPath)
+  const filters = addressFiltersOf(accessPath)
   const lists = filters.map(({ allowed }) => allowed.join(', ')).filter(Boolean)
   const excepted = filters.flatMap(({ denied = [] }) => denied).join(', ')
   return `${lists.join(' within ') || 'any client'}${excepted && ` except ${excepted}`}`
 }
 
 /** The answer to a request that matches no rule. */
-export const notServed: AccessAnswer = { outcome: 'not-admitted', text: 'answers 404' }
+export const notFoundAnswer: AccessAnswer = { outcome: 'not-admitted', text: 'answers 404' }
 
 /** Reports whether the client is admitted or might be. */
 export function mayBeAdmitted({ outcome }: AccessAnswer): boolean {
@@ -154,23 +160,24 @@ export function mayBeAdmitted({ outcome }: AccessAnswer): boolean {
  *
  * @param otherwise - the answer if there is no path
  */
-export function answerFor(
+export function evaluateClientAccess(
   paths: readonly AccessPath[],
   client: Client,
-  otherwise: AccessAnswer = notServed,
+  answerWithoutPaths: AccessAnswer = notFoundAnswer,
 ): AccessAnswer {
   const answers = paths.map((accessPath) => ({
-    ...answerOn(accessPath, client),
-    ranges: printRanges(accessPath),
+    ...evaluateOnPath(accessPath, client),
+    sourceRangesText: printRanges(accessPath),
     probability: accessPath.probability ?? 1,
   }))
   const admitting = answers.filter(mayBeAdmitted)
   // The result is based on a path that admits the client, otherwise on one where a protection denies it, otherwise on
   // any path.
-  const first = admitting[0] ?? answers.find(({ deniedBy }) => deniedBy !== undefined) ?? answers[0] ?? otherwise
-  if (answers.length < 2) return first
+  const baseAnswer =
+    admitting[0] ?? answers.find(({ deniedBy }) => deniedBy !== undefined) ?? answers[0] ?? answerWithoutPaths
+  if (answers.length < 2) return baseAnswer
   const objects = answers.flatMap((one) => one.objects ?? [])
-  if (admitting.length === 0) return { ...first, objects }
+  if (admitting.length === 0) return { ...baseAnswer, objects }
   // The text lists each distinct result. A result that only some requests get is followed by its percentage.
   const byText = groupBy(answers, ({ text }) => text)
   const texts = [...byText].map(([text, matching]) => {
@@ -178,10 +185,10 @@ export function answerFor(
     return byText.size > 1 && share < 1 ? `${text} [${printPercent(share)}]` : text
   })
   return {
-    ...first,
+    ...baseAnswer,
     text: texts.sort().join(' or '),
     backends: admitting.flatMap(({ backends = [] }) => backends),
-    guards: (first.guards ?? []).flatMap((guard) => weakestOnAll(guard, admitting) ?? []),
+    guards: (baseAnswer.guards ?? []).flatMap((guard) => weakestSharedGuard(guard, admitting) ?? []),
     objects,
   }
 }
@@ -192,14 +199,16 @@ export function matchingGuard({ name, id }: Guard, { guards = [] }: AccessAnswer
 }
 
 /** Returns the most permissive version of a guard among the answers, or `undefined` if one of them lacks the guard. */
-function weakestOnAll(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
+function weakestSharedGuard(guard: Guard, answers: readonly AccessAnswer[]): Guard | undefined {
   const matching = answers.flatMap((answer) => matchingGuard(guard, answer) ?? [])
-  return matching.length < answers.length ? undefined : matching.sort((a, b) => (b.level ?? 0) - (a.level ?? 0))[0]
+  return matching.length < answers.length
+    ? undefined
+    : matching.sort((a, b) => (b.permissiveness ?? 0) - (a.permissiveness ?? 0))[0]
 }
 
 /** Applies the network, source range and authentication conditions of one path to a client. */
-function answerOn(
-  { answer, isInternal, filters = [], requirements = [], satisfiesAny }: AccessPath,
+function evaluateOnPath(
+  { answer, isInternal, addressFilters = [], requirements = [], satisfiesAny }: AccessPath,
   client: Client,
 ): AccessAnswer {
   const rejected = (text: string, deniedBy?: string): AccessAnswer => ({
@@ -211,11 +220,11 @@ function answerOn(
   })
   if (isInternal && !client.isOnPrivateNetwork) return rejected('is not reachable from the internet')
   if (!mayBeAdmitted(answer)) return answer
-  for (const { allowed, denied = [] } of filters) {
-    if (isListed(denied, client.address)) return rejected(`denies ${denied.join(', ')}`, 'source ranges')
-    if (allowed.length > 0 && !isListed(allowed, client.address))
+  for (const { allowed, denied = [] } of addressFilters) {
+    if (rangesContain(denied, client.address)) return rejected(`denies ${denied.join(', ')}`, 'source ranges')
+    if (allowed.length > 0 && !rangesContain(allowed, client.address))
       return rejected(`admits only ${allowed.join(', ')}`, 'source ranges')
   }
   const missing = unmetRequirement({ requirements, satisfiesAny }, client.credentials)
-  return missing === undefined ? answer : rejected(printRequirement(missing), missing.kind)
+  return missing === undefined ? answer : rejected(printUnmetRequirement(missing), missing.kind)
 }

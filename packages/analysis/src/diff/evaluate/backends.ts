@@ -2,18 +2,18 @@
 // different Pods.
 
 import { keyOf, type ObjectRef } from '@kubewire/kube-model'
-import { oncePer } from '../../input/completeness.ts'
+import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import { declaredPorts } from '../../input/pod-index.ts'
-import { workloadPortsOf, workloadsOf } from '../samples/workloads.ts'
+import { workloadIndexOf, workloadPortsOf } from '../samples/workloads.ts'
 import type { ReachedBackend } from './answer.ts'
 
 /**
  * Resolves the Service and port that an Ingress or route rule refers to. `portRef` is the number or name of a Service
- * port or, as in ingress-nginx, its targetPort. In the result, `isAbsent` means that the Service is known to lack that
+ * port or, as in ingress-nginx, its targetPort. In the result, `isPortMissing` means that the Service is known to lack that
  * port.
  */
-export function backendAt(
+export function resolveReachedBackend(
   input: Input,
   { name, namespace = 'default' }: Omit<ObjectRef, 'kind'>,
   portRef: string | number | undefined,
@@ -21,19 +21,19 @@ export function backendAt(
 ): ReachedBackend {
   const key = keyOf({ metadata: { name, namespace } })
   const { ports = [], externalName } = input.snapshot.services.get(name, namespace)?.spec ?? {}
-  const text = String(portRef)
+  const portText = String(portRef)
   const servicePort =
-    ports.find((one) => String(one.port) === text || one.name === text) ??
-    ports.find((one) => String(one.targetPort) === text)
-  // `callees` has each Service port with its endpoints, under a key such as `Service shop/web TCP 80`.
-  const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${servicePort?.port}`)
+    ports.find((one) => String(one.port) === portText || one.name === portText) ??
+    ports.find((one) => String(one.targetPort) === portText)
+  // `servicePortsByKey` has each Service port with its endpoints, under a key such as `Service shop/web TCP 80`.
+  const callee = workloadIndexOf(input).servicePortsByKey.get(`Service ${key} ${protocol} ${servicePort?.port}`)
   const portNumber = servicePort?.port ?? Number(portRef)
   // A port cannot be reported as absent if the Service is not in the input, lists no ports, or is an ExternalName.
   const hasKnownPorts = ports.length > 0 && externalName === undefined
   return {
     service: externalName === undefined ? key : `${key} (${externalName})`,
     port: Number.isInteger(portNumber) ? String(portNumber) : undefined,
-    isAbsent: hasKnownPorts && portRef !== undefined && servicePort === undefined,
+    isPortMissing: hasKnownPorts && portRef !== undefined && servicePort === undefined,
     endpoints: callee === undefined ? [] : workloadPortsOf(callee),
   }
 }
@@ -42,14 +42,18 @@ export function backendAt(
  * Returns the ports of each workload: those that its containers declare, and those that Services target. The result is
  * cached for each input.
  */
-export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
-  // `clients` has a Pod for each workload, by the workload's name.
-  const { clients, callees } = workloadsOf(input)
-  const ports = new Map([...clients].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]))
-  for (const { workload, port } of [...callees.values()].flatMap(workloadPortsOf))
-    ports.set(workload, (ports.get(workload) ?? new Set<number>()).add(port))
-  return ports
-})
+export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = memoizeByIdentity(
+  (input: Input) => {
+    // `podsByWorkload` has a Pod for each workload, by the workload's name.
+    const { podsByWorkload, servicePortsByKey } = workloadIndexOf(input)
+    const ports = new Map(
+      [...podsByWorkload].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]),
+    )
+    for (const { workload, port } of [...servicePortsByKey.values()].flatMap(workloadPortsOf))
+      ports.set(workload, (ports.get(workload) ?? new Set<number>()).add(port))
+    return ports
+  },
+)
 
 /** Formats a backend, for example as `shop/web:80`. */
 export function printBackend({ service, port }: ReachedBackend): string {

@@ -4,10 +4,10 @@
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { decidingHop, type Hop, verdictOf } from '../../engine/hop.ts'
 import type { Input } from '../../input/input.ts'
-import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
+import { endpointSlicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { AccessAnswer } from './answer.ts'
 
-const outcomes = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
+const outcomeByVerdict = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fails: 'not-admitted' } as const
 
 /**
  * Converts the hops of a connection (the steps that `explain` followed) into the answer that `diff` compares.
@@ -15,8 +15,8 @@ const outcomes = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fa
  * `diff` reports a new entry in `uncertainties` as a possibly broken connection. Uncertainty about credentials, source
  * ranges or policies is left out of that list, so that adding a protection is not reported as breaking a connection.
  */
-export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
-  const outcome = outcomes[verdictOf(hops)]
+export function answerFromHops(hops: readonly Hop[]): AccessAnswer {
+  const outcome = outcomeByVerdict[verdictOf(hops)]
   // Only these stages concern whether the destination works, rather than whether the client is allowed to use it.
   const unknownHops = hops.filter(
     ({ verdict, stage }) => verdict === 'unknown' && ['dns', 'service', 'backend'].includes(stage),
@@ -36,7 +36,7 @@ export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
  * the name and namespace of the given Service are used, to look it up in the input, where it may differ or be gone.
  * The outcome is `unknown` for an ExternalName Service.
  */
-export function endpointsAnswer(
+export function answerFromEndpoints(
   { snapshot }: Input,
   { metadata }: Service,
   port: number,
@@ -48,7 +48,7 @@ export function endpointsAnswer(
   if (service.spec?.type === 'ExternalName') return { outcome: 'unknown', text: 'is an ExternalName', objects }
   const servicePort = service.spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
   const hasPort = ({ name = '' }): boolean => servicePort !== undefined && name === (servicePort.name ?? '')
-  const isServed = slicesOf(snapshot, service).some(
+  const isServed = endpointSlicesOf(snapshot, service).some(
     (slice) => usableEndpoints([slice]).length > 0 && slice.ports?.some(hasPort),
   )
   return isServed

@@ -15,20 +15,21 @@ const levelTexts = ['origin not allowed', 'origin allowed', 'origin allowed with
 export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   const allowedOrigin = responseHeaders['access-control-allow-origin']
   const offersCredentials = responseHeaders['access-control-allow-credentials'] === 'true'
-  let level = corsLevel.denied
-  if (allowedOrigin === origin) level = offersCredentials ? corsLevel.allowedWithCredentials : corsLevel.allowed
-  else if (allowedOrigin === '*') level = corsLevel.allowed
+  let permissiveness = corsLevel.denied
+  if (allowedOrigin === origin)
+    permissiveness = offersCredentials ? corsLevel.allowedWithCredentials : corsLevel.allowed
+  else if (allowedOrigin === '*') permissiveness = corsLevel.allowed
   // Browsers refuse credentials with `*`. The safe fix is to list the origins, which raises the level for each of them.
-  // `acceptedLevel`, the highest new level that is not reported, permits that rise. It is not permitted for
+  // `toleratedPermissiveness`, the highest new level that is not reported, permits that rise. It is not permitted for
   // `unknownOrigin`, a sample origin that no rule lists.
   const mayBecomeListed = allowedOrigin === '*' && offersCredentials && origin !== unknownOrigin
   return {
     name: 'CORS',
-    level,
-    text: levelTexts[level] ?? '',
+    permissiveness,
+    text: levelTexts[permissiveness] ?? '',
     // Report only a higher level, and not the absence of this guard with the new manifests.
     isImplicit: true,
-    ...(mayBecomeListed && { acceptedLevel: corsLevel.allowedWithCredentials }),
+    ...(mayBecomeListed && { toleratedPermissiveness: corsLevel.allowedWithCredentials }),
   }
 }
 
@@ -43,7 +44,7 @@ export function corsDetails(
 ): NonNullable<AccessAnswer['details']> {
   const { origin, 'access-control-request-method': requestedMethod } = headers
   const guard = origin === undefined ? undefined : corsGuard(origin, trace)
-  if (!guard?.level) return {}
+  if (!guard?.permissiveness) return {}
   const isRedirect = trace.outcome.kind === 'answer' && trace.outcome.location !== undefined
   const isPreflight = method === 'OPTIONS' && requestedMethod !== undefined
   const names = isPreflight ? ['allow-methods', 'allow-headers', 'max-age'] : ['expose-headers']

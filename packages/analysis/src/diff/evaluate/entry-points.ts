@@ -17,17 +17,22 @@ import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames }
 import { classOf } from '@kubewire/kube-model/infer'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { type ControllerResult, simulateController, simulateIngresses } from '@kubewire/nginx-gen/internal'
-import { forSimulation, withPassword } from '../../engine/auth-requirements.ts'
-import { hostRank, type IngressPathRule, nginxPrefix, rulesIn } from '../../engine/ingress-rules.ts'
-import { oncePer } from '../../input/completeness.ts'
+import { type ControllerSimulation, simulateController, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
+import { prepareModelForSimulation, withDummyPassword } from '../../engine/auth-requirements.ts'
+import {
+  type IngressPathRule,
+  listIngressPathRules,
+  nginxAnnotationPrefix,
+  rankHostMatch,
+} from '../../engine/ingress-rules.ts'
+import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { InferredController } from '../../input/find-controller.ts'
-import { routesOf } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { AccessPath } from './answer.ts'
 import type { DiffSide } from './sides.ts'
-import { simulatedPaths } from './simulated-paths.ts'
-import { ingressExposure, ingressPaths, routePath } from './specified-paths.ts'
+import { buildSimulatedAccessPaths } from './simulated-paths.ts'
+import { evaluateIngressesBySpec, evaluateRouteBySpec, ingressExposure } from './specified-paths.ts'
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>
@@ -40,15 +45,15 @@ export type RequestEvaluator = (request: SimulatedRequest) => PathsByEntryPoint
 /** Limits which parts of a side are evaluated. */
 export interface EvaluationScope {
   /** Reports whether a server may receive any of the requests. The others are omitted from the simulation. */
-  readonly isWanted: (server: Server) => boolean
+  readonly includesServer: (server: Server) => boolean
   /**
    * If false, only the main controller (the one that also serves the Gateways) is evaluated, at the address that its
    * Ingresses and Gateways share.
    */
-  readonly hasAllControllers: boolean
+  readonly includesAllControllers: boolean
 }
 
-/** How specifically an entry point matches a host. The values agree with those of `hostRank`. */
+/** How specifically an entry point matches a host. The values agree with those of `rankHostMatch`. */
 const hostRanks = { exact: 0, wildcard: 1, anyHost: 2, unmatched: 3 }
 
 interface RankedEntryPoint {
@@ -63,44 +68,48 @@ interface RankedEntryPoint {
  * that `side` rejects was probably meant to be served, and whether a host belongs to an Ingress, so that its clients
  * may connect to the Ingress controller's address.
  */
-export function createEvaluator(
+export function createRequestEvaluator(
   side: DiffSide,
   otherSide: DiffSide,
-  { isWanted, hasAllControllers }: EvaluationScope,
+  { includesServer, includesAllControllers }: EvaluationScope,
 ): RequestEvaluator {
-  const simulator = { side, prepare: oncePer((model: Model) => forSimulation(model, isWanted)) }
-  // `withPassword` adds a dummy password, so that the simulation continues past basic authentication. If only the main
+  const simulator = {
+    side,
+    prepareModel: memoizeByIdentity((model: Model) => prepareModelForSimulation(model, includesServer)),
+  }
+  // `withDummyPassword` adds a dummy password, so that the simulation continues past basic authentication. If only the main
   // controller is evaluated, the result has a single entry point, whose name is empty.
-  if (!hasAllControllers) return (request) => new Map([['', sharedEntryPoint(simulator, withPassword(request)).paths]])
+  if (!includesAllControllers)
+    return (request) => new Map([['', simulateMainController(simulator, withDummyPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
   // If the other side serves an object that this side rejects, the rejection is taken to be real. Any other rejected
   // object is assumed to work in the cluster. It is evaluated from the specification, as a separate entry point with
   // `as written` in its name.
-  const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
-  const evaluateSpecifiedClasses = createClassEvaluator(side, meantToBeServed)
-  const gateways = specifiedGateways(side)
+  const assumedServedObjects = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
+  const evaluateIngressesFromSpec = createSpecIngressEvaluator(side, assumedServedObjects)
+  const gateways = specGatewaysByHostname(side)
   const managedGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
     .filter((name) => !side.foreignGateways.has(name))
-  const hasCatchAll = rulesIn([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
+  const hasCatchAll = listIngressPathRules([...side.snapshot.ingresses, ...otherSide.snapshot.ingresses]).some(
     ({ host }) => host === '',
   )
 
   return (sampleRequest) => {
-    const request = withPassword(sampleRequest)
+    const request = withDummyPassword(sampleRequest)
     const ofOtherControllers = side.otherControllers.map(({ translation }) =>
-      classEntryPoint(simulator, translation.value, request),
+      simulateIngressClass(simulator, translation.value, request),
     )
     const gatewaysOfHost = new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? []))
     const ofGateways = [...gatewaysOfHost].flatMap((gateway) =>
-      gatewayEntryPoints(simulator, gateway, request, meantToBeServed),
+      evaluateGateway(simulator, gateway, request, assumedServedObjects),
     )
-    const mainEntryPoint = sharedEntryPoint(simulator, request)
-    const entryPoints = mostSpecific([
+    const mainEntryPoint = simulateMainController(simulator, request)
+    const entryPoints = mostSpecificEntryPoints([
       mainEntryPoint,
       ...ofOtherControllers,
-      ...evaluateSpecifiedClasses(request),
+      ...evaluateIngressesFromSpec(request),
       ...ofGateways,
     ])
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
@@ -115,7 +124,7 @@ export function createEvaluator(
 }
 
 /** Returns the entry points that receive the request: of those that have a path, the ones that match the host best. */
-function mostSpecific(entryPoints: readonly RankedEntryPoint[]): Map<string, readonly AccessPath[]> {
+function mostSpecificEntryPoints(entryPoints: readonly RankedEntryPoint[]): Map<string, readonly AccessPath[]> {
   const withPaths = entryPoints.filter(({ paths }) => paths.length > 0)
   const best = Math.min(...withPaths.map(({ rank }) => rank))
   return new Map(withPaths.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
@@ -124,68 +133,70 @@ function mostSpecific(entryPoints: readonly RankedEntryPoint[]): Map<string, rea
 /** One side, and a function that reduces each of its models to the wanted servers and makes it ready for simulation. */
 interface Simulator {
   readonly side: DiffSide
-  readonly prepare: (model: Model) => Model
+  readonly prepareModel: (model: Model) => Model
 }
 
 /** Converts the result of simulating a request against `model` into the entry point that received it. */
 function entryPointOf(
-  { side, prepare }: Simulator,
+  { side, prepareModel }: Simulator,
   model: Model,
   request: SimulatedRequest,
-  result: ControllerResult,
+  result: ControllerSimulation,
 ): RankedEntryPoint {
-  const name = result.gateway ? printRef(result.gateway.port.gateway) : classEntryPointName(model)
-  const simulation = { ...side, model: prepare(model), request, isForeign: side.foreignGateways.has(name) }
-  return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
+  const name = result.gatewayTrace ? printRef(result.gatewayTrace.port.gateway) : classEntryPointName(model)
+  const simulation = { ...side, model: prepareModel(model), request, isForeignGateway: side.foreignGateways.has(name) }
+  return { name, rank: simulatedRank(result, request.host), paths: buildSimulatedAccessPaths(simulation, result) }
 }
 
 /** Returns the entry point of a controller's Ingress class. Gateways are not considered. */
-function classEntryPoint(simulator: Simulator, model: Model, request: SimulatedRequest): RankedEntryPoint {
-  const branch = simulateIngresses(simulator.prepare(model), request)
-  return entryPointOf(simulator, model, request, { gateway: undefined, branches: [branch] })
+function simulateIngressClass(simulator: Simulator, model: Model, request: SimulatedRequest): RankedEntryPoint {
+  const branch = simulateIngressesOnly(simulator.prepareModel(model), request)
+  return entryPointOf(simulator, model, request, { gatewayTrace: undefined, branches: [branch] })
 }
 
 /**
  * Returns the entry point at the address that the main controller shares with its Gateways. The request is first tried
- * on `foreignModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway serves
+ * on `foreignGatewayModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway serves
  * the request. Otherwise the controller's own `model` decides.
  */
-function sharedEntryPoint(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
-  const { model, foreignModel, foreignGateways } = simulator.side
-  const result = simulateController(simulator.prepare(foreignModel), request)
-  const isForeign = result.gateway !== undefined && foreignGateways.has(printRef(result.gateway.port.gateway))
-  if (isForeign || foreignModel === model) return entryPointOf(simulator, foreignModel, request, result)
-  return entryPointOf(simulator, model, request, simulateController(simulator.prepare(model), request))
+function simulateMainController(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
+  const { model, foreignGatewayModel, foreignGateways } = simulator.side
+  const result = simulateController(simulator.prepareModel(foreignGatewayModel), request)
+  const isForeign = result.gatewayTrace !== undefined && foreignGateways.has(printRef(result.gatewayTrace.port.gateway))
+  if (isForeign || foreignGatewayModel === model) return entryPointOf(simulator, foreignGatewayModel, request, result)
+  return entryPointOf(simulator, model, request, simulateController(simulator.prepareModel(model), request))
 }
 
 /**
  * Returns the entry points of one Gateway for a request, from the simulation where possible. If ingress-ts stands in
  * for a foreign Gateway and cannot serve the route, the result comes from the specification instead.
  */
-function gatewayEntryPoints(
+function evaluateGateway(
   simulator: Simulator,
-  gateway: SpecifiedGateway,
+  gateway: SpecResolvedGateway,
   request: SimulatedRequest,
-  meantToBeServed: ReadonlySet<string>,
+  assumedServedObjects: ReadonlySet<string>,
 ): readonly RankedEntryPoint[] {
-  const { side, prepare } = simulator
+  const { side, prepareModel } = simulator
   const name = printRef(gateway.ref)
   const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
-  const model = isManaged ? side.model : side.foreignModel
-  const result = gateway.isAssumed ? undefined : simulateController(prepare(model), request, keyOf(gateway.object))
-  const simulatedEntryPoint = result?.gateway && entryPointOf(simulator, model, request, result)
-  const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
-  const specifiedEntryPoint = { name, rank: routeRank(gateway, request.host), paths }
+  const model = isManaged ? side.model : side.foreignGatewayModel
+  const result = gateway.isAssumed ? undefined : simulateController(prepareModel(model), request, keyOf(gateway.object))
+  const simulatedEntryPoint = result?.gatewayTrace && entryPointOf(simulator, model, request, result)
+  const paths = listenersFor(gateway, request).flatMap(
+    (one) => evaluateRouteBySpec(side.input, gateway, one, request) ?? [],
+  )
+  const entryPointFromSpec = { name, rank: routeRank(gateway, request.host), paths }
   const isGatewayOrRouteIn = (names: ReadonlySet<string>): boolean =>
     names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
   if (isManaged) {
-    const asWritten = isGatewayOrRouteIn(meantToBeServed)
-      ? [{ ...specifiedEntryPoint, name: `${name} as written` }]
+    const asWritten = isGatewayOrRouteIn(assumedServedObjects)
+      ? [{ ...entryPointFromSpec, name: `${name} as written` }]
       : []
     return simulatedEntryPoint ? [simulatedEntryPoint, ...asWritten] : asWritten
   }
   const hasFailed = result?.branches.some(({ target }) => target?.failure !== undefined)
-  if (!simulatedEntryPoint || hasFailed || isGatewayOrRouteIn(unservedObjects(side))) return [specifiedEntryPoint]
+  if (!simulatedEntryPoint || hasFailed || isGatewayOrRouteIn(unservedObjects(side))) return [entryPointFromSpec]
   return [simulatedEntryPoint]
 }
 
@@ -193,8 +204,8 @@ function classEntryPointName({ options }: Model): string {
   return `class ${options.ingressClass}`
 }
 
-function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, host: string): number {
-  if (gateway !== undefined) return routeRank({ listeners: [gateway.listener] }, host)
+function simulatedRank({ gatewayTrace, branches: [{ decision }] }: ControllerSimulation, host: string): number {
+  if (gatewayTrace !== undefined) return routeRank({ listeners: [gatewayTrace.listener] }, host)
   const { server, location } = decision
   if (server === undefined) return decision.kind === 'redirected' ? hostRanks.exact : hostRanks.unmatched
   // `_` is nginx's catch-all server.
@@ -202,7 +213,7 @@ function simulatedRank({ gateway, branches: [{ decision }] }: ControllerResult, 
   return server.host === host || server.aliases.includes(host) ? hostRanks.exact : hostRanks.wildcard
 }
 
-const routeHostnames = oncePer(
+const routeHostnames = memoizeByIdentity(
   ({ routes, hostname }: ResolvedGateway['listeners'][number]): ReadonlySet<string> =>
     new Set(routes.flatMap(({ hostnames }) => servedHostnames(hostnames, hostname))),
 )
@@ -218,7 +229,7 @@ function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: stri
  * Returns the Ingresses, routes and Gateways that are rejected or that deny every request. A real cluster may still
  * serve them, because manifests often contain placeholder values or omit the settings that make them acceptable.
  */
-export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer((side: DiffSide) => {
+export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = memoizeByIdentity((side: DiffSide) => {
   const ofController = ({
     translation: { accepted, refused, problems, value },
   }: InferredController): readonly string[] => {
@@ -234,36 +245,38 @@ export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer(
   return new Set([side, ...side.otherControllers].flatMap(ofController))
 })
 
-/** The Ingresses, Gateways and routes that the simulated controllers process. `oncePer` caches a function's results. */
-const knownObjects = oncePer(({ translation, otherControllers, model }: DiffSide): ReadonlySet<string> => {
-  const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
-  const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)
-  return new Set([...accepted, ...[...gateways, ...routes].map(({ ref }) => ref)].map(printRef))
-})
+/** The Ingresses, Gateways and routes that the simulated controllers process. `memoizeByIdentity` caches a function's results. */
+const processedObjects = memoizeByIdentity(
+  ({ translation, otherControllers, model }: DiffSide): ReadonlySet<string> => {
+    const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
+    const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)
+    return new Set([...accepted, ...[...gateways, ...routes].map(({ ref }) => ref)].map(printRef))
+  },
+)
 
 function isServed(side: DiffSide, name: string): boolean {
-  return knownObjects(side).has(name) && !unservedObjects(side).has(name)
+  return processedObjects(side).has(name) && !unservedObjects(side).has(name)
 }
 
 /** Returns the Ingresses that no simulated controller selects. */
-export const foreignIngresses: (side: DiffSide) => readonly Ingress[] = oncePer((side: DiffSide) => {
+export const unsimulatedIngresses: (side: DiffSide) => readonly Ingress[] = memoizeByIdentity((side: DiffSide) => {
   const ignoredByEach = side.otherControllers.map(({ ignoredIngresses }) => new Set(ignoredIngresses.map(keyOf)))
   return side.ignoredIngresses.filter((ingress) => ignoredByEach.every((ignored) => ignored.has(keyOf(ingress))))
 })
 
 /**
  * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and
- * the rejected ones named in `meantToBeServed`. Each class gives a public and an internal entry point, as needed.
+ * the rejected ones named in `assumedServedObjects`. Each class gives a public and an internal entry point, as needed.
  */
-function createClassEvaluator(
+function createSpecIngressEvaluator(
   side: DiffSide,
-  meantToBeServed: ReadonlySet<string>,
+  assumedServedObjects: ReadonlySet<string>,
 ): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
-  const isMeantToBeServed = (ingress: Ingress): boolean => meantToBeServed.has(printRef(refOf(ingress, 'Ingress')))
-  const ingresses = [...foreignIngresses(side), ...[...side.snapshot.ingresses].filter(isMeantToBeServed)].filter(
-    ({ metadata }) => metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
+  const isAssumedServed = (ingress: Ingress): boolean => assumedServedObjects.has(printRef(refOf(ingress, 'Ingress')))
+  const ingresses = [...unsimulatedIngresses(side), ...[...side.snapshot.ingresses].filter(isAssumedServed)].filter(
+    ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
   )
-  const byHost = groupBy(rulesIn(ingresses), ({ host }) => host)
+  const byHost = groupBy(listIngressPathRules(ingresses), ({ host }) => host)
   const entryPointName = ({ ingress }: IngressPathRule): string => {
     const exposure = ingressExposure(ingress).isInternal ? 'internal' : 'public'
     return `class ${classOf(ingress) ?? ''} as written, ${exposure}`
@@ -272,8 +285,8 @@ function createClassEvaluator(
     const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
     return [...groupBy(rules, entryPointName)].map(([name, classRules]) => ({
       name,
-      rank: hostRank(classRules[0]?.host ?? '', request.host) ?? hostRanks.unmatched,
-      paths: ingressPaths(side.input, classRules, request),
+      rank: rankHostMatch(classRules[0]?.host ?? '', request.host) ?? hostRanks.unmatched,
+      paths: evaluateIngressesBySpec(side.input, classRules, request),
     }))
   }
 }
@@ -282,31 +295,30 @@ function createClassEvaluator(
  * A Gateway resolved according to the Gateway API specification. `isAssumed` is true if routes refer to it but it is
  * not in the input.
  */
-export type SpecifiedGateway = ResolvedGateway & { readonly isAssumed: boolean }
+export type SpecResolvedGateway = ResolvedGateway & { readonly isAssumed: boolean }
 
 /** Returns the Gateways of a side with their HTTP and HTTPS listeners, keyed by each hostname of their routes. */
-export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly SpecifiedGateway[]> = oncePer(
-  ({ input: { snapshot } }: DiffSide) => {
-    const byHostname = new Map<string, SpecifiedGateway[]>()
-    if (routesOf(snapshot).length === 0) return byHostname
+export const specGatewaysByHostname: (side: DiffSide) => ReadonlyMap<string, readonly SpecResolvedGateway[]> =
+  memoizeByIdentity(({ input: { snapshot } }: DiffSide) => {
+    const byHostname = new Map<string, SpecResolvedGateway[]>()
+    if (gatewayRoutesOf(snapshot).length === 0) return byHostname
     // The second argument lists Gateways to skip, so `undefined` resolves all of them.
-    const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
+    const { resolution, placeholderGatewayKeys } = resolveOtherGateways(snapshot, undefined)
     for (const resolved of resolution.gateways) {
       const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))
-      const gateway = { ...resolved, listeners, isAssumed: assumed.has(keyOf(resolved.object)) }
+      const gateway = { ...resolved, listeners, isAssumed: placeholderGatewayKeys.has(keyOf(resolved.object)) }
       for (const name of new Set(listeners.flatMap((listener) => [...routeHostnames(listener)])))
         byHostname.set(name, [...(byHostname.get(name) ?? []), gateway])
     }
     return byHostname
-  },
-)
+  })
 
 /**
  * Returns the listeners that may receive a request. A Gateway that is not in the input (`isAssumed`) is treated as
  * serving only HTTPS on port 443.
  */
 function listenersFor(
-  { listeners, isAssumed }: SpecifiedGateway,
+  { listeners, isAssumed }: SpecResolvedGateway,
   { scheme, port, host }: SimulatedRequest,
 ): ResolvedGateway['listeners'] {
   if (isAssumed) return scheme === 'https' && port === 443 ? listeners : []

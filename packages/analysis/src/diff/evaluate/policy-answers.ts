@@ -1,16 +1,23 @@
-// Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `pairAnswer` checks both
-// ends of a connection to a Service port, and `podPolicies` checks one end of any connection. Called by
+// Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `evaluatePoliciesAtBothEnds` checks both
+// ends of a connection to a Service port, and `createPodPolicyEvaluator` checks one end of any connection. Called by
 // access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
-import { type Callee, policyAccessOf } from '../../engine/connections.ts'
-import { allMatch, type Direction, matchPeers, matchPorts, type Peer, rulesOf } from '../../policy/network-policy.ts'
+import { type Callee, evaluatePolicyAccess } from '../../engine/connections.ts'
+import {
+  allMatch,
+  type Direction,
+  type FlowEnd,
+  matchPeers,
+  matchPorts,
+  policyRulesOf,
+} from '../../policy/network-policy.ts'
 import type { PolicyChecks, PolicyConnection } from '../samples/policy-checks.ts'
-import type { Workloads } from '../samples/workloads.ts'
+import type { WorkloadIndex } from '../samples/workloads.ts'
 import type { AccessAnswer } from './answer.ts'
 
 /** The possible results for a connection. `partly allowed` means that only some of its endpoints can be reached. */
-const answers = {
+const answerByPolicyAccess = {
   allowed: { outcome: 'admitted', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
   'not known': { outcome: 'unknown', text: 'not known', uncertainties: ['a policy may deny it'] },
@@ -21,46 +28,54 @@ const answers = {
  * Evaluates whether the policies at both ends allow a client to connect to `callee`: a Service port, the cluster DNS or
  * the internet. A callee that does not exist on this side is `undefined`, and counts as denied.
  */
-export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): AccessAnswer {
-  return answers[callee === undefined ? 'denied' : policyAccessOf(context, from, callee)]
+export function evaluatePoliciesAtBothEnds(
+  { context }: WorkloadIndex,
+  from: FlowEnd,
+  callee: Callee | undefined,
+): AccessAnswer {
+  return answerByPolicyAccess[callee === undefined ? 'denied' : evaluatePolicyAccess(context, from, callee)]
 }
 
 /**
  * Returns the objects that determine the policy result at one end: the isolating policies, the workload and its
  * Namespace.
  */
-export function policyObjects({ context }: Workloads, peer: Peer, direction: Direction): readonly ObjectRef[] {
+export function policyDecidingObjects(
+  { context }: WorkloadIndex,
+  peer: FlowEnd,
+  direction: Direction,
+): readonly ObjectRef[] {
   if (peer.kind !== 'pod') return []
-  const policies = context.policies.isolating(peer.pod, direction).map((policy) => refOf(policy))
+  const policies = context.policies.isolatingPoliciesOf(peer.pod, direction).map((policy) => refOf(policy))
   return [...policies, peer.pod.ref, { kind: 'Namespace', name: peer.pod.namespace }]
 }
 
 /** The NetworkPolicies that isolate one Pod in one direction. Policies of other APIs are not evaluated. */
-export interface PodPolicies {
+export interface PodPolicyEvaluator {
   /** The policies as `namespace/name`. Empty if the Pod is not isolated. */
-  readonly names: readonly string[]
+  readonly policyNames: readonly string[]
   answer(connection: PolicyConnection): AccessAnswer
 }
 
 /**
- * Collects the policies that isolate the Pod under test (`subject`) on one side, with a function that evaluates a
+ * Collects the policies that isolate the Pod under test (`podUnderTest`) on one side, with a function that evaluates a
  * connection against them. Each end of a connection has `peers`: its Pod or address on the old and on the new side.
  *
  * @param sideIndex - 0 for the old side, 1 for the new one
  */
-export function podPolicies(
-  { context }: Workloads,
+export function createPodPolicyEvaluator(
+  { context }: WorkloadIndex,
   sideIndex: 0 | 1,
-  { subject, direction }: PolicyChecks,
-): PodPolicies {
-  const subjectPeer = subject.peers[sideIndex]
+  { podUnderTest, direction }: PolicyChecks,
+): PodPolicyEvaluator {
+  const subjectPeer = podUnderTest.peerBySide[sideIndex]
   const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
-  const policies = subjectPeer.kind === 'pod' ? context.policies.isolating(subjectPeer.pod, direction) : []
-  const rules = policies.flatMap((policy) => rulesOf(policy, direction) ?? [])
-  const answer = ({ other, protocol, ports }: PolicyConnection): AccessAnswer => {
-    if (policies.length === 0) return answers.allowed
-    const peer = other.peers[sideIndex]
-    const { namespaceLabels } = other
+  const policies = subjectPeer.kind === 'pod' ? context.policies.isolatingPoliciesOf(subjectPeer.pod, direction) : []
+  const rules = policies.flatMap((policy) => policyRulesOf(policy, direction) ?? [])
+  const answer = ({ otherEnd, protocol, portBySide }: PolicyConnection): AccessAnswer => {
+    if (policies.length === 0) return answerByPolicyAccess.allowed
+    const peer = otherEnd.peerBySide[sideIndex]
+    const { namespaceLabels } = otherEnd
     // The other end may be a synthetic Pod in a namespace that is not in the input. `namespaceLabels` then has the
     // labels of that namespace.
     const environment = {
@@ -68,13 +83,13 @@ export function podPolicies(
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
     }
     const peers = direction === 'ingress' ? { from: peer, to: subjectPeer } : { from: subjectPeer, to: peer }
-    const flow = { ...peers, protocol, port: ports[sideIndex] }
+    const flow = { ...peers, protocol, port: portBySide[sideIndex] }
     const matches = rules.map((rule) =>
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
     )
-    if (matches.includes(true)) return answers.allowed
+    if (matches.includes(true)) return answerByPolicyAccess.allowed
     // A match is true, false, or a string that says why it could not be decided.
-    return matches.some((match) => match !== false) ? answers['not known'] : answers.denied
+    return matches.some((match) => match !== false) ? answerByPolicyAccess['not known'] : answerByPolicyAccess.denied
   }
-  return { names: policies.map(keyOf), answer }
+  return { policyNames: policies.map(keyOf), answer }
 }

@@ -3,43 +3,43 @@
 
 import { keyOf, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
-import { portOf } from '../../engine/explain-context.ts'
-import { isInternalBalancer } from '../../input/access.ts'
-import { routesOf, servedStreams } from '../../input/gateway-input.ts'
-import { hostPortsOf } from '../../input/host-ports.ts'
+import { findPortByNumber } from '../../engine/explain-context.ts'
+import { hasInternalLoadBalancer } from '../../input/access.ts'
+import { gatewayRoutesOf, servedStreams } from '../../input/gateway-input.ts'
+import { describeHostPorts } from '../../input/host-ports.ts'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import { objectsByName } from '../samples/workloads.ts'
 import type { AccessAnswer, AccessPath } from './answer.ts'
-import { backendAt, printBackend } from './backends.ts'
+import { printBackend, resolveReachedBackend } from './backends.ts'
 import type { DiffSide } from './sides.ts'
 import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
 /**
- * A network path to an exposed port. It inherits `filters`, the source ranges that a client must pass, and `answer`,
+ * A network path to an exposed port. It inherits `addressFilters`, the source ranges that a client must pass, and `answer`,
  * the result for a client that passes them. `subject` (such as `Service shop/web`) and `portLabel` together identify
  * the port on both sides.
  */
-export interface PortPath extends AccessPath {
+export interface ExposedPortPath extends AccessPath {
   readonly subject: string
   /** Describes the port, such as `port 80/TCP on a node port`. */
   readonly portLabel: string
   /** The destination argument for `kubewire explain`, if that command can follow a connection to the port. */
-  readonly target?: string | undefined
+  readonly explainTarget?: string | undefined
 }
 
 /**
  * Returns the paths to all exposed ports. TCP/UDP listeners come first, because they bypass all HTTP authentication and
  * filters.
  */
-export function portPaths(side: DiffSide): readonly PortPath[] {
+export function listExposedPorts(side: DiffSide): readonly ExposedPortPath[] {
   const { input } = side
   return [
-    ...routeStreams(input),
-    ...configMapStreams(side),
-    ...[...input.snapshot.services].flatMap((service) => servicePaths(input, service)),
-    ...hostPortPaths(input),
+    ...exposedStreamRoutePorts(input),
+    ...exposedConfigMapPorts(side),
+    ...[...input.snapshot.services].flatMap((service) => exposedServicePorts(input, service)),
+    ...exposedHostPorts(input),
   ]
 }
 
@@ -55,28 +55,28 @@ function admittedAnswer(
   return { outcome: 'admitted', text, rule: { path: '', servedBy }, ...fields }
 }
 
-function servicePaths(input: Input, service: Service): readonly PortPath[] {
+function exposedServicePorts(input: Input, service: Service): readonly ExposedPortPath[] {
   const { type, ports = [], externalIPs = [], allocateLoadBalancerNodePorts } = service.spec ?? {}
   const ref = refOf(service, 'Service')
   const subject = printRef(ref)
-  const paths: PortPath[] = []
+  const paths: ExposedPortPath[] = []
   if (type !== 'LoadBalancer' && type !== 'NodePort' && externalIPs.length === 0) return paths
-  const isInternal = isInternalBalancer(service)
+  const isInternal = hasInternalLoadBalancer(service)
   const { guards } = annotatedProtections(service)
   // Reads the Service as written, because the snapshot has an inferred node port wherever the manifest sets none.
-  const written: Service = objectsByName(input).get(subject) ?? {}
+  const serviceManifest: Service = objectsByName(input).get(subject) ?? {}
   for (const { port, nodePort, protocol = 'TCP' } of ports) {
     const name = `port ${port}/${protocol}`
     const suffix = protocol === 'TCP' ? '' : `/${protocol.toLowerCase()}`
-    const target = `svc/${keyOf(service)}:${port}${suffix}`
-    const backendFields = { backends: [backendAt(input, ref, port, protocol)], objects: [ref] }
+    const explainTarget = `svc/${keyOf(service)}:${port}${suffix}`
+    const backendFields = { backends: [resolveReachedBackend(input, ref, port, protocol)], objects: [ref] }
     if (type === 'LoadBalancer')
       paths.push({
         subject,
         portLabel: `${name} on a load balancer`,
-        target,
+        explainTarget,
         isInternal,
-        filters: [{ allowed: balancerRanges(service) }],
+        addressFilters: [{ allowed: loadBalancerAllowlist(service) }],
         answer: admittedAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
           ...backendFields,
           guards,
@@ -88,17 +88,17 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
       paths.push({
         subject,
         portLabel: `${name} on a node port`,
-        target: type === 'NodePort' ? target : undefined,
+        explainTarget: type === 'NodePort' ? explainTarget : undefined,
         answer: admittedAnswer('every node', {
           ...backendFields,
-          nodePort: portOf(written, port, protocol)?.nodePort || undefined,
+          nodePort: findPortByNumber(serviceManifest, port, protocol)?.nodePort || undefined,
         }),
       })
     for (const ip of externalIPs)
       paths.push({
         subject,
         portLabel: `${name} on ${ip}`,
-        target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
+        explainTarget: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
         answer: admittedAnswer('an external IP', backendFields),
       })
   }
@@ -114,26 +114,26 @@ const allOfIPv6 = '::/0'
  * If a dual-stack Service has ranges for only one IP family, kube-proxy leaves the other family open. The result is
  * evaluated like an nginx allowlist, which would deny that family, so `0.0.0.0/0` or `::/0` is added.
  */
-function balancerRanges(service: Service): readonly string[] {
+function loadBalancerAllowlist(service: Service): readonly string[] {
   const { loadBalancerSourceRanges = [], ipFamilies, ipFamilyPolicy } = service.spec ?? {}
-  const written =
+  const configuredRanges =
     loadBalancerSourceRanges.length > 0
       ? loadBalancerSourceRanges.map((text) => text.trim())
-      : annotatedProtections(service).ranges
+      : annotatedProtections(service).allowedRanges
   const isIPv6 = (range: string): boolean => range.includes(':')
   // Treat `0.0.0.0/0` without an IPv6 range as no restriction.
-  const isOnlyAllOfIPv4 = written.includes(allOfIPv4) && !written.some(isIPv6)
-  if (written.length === 0 || isOnlyAllOfIPv4) return []
+  const isOnlyAllOfIPv4 = configuredRanges.includes(allOfIPv4) && !configuredRanges.some(isIPv6)
+  if (configuredRanges.length === 0 || isOnlyAllOfIPv4) return []
   const isDualStack = ipFamilies?.length === 2 || ipFamilyPolicy?.endsWith('DualStack')
   const unrestrictedFamilies = [allOfIPv4, allOfIPv6].filter(
-    (all) => !written.some((one) => isIPv6(one) === isIPv6(all)),
+    (all) => !configuredRanges.some((one) => isIPv6(one) === isIPv6(all)),
   )
-  return isDualStack ? [...written, ...unrestrictedFamilies] : written
+  return isDualStack ? [...configuredRanges, ...unrestrictedFamilies] : configuredRanges
 }
 
-function hostPortPaths({ objects }: Input): readonly PortPath[] {
+function exposedHostPorts({ objects }: Input): readonly ExposedPortPath[] {
   return podIndex(objects).all.flatMap(({ ref, spec }) =>
-    (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((portLabel) => ({
+    (spec.hostNetwork ? ['every port, by hostNetwork'] : describeHostPorts(spec)).map((portLabel) => ({
       subject: printRef(ref),
       portLabel,
       answer: admittedAnswer('the nodes that run it', { objects: [ref] }),
@@ -142,15 +142,15 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
 }
 
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
-function routeStreams(input: Input): readonly PortPath[] {
-  if (routesOf(input.snapshot).length === 0) return []
-  // The second argument has the Gateways to skip, so `undefined` resolves all Gateways. `assumed` has
+function exposedStreamRoutePorts(input: Input): readonly ExposedPortPath[] {
+  if (gatewayRoutesOf(input.snapshot).length === 0) return []
+  // The second argument has the Gateways to skip, so `undefined` resolves all Gateways. `placeholderGatewayKeys` has
   // the placeholders for Gateways that a route refers to but the input lacks.
-  const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
+  const { resolution, placeholderGatewayKeys } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
-    // `filters` has the source ranges of the Gateway's load balancer, and `allowed` and `denied` those of its proxy.
-    const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)
-    return servedStreams({ listeners }, assumed.has(keyOf(object))).map(
+    // `addressFilters` has the source ranges of the Gateway's load balancer, and `allowed` and `denied` those of its proxy.
+    const { isInternal, addressFilters, nginxAllowlist, nginxDenylist, objects } = gatewayExposure(input, ref)
+    return servedStreams({ listeners }, placeholderGatewayKeys.has(keyOf(object))).map(
       ({ route, listener, port, hostname, backend }) => {
         const { name, protocol } = listener.object
         const listenerText = port === undefined ? `listener ${name}` : `port ${port}/${protocol}`
@@ -158,9 +158,9 @@ function routeStreams(input: Input): readonly PortPath[] {
           subject: printRef(ref),
           portLabel: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           isInternal,
-          filters: [...filters, { allowed, denied }],
+          addressFilters: [...addressFilters, { allowed: nginxAllowlist, denied: nginxDenylist }],
           answer: admittedAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
-            backends: [backendAt(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
+            backends: [resolveReachedBackend(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
             objects: [...objects, route],
           }),
         }
@@ -170,7 +170,7 @@ function routeStreams(input: Input): readonly PortPath[] {
 }
 
 /** Returns a path for each entry of the controllers' `tcp-services` and `udp-services` ConfigMaps. */
-function configMapStreams({ input, model, otherControllers }: DiffSide): readonly PortPath[] {
+function exposedConfigMapPorts({ input, model, otherControllers }: DiffSide): readonly ExposedPortPath[] {
   return [model, ...otherControllers.map(({ translation }) => translation.value)].flatMap(({ stream, options }) =>
     stream.map(({ port, protocol, service, servicePort }) => {
       const configMap = protocol === 'TCP' ? options.tcpServices : options.udpServices
@@ -179,7 +179,7 @@ function configMapStreams({ input, model, otherControllers }: DiffSide): readonl
         subject: `the controller of class ${options.ingressClass}`,
         portLabel: `port ${port}/${protocol}`,
         answer: admittedAnswer(`ConfigMap ${namespace}/${name}`, {
-          backends: [backendAt(input, service, servicePort, protocol)],
+          backends: [resolveReachedBackend(input, service, servicePort, protocol)],
           objects: [{ kind: 'ConfigMap', namespace, name }, service],
         }),
       }

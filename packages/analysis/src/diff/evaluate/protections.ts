@@ -4,11 +4,11 @@
 // A `Guard` may have these fields:
 //
 // - `id`: distinguishes guards that have the same name.
-// - `level`: a higher level is more permissive.
+// - `permissiveness`: a higher level is more permissive.
 // - `isImplicit`: a higher level is reported, but the guard's removal is not.
-// - `onlyWithRoutes`: its loss is reported only if a Gateway API route is involved.
-// - `partOf`: its loss is not reported separately if this broader guard is lost too.
-// - `toLossCommand`: turns the request's `curl` command into one that demonstrates the loss.
+// - `isReportedOnlyForRoutes`: its loss is reported only if a Gateway API route is involved.
+// - `parentGuardName`: its loss is not reported separately if this broader guard is lost too.
+// - `toReproductionCommand`: turns the request's `curl` command into one that demonstrates the loss.
 
 import { keyOf, type Service } from '@kubewire/kube-model'
 import { isInspected, type Model, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
@@ -35,7 +35,7 @@ interface ProxiedRequest {
 const verifyingModes = ['on', 'optional']
 
 /** Returns the guards that the controller applies to a proxied request. */
-export function guardsOf({
+export function buildRequestGuards({
   model,
   request,
   trace,
@@ -47,10 +47,10 @@ export function guardsOf({
   const certificateLevel = verifyingModes.indexOf(certificateMode)
   if (certificateLevel >= 0) {
     const text = certificateLevel === 0 ? 'is required' : 'is verified if the client sends one'
-    guards.push({ name: 'client certificate', level: certificateLevel, text })
+    guards.push({ name: 'client certificate', permissiveness: certificateLevel, text })
   }
   // The guard is implicit, because `diff` already reports removed authentication when an anonymous client gets in. It
-  // exists so that other guards can name it in `partOf`.
+  // exists so that other guards can name it in `parentGuardName`.
   if (protections.authUrl !== undefined) guards.push({ name: 'external authentication', isImplicit: true })
   const hasAuthentication = protections.passwords !== undefined || protections.authUrl !== undefined
   // `allowed` is the allowlist of source ranges.
@@ -60,8 +60,8 @@ export function guardsOf({
       name: 'auth-response-headers',
       id: header,
       text: `${header} comes from the authentication service`,
-      partOf: 'external authentication',
-      toLossCommand: (curl) => `${curl} -H '${header}: forged'`,
+      parentGuardName: 'external authentication',
+      toReproductionCommand: (curl) => `${curl} -H '${header}: forged'`,
     })
   for (const [annotation, limit] of Object.entries(protections.limits))
     if (limit > 0) guards.push(limitGuard(annotation, limit, hasDefaultBodyLimit ?? false))
@@ -75,16 +75,16 @@ export function guardsOf({
  * Returns a guard if nginx overwrites the header that identifies the client's certificate, so that a client cannot
  * forge it.
  */
-export function identityGuard({ outcome }: Trace, certificateMode: string): readonly Guard[] {
+export function certificateHeaderGuards({ outcome }: Trace, certificateMode: string): readonly Guard[] {
   const header = 'ssl-client-subject-dn'
   if (outcome.kind !== 'proxy' || !(header in outcome.headers)) return []
   return [
     {
       name: 'client certificate headers',
       text: `the client cannot set ${header}`,
-      onlyWithRoutes: true,
-      ...(verifyingModes.includes(certificateMode) && { partOf: 'client certificate' }),
-      toLossCommand: (curl) => `${curl} -H '${header}: CN=forged'`,
+      isReportedOnlyForRoutes: true,
+      ...(verifyingModes.includes(certificateMode) && { parentGuardName: 'client certificate' }),
+      toReproductionCommand: (curl) => `${curl} -H '${header}: CN=forged'`,
     },
   ]
 }
@@ -100,7 +100,7 @@ export function backendTlsGuards({ outcome, server, location }: Trace): readonly
   const nodes = [server ?? [], location].flat().flatMap(({ children }) => children)
   const isVerified = nodes.findLast(({ name }) => /^(?:proxy|grpc)_ssl_verify$/.test(name))?.args[0] === 'on'
   return isVerified
-    ? [encrypted, { name: "verification of the backend's certificate", partOf: encrypted.name }]
+    ? [encrypted, { name: "verification of the backend's certificate", parentGuardName: encrypted.name }]
     : [encrypted]
 }
 
@@ -114,7 +114,7 @@ export function clientAddressGuard(snatServices: readonly Service[]): Guard {
     snatServices.length === 0
       ? "the source ranges see the client's address"
       : `the source ranges see a node's address, behind Service ${snatServices.map(keyOf).join(' and ')}`
-  return { name: 'client address', level: snatServices.length, text, isImplicit: true }
+  return { name: 'client address', permissiveness: snatServices.length, text, isImplicit: true }
 }
 
 /**
@@ -123,25 +123,31 @@ export function clientAddressGuard(snatServices: readonly Service[]): Guard {
  */
 function satisfyGuard({ satisfiesAny }: Protections): Guard {
   const text = satisfiesAny ? 'one check suffices' : 'every check must pass'
-  return { name: 'satisfy', level: satisfiesAny ? 1 : 0, text, isImplicit: true, onlyWithRoutes: true }
+  return {
+    name: 'satisfy',
+    permissiveness: satisfiesAny ? 1 : 0,
+    text,
+    isImplicit: true,
+    isReportedOnlyForRoutes: true,
+  }
 }
 
 function limitGuard(annotation: string, limit: number, isDefaultBodyLimit: boolean): Guard {
   if (annotation === 'proxy-body-size')
     return {
       name: 'body size limit',
-      level: limit,
+      permissiveness: limit,
       text: `${annotation} ${limit} bytes`,
       isImplicit: isDefaultBodyLimit,
-      onlyWithRoutes: true,
-      toLossCommand: (curl) => `head -c ${limit + 1} /dev/zero | ${curl} --data-binary @-`,
+      isReportedOnlyForRoutes: true,
+      toReproductionCommand: (curl) => `head -c ${limit + 1} /dev/zero | ${curl} --data-binary @-`,
     }
   return {
     name: 'rate limit',
     id: annotation,
-    level: limit,
+    permissiveness: limit,
     text: `${annotation} ${limit}`,
     // The default burst is five times the rate, so ten times the rate is enough to trigger the limit.
-    toLossCommand: (curl) => `seq ${10 * limit} | xargs -P 50 -I{} ${curl}`,
+    toReproductionCommand: (curl) => `seq ${10 * limit} | xargs -P 50 -I{} ${curl}`,
   }
 }

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret } from '../../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
-import { completeSides } from './sides.ts'
+import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
+import { prepareDiffSides } from './sides.ts'
 
 const sidesOf = (before, after = [], isConversion = true, options = {}) =>
-  completeSides([toInput([before].flat()), toInput([after].flat())], options, isConversion)
+  prepareDiffSides([toInput([before].flat()), toInput([after].flat())], options, isConversion)
 const site = (annotations, more) => ingress('x', ['/ Prefix tea'], annotations, more)
 const portsOf = ({ snapshot }) =>
   [...snapshot.services]
@@ -28,21 +28,28 @@ it('both sides get the Services that either names and neither has, with the port
     ingress('a', [], {}, { rules: [{ host: 'a.test' }] }),
     ingress('b', [], {}, { rules: undefined, defaultBackend: { resource: {} } }),
   ]
-  const dns = object('gateway.networking.k8s.io/v1alpha2 UDPRoute', 'dns', { rules: [to('dns')] })
+  const dns = object('gateway.networking.k8s.io/v1alpha2 UDPRoute', 'dns', { rules: [routeRuleTo('dns')] })
   const wanted = ['default/dns:80/UDP', 'default/milk:80/TCP', 'shop/rest:82/TCP', 'shop/tea:80/TCP', 'shop/tea:81/TCP']
-  expect(sidesOf([front, ...bare], [route('x', [to('milk')]), dns], false).map(portsOf)).toEqual([wanted, wanted])
+  expect(sidesOf([front, ...bare], [route('x', [routeRuleTo('milk')]), dns], false).map(portsOf)).toEqual([
+    wanted,
+    wanted,
+  ])
 })
 
 it.each([
   ['a conversion borrows', true, ['default/tea:90/TCP']],
   ['any other change has deleted', false, []],
 ])('%s the Service that only the old side has', (_, isConversion, ports) => {
-  const [, now] = sidesOf([site(), service('tea', { ports: [{ port: 90 }] })], route('x', [to('tea')]), isConversion)
+  const [, now] = sidesOf(
+    [site(), service('tea', { ports: [{ port: 90 }] })],
+    route('x', [routeRuleTo('tea')]),
+    isConversion,
+  )
   expect(portsOf(now)).toEqual(ports)
 })
 
 it('no side borrows Ingresses, Gateways or routes', () => {
-  const [old, now] = sidesOf(site(), [gateway('edge'), route('x', [to('tea')])])
+  const [old, now] = sidesOf(site(), [gateway('edge'), route('x', [routeRuleTo('tea')])])
   expect([hostsOf(now), old.foreignGateways.size]).toEqual([[], 0])
 })
 
@@ -117,5 +124,8 @@ it("only Gateways of another class are foreign, and do not read the controller's
     controllerSettings({ 'proxy-body-size': '2m' }),
   ])
   expect([...side.foreignGateways]).toEqual(['Gateway default/theirs'])
-  expect([side.model, side.foreignModel].map(({ settings }) => settings['proxy-body-size'])).toEqual(['2m', '1m'])
+  expect([side.model, side.foreignGatewayModel].map(({ settings }) => settings['proxy-body-size'])).toEqual([
+    '2m',
+    '1m',
+  ])
 })

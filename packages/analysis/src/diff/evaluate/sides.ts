@@ -13,21 +13,21 @@ import {
 } from '@kubewire/kube-model'
 import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
 import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
-import { nginxPrefix } from '../../engine/ingress-rules.ts'
-import { isReadKind } from '../../input/api-versions.ts'
+import { nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
+import { isAnalysedKind } from '../../input/api-versions.ts'
 import {
   controllerConfigMaps,
-  findController,
   type InferredController,
-  nginxClasses,
+  inferMainController,
+  otherNginxClasses,
 } from '../../input/find-controller.ts'
-import { routesOf } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
-import { assumedSecrets } from '../../input/referenced-secrets.ts'
+import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
 import { toInput } from '../../input/to-input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 
@@ -44,7 +44,7 @@ export interface DiffSide extends InferredController {
    * The model for Gateways of another implementation. It is built without the controller's ConfigMap, which they would
    * not read.
    */
-  readonly foreignModel: Model
+  readonly foreignGatewayModel: Model
   /** The Gateways of another implementation, as formatted by `printRef`. */
   readonly foreignGateways: ReadonlySet<string>
   /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
@@ -61,7 +61,7 @@ export const unknownPortsLabel = 'kubewire/unknown-ports'
  * Reports whether the diff is a migration between Ingress and Gateway API: there are Gateway API objects, and only one
  * side has Ingresses.
  */
-export function isConversion(inputs: readonly Input[]): boolean {
+export function isGatewayApiMigration(inputs: readonly Input[]): boolean {
   return inputs.some(hasGatewayObjects) && inputs.filter(({ snapshot }) => snapshot.ingresses.size > 0).length === 1
 }
 
@@ -74,39 +74,42 @@ export function hasGatewayObjects({ objects }: Input): boolean {
  * Adds the assumed objects to both inputs and builds their controller models. In a migration, each side also gets the
  * supporting objects, such as Services, that only the other side has.
  */
-export function completeSides(
+export function prepareDiffSides(
   inputs: readonly [Input, Input],
   options: IngressOptions,
-  isMigration: boolean = isConversion(inputs),
+  isMigration: boolean = isGatewayApiMigration(inputs),
 ): readonly [DiffSide, DiffSide] {
   const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
-  const hasSettings = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
+  const hasControllerConfigMap = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
   // `vendorAnnotations` lists the keys of the annotations that a controller may act on.
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
-  const added: KubeObject[] = [...assumedServices(inputs), ...assumedSecrets(inputs)]
-  if (hasSnippet && !hasSettings) added.push(permissiveSettings)
-  // `isReadKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for example.
+  const assumedObjects: KubeObject[] = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
+  if (hasSnippet && !hasControllerConfigMap) assumedObjects.push(snippetEnablingConfigMap)
+  // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for example.
   if (isMigration)
-    for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
-      if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
+    for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isAnalysedKind))))
+      if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) assumedObjects.push(one)
 
   // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
-  const servesIngressesWithoutClass = isMigration || ingresses.some(isMeantForNginx)
-  const flags = servesIngressesWithoutClass ? { watchWithoutClass: true, ...definedOptions(options) } : options
-  return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
+  const servesIngressesWithoutClass = isMigration || ingresses.some(isClasslessNginxIngress)
+  const flags = servesIngressesWithoutClass ? { watchWithoutClass: true, ...withoutUndefined(options) } : options
+  return [buildDiffSide(inputs[0], assumedObjects, flags), buildDiffSide(inputs[1], assumedObjects, flags)]
 }
 
-function isMeantForNginx(ingress: Ingress): boolean {
-  return classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
+function isClasslessNginxIngress(ingress: Ingress): boolean {
+  return (
+    classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxAnnotationPrefix))
+  )
 }
 
-function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): DiffSide {
+function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], options: IngressOptions): DiffSide {
   // Of two objects with the same kind and name the last one counts, so the input's own objects override the added ones.
-  const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
-  // `findController` translates the objects into an nginx model. `initialController` shows which classes and Gateways
+  const completed =
+    assumedObjects.length === 0 ? input : toInput([...assumedObjects, ...input.objects.filter(isAnalysedKind)])
+  // `inferMainController` translates the objects into an nginx model. `initialController` shows which classes and Gateways
   // are handled with the given options. `controller`, below, serves the Gateways of every class (`assumedClasses`).
-  const initialController = findController(completed, options)
-  const classes = options.ingressClass === undefined ? nginxClasses(initialController) : []
+  const initialController = inferMainController(completed, options)
+  const classes = options.ingressClass === undefined ? otherNginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
   const mainClass = initialController.translation.accepted.length === 0 ? classes[0] : undefined
   const flags: IngressOptions = {
@@ -114,7 +117,7 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
     ...(mainClass !== undefined && { ingressClass: mainClass }),
     ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
-  const controller = findController(completed, flags)
+  const controller = inferMainController(completed, flags)
   const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
     translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
   const handledGateways = new Set(gatewaysOf(initialController))
@@ -128,17 +131,19 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
     model,
     foreignGateways,
     // `configMap: ''` builds the model without any ConfigMap.
-    foreignModel:
-      foreignGateways.size === 0 ? model : findController(completed, { ...flags, configMap: '' }).translation.value,
+    foreignGatewayModel:
+      foreignGateways.size === 0
+        ? model
+        : inferMainController(completed, { ...flags, configMap: '' }).translation.value,
     otherControllers: classes
       .filter((name) => name !== mainClass)
-      .map((ingressClass) => findController(completed, { ...otherControllerOptions, ingressClass })),
+      .map((ingressClass) => inferMainController(completed, { ...otherControllerOptions, ingressClass })),
   }
 }
 
 // The controller ConfigMap that is assumed if the input has snippets but no ConfigMap. Without it an Ingress with a
 // snippet would be rejected, and changes to its protections would go unnoticed.
-const permissiveSettings: ConfigMap = {
+const snippetEnablingConfigMap: ConfigMap = {
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { namespace: 'ingress-nginx', name: 'ingress-nginx-controller' },
@@ -167,7 +172,7 @@ function serviceReferences({ snapshot }: Input): readonly ServiceReference[] {
   for (const { metadata, spec } of snapshot.ingresses)
     for (const { name = '', port } of backendServices(spec))
       references.push({ namespace: metadata?.namespace, name, port: port?.number, protocol: 'TCP' })
-  for (const route of routesOf(snapshot))
+  for (const route of gatewayRoutesOf(snapshot))
     for (const service of routeServices(route))
       references.push({ ...service, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })
   return references

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret } from '../../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
+import { configMap, gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { addressesFor, clientsAt } from '../classify/compare-host.ts'
-import { answerFor } from './answer.ts'
-import { createEvaluator } from './entry-points.ts'
-import { completeSides } from './sides.ts'
+import { sampleClientAddresses, sampleClientsAt } from '../classify/compare-host.ts'
+import { evaluateClientAccess } from './answer.ts'
+import { createRequestEvaluator } from './entry-points.ts'
+import { prepareDiffSides } from './sides.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
 const base = [
@@ -21,18 +21,21 @@ const base = [
 
 /** The answer for the first client that gets in, or else for the first client. */
 function observe(objects, { scheme = 'http', ...request } = {}) {
-  const [side, other] = completeSides([toInput([...base, objects].flat()), toInput([])], {}, false)
-  const ask = createEvaluator(side, other, { isWanted: () => true, hasAllControllers: false })
+  const [side, other] = prepareDiffSides([toInput([...base, objects].flat()), toInput([])], {}, false)
+  const ask = createRequestEvaluator(side, other, { includesServer: () => true, includesAllControllers: false })
   const waysFrom = (clientAddress) =>
     [...ask({ scheme, host: 'shop.test', path: '/', ...request, clientAddress }).values()].flat()
-  const answers = addressesFor(waysFrom('192.0.2.99')).flatMap((address) =>
-    clientsAt(address, waysFrom(address)).map((client) => ({ ...answerFor(waysFrom(address), client), client })),
+  const answers = sampleClientAddresses(waysFrom('192.0.2.99')).flatMap((address) =>
+    sampleClientsAt(address, waysFrom(address)).map((client) => ({
+      ...evaluateClientAccess(waysFrom(address), client),
+      client,
+    })),
   )
   return answers.find(({ outcome }) => outcome === 'admitted') ?? answers[0]
 }
 
 const site = (annotations, more, path = '/ Prefix tea') => ingress('x', [path], annotations, more)
-const ruled = (rule) => route('x', [{ ...to('tea'), ...rule }])
+const ruled = (rule) => route('x', [{ ...routeRuleTo('tea'), ...rule }])
 const filtered = (...filters) => ruled({ filters })
 const extended = (data) => [
   filtered({ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }),
@@ -90,7 +93,7 @@ describe('the answer', () => {
       404,
     ],
     ['no rule', [], 'answers 404', 404],
-    ['no path of a route', route('x', [to('tea', { path: { value: '/a' } })]), 'answers 404', 404],
+    ['no path of a route', route('x', [routeRuleTo('tea', { path: { value: '/a' } })]), 'answers 404', 404],
     ['a redirect to a host', site({ 'permanent-redirect': 'https://b.test' }), 'answers 301 to https://b.test/', 301],
     ['a redirect to a path', site({ 'permanent-redirect': 'http://b.test/a' }), 'answers 301 to http://b.test/a', 301],
     ['source ranges, for a client in them', site({ 'allowlist-source-range': '10.0.0.0/8' }), toTea, undefined],
@@ -121,10 +124,10 @@ describe('the answer', () => {
 })
 
 it.each([
-  [site({}, {}, '/a Prefix tea'), { source: 'Ingress default/x /a' }],
+  [site({}, {}, '/a Prefix tea'), { ruleId: 'Ingress default/x /a' }],
   [
-    route('x', [to('tea', { path: { value: '/b' } }), to('tea')]),
-    { source: 'HTTPRoute default/x spec.rules[1]', isRoute: true },
+    route('x', [routeRuleTo('tea', { path: { value: '/b' } }), routeRuleTo('tea')]),
+    { ruleId: 'HTTPRoute default/x spec.rules[1]', isGatewayApiRoute: true },
   ],
 ])('names the rule that takes the request (%#)', (objects, wanted) => {
   expect(observe(objects, { path: '/a' }).rule ?? {}).toMatchObject(wanted)
@@ -132,7 +135,7 @@ it.each([
 
 describe('the implementation decides', () => {
   const other = edge({ gatewayClassName: 'other' })
-  const regex = to('tea', { path: { type: 'RegularExpression', value: '/.*' } })
+  const regex = routeRuleTo('tea', { path: { type: 'RegularExpression', value: '/.*' } })
   const vendor = { type: 'ExtensionRef', extensionRef: { group: 'x.test', kind: 'A', name: 'a' } }
   const shares = [
     { name: 'tea', port: 80 },
@@ -140,22 +143,22 @@ describe('the implementation decides', () => {
   ]
 
   it.each([
-    ['between a regex and a prefix of another class', [other, route('x', [regex, to('tea')])], true],
-    ['not for our class', [route('x', [regex, to('tea')])], false],
-    ['nor for our class beside another', [route('x', [regex, to('tea')]), gateway('second')], false],
+    ['between a regex and a prefix of another class', [other, route('x', [regex, routeRuleTo('tea')])], true],
+    ['not for our class', [route('x', [regex, routeRuleTo('tea')])], false],
+    ['nor for our class beside another', [route('x', [regex, routeRuleTo('tea')]), gateway('second')], false],
     ['nor for a regex alone', [other, route('x', [regex])], false],
-    ['nor between prefixes', [other, route('x', [to('tea'), to('tea')])], false],
-    ['nor without any rule', [other, route('x', [to('tea', { method: 'PUT' })])], false],
+    ['nor between prefixes', [other, route('x', [routeRuleTo('tea'), routeRuleTo('tea')])], false],
+    ['nor without any rule', [other, route('x', [routeRuleTo('tea', { method: 'PUT' })])], false],
     ["about a vendor's filter", [other, filtered(vendor)], true],
     ["about a share for a vendor's backend", [other, ruled({ backendRefs: shares })], true],
   ])('%s', (_, objects, isUncertain) => {
-    expect(observe(objects).rule?.isUncertain ?? false).toBe(isUncertain)
+    expect(observe(objects).rule?.isImplementationSpecific ?? false).toBe(isUncertain)
   })
 })
 
 it('a regex that cannot be simulated leaves the request open', () => {
   const recursive = site({ 'server-snippet': 'location ~ "^/(a(?1)?b)" { deny all; }' })
-  expect(observe(recursive).rule.isUncertain).toBe(true)
+  expect(observe(recursive).rule.isImplementationSpecific).toBe(true)
 })
 
 describe('guards', () => {
@@ -222,7 +225,7 @@ describe('guards', () => {
     ],
   ])('%s', (_, objects, guards) => {
     const names = (observe(objects, overTls).guards ?? [])
-      .filter(({ level = 0 }) => level === 0)
+      .filter(({ permissiveness = 0 }) => permissiveness === 0)
       .map(({ name }) => name)
     expect(names.filter((name) => !['TLS', 'client certificate headers'].includes(name))).toEqual(guards)
   })
@@ -313,7 +316,7 @@ describe('details', () => {
       'a second Gateway',
       [
         gateway('second', { gatewayClassName: 'kubewire' }),
-        route('x', [to('tea')], { parentRefs: [{ name: 'edge' }, { name: 'second' }] }),
+        route('x', [routeRuleTo('tea')], { parentRefs: [{ name: 'edge' }, { name: 'second' }] }),
       ],
       {},
       { 'also routed, at another address, by': 'Gateway default/second' },

@@ -27,20 +27,26 @@ import {
   type Trace,
 } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
-import type { ControllerResult, RequestBranch } from '@kubewire/nginx-gen/internal'
-import { accessOf } from '../../engine/auth-requirements.ts'
-import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
-import { isInternalBalancer } from '../../input/access.ts'
-import { oncePer } from '../../input/completeness.ts'
+import type { ControllerSimulation, RequestBranch } from '@kubewire/nginx-gen/internal'
+import { extractAccessControls } from '../../engine/auth-requirements.ts'
+import { servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
+import { hasInternalLoadBalancer } from '../../input/access.ts'
+import { memoizeByIdentity } from '../../input/completeness.ts'
 import type { Input } from '../../input/input.ts'
 import { flattenValue } from '../report/flatten-value.ts'
-import { isOffloaded } from '../samples/offloaded-requests.ts'
-import { type AccessAnswer, type AccessPath, type Guard, type MatchedRule, notServed } from './answer.ts'
-import { backendAt, printBackend } from './backends.ts'
+import { isTlsOffloaded } from '../samples/offloaded-requests.ts'
+import { type AccessAnswer, type AccessPath, type Guard, type MatchedRule, notFoundAnswer } from './answer.ts'
+import { printBackend, resolveReachedBackend } from './backends.ts'
 import { corsDetails } from './cors.ts'
-import { clientAddressGuard, guardsOf, identityGuard } from './protections.ts'
+import { buildRequestGuards, certificateHeaderGuards, clientAddressGuard } from './protections.ts'
 import { unknownPortsLabel } from './sides.ts'
-import { type Exposure, gatewayExposure, ingressExposure, policyGuards, vendorFilterGuards } from './specified-paths.ts'
+import {
+  type Exposure,
+  gatewayExposure,
+  ingressExposure,
+  vendorFilterGuards,
+  vendorPolicyGuards,
+} from './specified-paths.ts'
 
 /** A request and the controller that it was simulated against. */
 export interface Simulation {
@@ -50,7 +56,7 @@ export interface Simulation {
   readonly model: Model
   readonly request: SimulatedRequest
   /** The Gateway belongs to another implementation, and ingress-ts is simulated as a substitute. */
-  readonly isForeign: boolean
+  readonly isForeignGateway: boolean
 }
 
 /** The matched rule and the properties that are the same for every backend of a request. */
@@ -64,57 +70,62 @@ interface RuleMatch extends Exposure {
 /** What all branches of a request have in common. */
 interface MatchedRequest extends Simulation {
   readonly gateway: GatewayTrace | undefined
-  readonly matched: RuleMatch
+  readonly ruleMatch: RuleMatch
   /** The LoadBalancer and NodePort Services through which clients reach nginx. */
   readonly frontingServices: readonly Service[]
 }
 
 /** A branch's source ranges, authentication and limits (`protections`), and how it verifies client certificates. */
-type BranchAccess = Pick<ReturnType<typeof accessOf>, 'protections' | 'certificateMode'>
+type BranchAccess = Pick<ReturnType<typeof extractAccessControls>, 'protections' | 'certificateMode'>
 
 /**
  * Returns one path for each backend that may receive the request, or one for the response that the controller sends
  * itself.
  */
-export function simulatedPaths(simulation: Simulation, { gateway, branches }: ControllerResult): readonly AccessPath[] {
-  const { input, model, isForeign } = simulation
-  const matched = gateway === undefined ? ingressMatchOf(simulation, branches[0]) : routeMatchOf(simulation, gateway)
-  const frontingServices = isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
-  const matchedRequest = { ...simulation, gateway, matched, frontingServices }
-  return branches.flatMap((branch) => branchPaths(matchedRequest, branch))
+export function buildSimulatedAccessPaths(
+  simulation: Simulation,
+  { gatewayTrace, branches }: ControllerSimulation,
+): readonly AccessPath[] {
+  const { input, model, isForeignGateway } = simulation
+  const ruleMatch =
+    gatewayTrace === undefined ? ingressMatchOf(simulation, branches[0]) : routeMatchOf(simulation, gatewayTrace)
+  const frontingServices = isForeignGateway ? [] : servicesExposingNginx(input, model, gatewayTrace?.port.gateway)
+  const matchedRequest = { ...simulation, gateway: gatewayTrace, ruleMatch, frontingServices }
+  return branches.flatMap((branch) => buildBranchAccessPaths(matchedRequest, branch))
 }
 
-function branchPaths(matchedRequest: MatchedRequest, branch: RequestBranch): readonly AccessPath[] {
-  const { model, request, gateway, matched, frontingServices } = matchedRequest
+function buildBranchAccessPaths(matchedRequest: MatchedRequest, branch: RequestBranch): readonly AccessPath[] {
+  const { model, request, gateway, ruleMatch, frontingServices } = matchedRequest
   const { probability, trace, decision, features = model.plain } = branch
-  const { rule, filters } = matched
-  const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
-  const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
-  // What a client must satisfy to use the path. `simulatedFilter` records the source ranges that the simulator has
+  const { rule, addressFilters } = ruleMatch
+  const { protections, certificateMode, ...authPolicy } = extractAccessControls(model, request, branch, gateway)
+  const isInternal =
+    ruleMatch.isInternal || (frontingServices.length > 0 && frontingServices.every(hasInternalLoadBalancer))
+  // What a client must satisfy to use the path. `alreadyAppliedFilter` records the source ranges that the simulator has
   // already applied. With TLS passthrough, nginx does not apply them.
   const conditions = {
     ...authPolicy,
-    ...(!isPassthrough(branch) && { simulatedFilter: protections }),
+    ...(!isPassthrough(branch) && { alreadyAppliedFilter: protections }),
     isInternal,
-    filters,
+    addressFilters,
   }
   const objects = involvedObjects(matchedRequest, branch)
   // `decision.backends` has only the backends of a proxied HTTP request, so TLS passthrough uses `decision.targets`.
   // Reaching the controller's default backend does not count as being served.
-  const servingBackends = (isPassthrough(branch) ? decision.targets : decision.backends).filter(
+  const servingBackends = (isPassthrough(branch) ? decision.ruleBackends : decision.receivingBackends).filter(
     ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
   )
   const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
   if (servingBackends.length === 0 || isErrorPage) {
-    const answer = nginxResponse(request, trace, hasSourceRanges(protections))
+    const answer = answerWithoutBackend(request, trace, hasSourceRanges(protections))
     const details = answer.redirect === 'https' ? {} : corsDetails(request, trace)
     return [{ ...conditions, probability, answer: { ...answer, details, rule, objects } }]
   }
 
   const guards = branchGuards(matchedRequest, branch, { protections, certificateMode })
   const details = {
-    ...changedSettings(model)(features),
-    ...matched.details,
+    ...nonDefaultSettings(model)(features),
+    ...ruleMatch.details,
     ...proxyDetails(trace),
     ...corsDetails(request, trace),
   }
@@ -144,31 +155,31 @@ function hasSourceRanges({ allowed, denied }: BranchAccess['protections']): bool
 
 /** Returns the objects, other than the backend's Service, whose fields may have determined a branch's result. */
 function involvedObjects(
-  { model, gateway, matched, frontingServices }: MatchedRequest,
+  { model, gateway, ruleMatch, frontingServices }: MatchedRequest,
   { target }: RequestBranch,
 ): readonly ObjectRef[] {
   const namespace = gateway?.rules[0]?.route.namespace ?? ''
   const extensionRefs = target?.filters.extensions ?? []
   return [
-    ...matched.objects,
-    ...settingsObjects(model),
+    ...ruleMatch.objects,
+    ...controllerConfigMapRefs(model),
     ...frontingServices.map((one) => refOf(one, 'Service')),
     ...extensionRefs.map(({ kind = 'ConfigMap', name }) => ({ kind, name, namespace })),
   ]
 }
 
 function branchGuards(
-  { model, request, isForeign, matched, frontingServices }: MatchedRequest,
+  { model, request, isForeignGateway, ruleMatch, frontingServices }: MatchedRequest,
   branch: RequestBranch,
   { protections, certificateMode }: BranchAccess,
 ): readonly Guard[] {
   const { trace } = branch
-  const guards = [...matched.guards]
-  const { hasDefaultBodyLimit = false } = matched
+  const guards = [...ruleMatch.guards]
+  const { hasDefaultBodyLimit = false } = ruleMatch
   if (!isPassthrough(branch))
-    guards.push(...guardsOf({ model, request, trace, protections, certificateMode, hasDefaultBodyLimit }))
+    guards.push(...buildRequestGuards({ model, request, trace, protections, certificateMode, hasDefaultBodyLimit }))
   // Other implementations do not set the client certificate headers.
-  if (!isForeign) guards.push(...identityGuard(trace, certificateMode))
+  if (!isForeignGateway) guards.push(...certificateHeaderGuards(trace, certificateMode))
   if (hasSourceRanges(protections) && frontingServices.length > 0)
     guards.push(clientAddressGuard(servicesWithSnat(frontingServices, model)))
   return guards
@@ -182,7 +193,7 @@ function backendAnswer(
   backend: Backend,
 ): AccessAnswer {
   const path = outcome.kind === 'proxy' ? outcome.path : undefined
-  const reached = { ...backendAt(input, service, comparablePort(snapshot, service, backend)), path }
+  const reached = { ...resolveReachedBackend(input, service, comparablePort(snapshot, service, backend)), path }
   const upstream = printBackend(reached)
   const text = outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
   return { outcome: 'admitted', text, backends: [reached] }
@@ -200,13 +211,17 @@ function comparablePort(snapshot: ClusterSnapshot, { name, namespace }: ObjectRe
  * Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. With
  * `hasRanges`, a denied address is attributed to source ranges.
  */
-export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
+export function answerWithoutBackend(
+  request: SimulatedRequest,
+  { outcome, steps }: Trace,
+  hasRanges: boolean,
+): AccessAnswer {
   const { scheme, host, path } = request
   const hasStep = (fact: string): boolean => steps.some((step) => step.fact === fact)
   if (hasStep('address-denied'))
     return { outcome: 'not-admitted', text: 'answers 403', deniedBy: hasRanges ? 'source ranges' : 'denial' }
   if (outcome.kind === 'other') return { outcome: 'not-admitted', text: printOutcome(outcome) }
-  if (outcome.kind !== 'answer') return notServed
+  if (outcome.kind !== 'answer') return notFoundAnswer
   const { status, location } = outcome
   if (location === undefined) {
     // A 503 is a denial by the controller, unless the backend merely has no endpoints. 444 closes the connection.
@@ -214,8 +229,8 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
     return { outcome: 'not-admitted', text: printOutcome(outcome), status, deniedBy: isDenial ? 'denial' : undefined }
   }
   const secureUrl = `https://${host}${path}`
-  // `isOffloaded` means that a proxy in front of nginx has terminated the client's TLS connection.
-  if (isOffloaded(request) && location === secureUrl)
+  // `isTlsOffloaded` means that a proxy in front of nginx has terminated the client's TLS connection.
+  if (isTlsOffloaded(request) && location === secureUrl)
     return {
       outcome: 'not-admitted',
       text: `answers ${status} to the URL that the client asked for: a redirect loop`,
@@ -252,26 +267,26 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   const hostnames = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
   const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => hostnames.includes(host)))
   const path = location?.route.rulePath ?? ''
-  // The loss of a guard with `onlyWithRoutes` is reported only if a Gateway API route is involved, as in a migration.
+  // The loss of a guard with `isReportedOnlyForRoutes` is reported only if a Gateway API route is involved, as in a migration.
   const guards: Guard[] = annotations
     .filter((key) => key.endsWith('-snippet'))
-    .map((key) => ({ name: `whatever its ${key} enforces`, onlyWithRoutes: true }))
+    .map((key) => ({ name: `whatever its ${key} enforces`, isReportedOnlyForRoutes: true }))
   if (server?.passthrough || annotations.includes('ssl-passthrough'))
-    guards.push({ name: 'TLS passthrough', onlyWithRoutes: true })
+    guards.push({ name: 'TLS passthrough', isReportedOnlyForRoutes: true })
   const hasCertificate = server?.host !== '_' && Object.hasOwn(model.tls.hosts, server?.host ?? '')
   if (request.scheme === 'https' && hasCertificate) guards.push({ name: 'TLS', text: 'configured' })
   return {
     isInternal: exposure.isInternal,
-    filters: [],
+    addressFilters: [],
     objects: owner === undefined ? [] : [owner],
     rule: owner && {
       path,
       servedBy: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
-      source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
+      ruleId: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
       // The number of match conditions besides a path prefix. For an Ingress, only an exact path is one.
-      conditions: Number(location?.route.pathType === 'Exact'),
+      conditionCount: Number(location?.route.pathType === 'Exact'),
       lacksCertificate: request.scheme === 'https' && !hasCertificate,
-      isUncertain: decision.kind === 'unknown' && decision.by === 'regex',
+      isImplementationSpecific: decision.kind === 'unknown' && decision.by === 'regex',
     },
     guards,
     details: {
@@ -287,7 +302,7 @@ function countConditions({ exact, method, headers, query }: GatewayTrace['rules'
   return [exact, method, headers, query].flatMap((condition): unknown => condition ?? []).length
 }
 
-function routeMatchOf({ input, request, isForeign }: Simulation, gatewayTrace: GatewayTrace): RuleMatch {
+function routeMatchOf({ input, request, isForeignGateway }: Simulation, gatewayTrace: GatewayTrace): RuleMatch {
   const { rules, branches, port, listener, others } = gatewayTrace
   const [matchedRule] = rules
   const [{ target }] = branches
@@ -302,25 +317,25 @@ function routeMatchOf({ input, request, isForeign }: Simulation, gatewayTrace: G
     rule: matchedRule && {
       path: matchedRule.match.exact ?? matchedRule.match.pattern ?? (matchedRule.match.prefix || '/'),
       servedBy: `${printRef(matchedRule.route)} on ${printRef(port.gateway)}${exposure.isInternal ? ' (internal)' : ''}`,
-      source: `${printRef(matchedRule.route)} spec.rules[${matchedRule.rule.index}]`,
-      conditions: countConditions(matchedRule.match),
-      isRoute: true,
+      ruleId: `${printRef(matchedRule.route)} spec.rules[${matchedRule.rule.index}]`,
+      conditionCount: countConditions(matchedRule.match),
+      isGatewayApiRoute: true,
       index: matchedRule.rule.index,
       // Another implementation may rank regular expressions differently, or support what ingress-ts does not.
-      isUncertain: gatewayTrace.isUncertain || (isForeign && (hasCompetingRegex || isUnsupported)),
+      isImplementationSpecific: gatewayTrace.isUncertain || (isForeignGateway && (hasCompetingRegex || isUnsupported)),
     },
     guards: [
       ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),
-      ...(isForeign && matchedRule
+      ...(isForeignGateway && matchedRule
         ? [
             ...vendorFilterGuards(input, matchedRule.route, matchedRule.rule.index),
-            ...policyGuards(input, port.gateway, listener, matchedRule.route, matchedRule.rule.index),
+            ...vendorPolicyGuards(input, port.gateway, listener, matchedRule.route, matchedRule.rule.index),
           ]
         : []),
     ],
     details: {
       'TLS Secret': isSecure ? listener.object.tls?.certificateRefs?.map(({ name }) => name).join() : undefined,
-      ...certificateDetail(request, passesCertificate && !isForeign),
+      ...certificateDetail(request, passesCertificate && !isForeignGateway),
       deadline: [matchedRule?.rule.requestTimeoutMs, matchedRule?.rule.backendTimeoutMs]
         .flatMap((ms) => (ms ? printGoDuration(ms) : []))
         .join(),
@@ -343,7 +358,7 @@ function certificateDetail({ scheme }: SimulatedRequest, isPassed: boolean): Acc
 }
 
 /** Returns the controller's ConfigMap, if it has one. */
-function settingsObjects({ options }: Model): readonly ObjectRef[] {
+function controllerConfigMapRefs({ options }: Model): readonly ObjectRef[] {
   const [namespace = '', name] = (options.configMap ?? '').split('/')
   return name === undefined ? [] : [{ kind: 'ConfigMap', namespace, name }]
 }
@@ -352,14 +367,14 @@ function settingsObjects({ options }: Model): readonly ObjectRef[] {
  * Returns a function that takes a location's settings (`features`) and lists those that differ from the defaults
  * (`plain`). It lists only settings whose effect a single request does not show, such as affinity and timeouts.
  */
-const changedSettings = oncePer(({ plain }: Model) => {
+const nonDefaultSettings = memoizeByIdentity(({ plain }: Model) => {
   const defaults = flattenValue(plain)
-  const isUntraced = (leaf: string): boolean =>
+  const isInvisibleInTrace = (leaf: string): boolean =>
     /^(affinity|balancing|mirror|error-handling|proxy|external-auth)\./.test(leaf) &&
     !/\.(bodySize|requestBuffering|url|host|responseHeaders)$/.test(leaf)
-  return oncePer((features: Model['plain']) =>
+  return memoizeByIdentity((features: Model['plain']) =>
     Object.fromEntries(
-      [...flattenValue(features)].filter(([leaf, value]) => isUntraced(leaf) && defaults.get(leaf) !== value),
+      [...flattenValue(features)].filter(([leaf, value]) => isInvisibleInTrace(leaf) && defaults.get(leaf) !== value),
     ),
   )
 })

@@ -10,10 +10,10 @@ import { flattenValue } from '../report/flatten-value.ts'
  * Returns the annotations that determine one setting of an Ingress. `settingPath` is a dotted path, such as
  * `cookie.maxAgeSeconds`. The result is one line with the Ingress and the annotation names, or empty if there are none.
  */
-export type AnnotationCauses = (ingress: ObjectRef, settingPath: string) => readonly string[]
+export type AnnotationCauseLookup = (ingress: ObjectRef, settingPath: string) => readonly string[]
 
 /** Creates the lookup function for the Ingresses of a snapshot. The result for each Ingress is cached. */
-export function createAnnotationCauses(snapshot: ClusterSnapshot, model: Model): AnnotationCauses {
+export function createAnnotationCauseLookup(snapshot: ClusterSnapshot, model: Model): AnnotationCauseLookup {
   const cache = new Map<string, ReadonlyMap<string, readonly string[]>>()
   return (ref, settingPath) => {
     const key = printRef(ref)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
-import { configMap, service, slice } from '../../testing/objects.ts'
+import { configMap, endpointSlice, service } from '../../testing/objects.ts'
 import { dnsChanges } from './dns-effects.ts'
 
 const changes = (before, after, corefile) =>
@@ -12,7 +12,7 @@ describe('records', () => {
   const headless = (...slices) => [
     service('shop/tea', { clusterIP: 'None', ports }),
     ...slices.map((addresses, at) => {
-      const one = slice('shop/tea', addresses, { ports })
+      const one = endpointSlice('shop/tea', addresses, { ports })
       return { ...one, metadata: { ...one.metadata, name: `tea-${at}` } }
     }),
   ]

@@ -3,10 +3,10 @@
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { type Corefile, corefileOf, forwardZones, startClusterDns } from '../../input/cluster-dns.ts'
+import { type Corefile, corefileOf, createClusterDns, forwardLookupZones } from '../../input/cluster-dns.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange } from '../report/effect.ts'
-import { hostnameEffects } from './hostname-effects.ts'
+import { k8sGatewayEffects } from './hostname-effects.ts'
 
 /**
  * Returns the records that differ. If `corefile` is given, both sides use it. Otherwise each side uses its own, and the
@@ -20,14 +20,14 @@ export function dnsChanges(
   plugins: Corefile['plugins'] = corefile?.plugins,
 ): readonly EffectChange[] {
   const corefileFor = (snapshot: ClusterSnapshot): Corefile => ({ ...(corefile ?? corefileOf(snapshot)), plugins })
-  const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
+  const changesIn = (zonesOf: typeof forwardLookupZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
-  // `forwardZones` lists the cluster's zones without the reverse ones, and `listClusterZones` lists all of them.
-  const forwardZoneChanges = changesIn(forwardZones)
+  // `forwardLookupZones` lists the cluster's zones without the reverse ones, and `listClusterZones` lists all of them.
+  const forwardZoneChanges = changesIn(forwardLookupZones)
   // The reverse zones (PTR records) mostly repeat the other zones, so they are compared only if those have no
   // difference.
   return [
-    ...(corefile === undefined ? configurationChanges(before, after) : []),
+    ...(corefile === undefined ? corednsConfigMapChanges(before, after) : []),
     ...(forwardZoneChanges.length > 0 ? forwardZoneChanges : changesIn(listClusterZones)),
   ]
 }
@@ -36,7 +36,7 @@ export function dnsChanges(
  * Returns one change for each differing key of the CoreDNS ConfigMaps. In these changes, `subject` is the ConfigMap and
  * `question` is the key.
  */
-function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
+function corednsConfigMapChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
   // AKS and k3s keep additions to the Corefile in `coredns-custom`.
   return ['coredns', 'coredns-custom'].flatMap((name) => {
     const [oldData = {}, newData = {}] = [before, after].map(
@@ -83,26 +83,29 @@ function significantLines(text = ''): string[] {
 function dnsEffects(
   snapshot: ClusterSnapshot,
   corefile: Corefile,
-  zonesOf: typeof forwardZones,
+  zonesOf: typeof forwardLookupZones,
 ): readonly ObservedEffect[] {
-  const { server } = startClusterDns(snapshot, corefile)
-  const answers = new Map<string, { readonly subject: string; readonly question: string; readonly data: Set<string> }>()
+  const { server } = createClusterDns(snapshot, corefile)
+  const recordSets = new Map<
+    string,
+    { readonly subject: string; readonly question: string; readonly data: Set<string> }
+  >()
   for (const record of zonesOf(server).flatMap(({ records }) => records)) {
     const question = typeName(record.type)
     const key = `${record.name} ${question}`
-    const answer = answers.get(key) ?? { subject: record.name, question, data: new Set<string>() }
-    answers.set(key, answer)
-    answer.data.add(comparedData(record))
+    const answer = recordSets.get(key) ?? { subject: record.name, question, data: new Set<string>() }
+    recordSets.set(key, answer)
+    answer.data.add(comparableRdata(record))
   }
   // The zones of the k8s_gateway plugin cannot be listed, so its hostnames are queried one by one.
-  const hostnames = hostnameEffects(server, snapshot)
+  const k8sGatewayRecords = k8sGatewayEffects(server, snapshot)
   server.close()
-  const records = [...answers.values()].map(({ subject, question, data }) => ({
+  const records = [...recordSets.values()].map(({ subject, question, data }) => ({
     subject,
     question,
     answer: [...data].sort().join(', '),
   }))
-  return [...records, ...hostnames]
+  return [...records, ...k8sGatewayRecords]
 }
 
 /**
@@ -110,7 +113,7 @@ function dnsEffects(
  * weight in a zone listing depends on the other endpoints of the EndpointSlice, so it would show unrelated changes.
  * That weight can also differ from the one that a query returns.
  */
-function comparedData(record: DnsRecord): string {
+function comparableRdata(record: DnsRecord): string {
   if (record.data.kind === 'srv') return `${record.data.port} ${record.data.target}`
   // The first four columns are the name, TTL, class and type.
   return printRecord(record, '\t').split('\t').slice(4).join(' ')

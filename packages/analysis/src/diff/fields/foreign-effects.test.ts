@@ -1,15 +1,17 @@
 import { expect, it } from 'vitest'
-import { findController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
 import { configMap, ingress } from '../../testing/objects.ts'
 import { diffEffects } from '../report/effect.ts'
-import { foreignEffects } from './foreign-effects.ts'
+import { effectsOutsideModel } from './foreign-effects.ts'
 
 const changes = (before, after, includesOthers = true) =>
   summarizeChanges(
     diffEffects(
-      ...[before, after].map((objects) => foreignEffects(findController(toInput([objects].flat())), includesOthers)),
+      ...[before, after].map((objects) =>
+        effectsOutsideModel(inferMainController(toInput([objects].flat())), includesOthers),
+      ),
     ),
   )
 const foreign = (paths, annotations, more) => ingress('x', paths, annotations, { ingressClassName: 'traefik', ...more })

@@ -6,7 +6,7 @@
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { controllerConfigMaps, type InferredController } from '../../input/find-controller.ts'
 import type { ObservedEffect } from '../report/effect.ts'
-import { leafEffects } from '../report/effect.ts'
+import { effectPerField } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
 /**
@@ -17,30 +17,30 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  * - TLS Secrets that this controller's Ingresses refer to, but that are not among the given objects.
  * - The Ingresses and ConfigMaps of other controllers, if `includesOtherControllers` is set.
  */
-export function foreignEffects(
+export function effectsOutsideModel(
   { snapshot, translation, ignoredIngresses }: InferredController,
   includesOtherControllers: boolean,
 ): readonly ObservedEffect[] {
   const errors = translation.problems.filter(
     ({ object, severity, code }) => object.kind === 'Ingress' && (severity === 'error' || code === 'NGX_CANARY'),
   )
-  const faultyIngresses = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
+  const invalidIngresses = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
   const ofOtherControllers = new Set(ignoredIngresses)
-  const ownEffects = [
-    ...[...new Set(faultyIngresses)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
+  const thisControllerEffects = [
+    ...[...new Set(invalidIngresses)].flatMap((ingress) => ingressFieldEffects(ingress, 'not served as written')),
     ...[...snapshot.ingresses]
       .filter((ingress) => !ofOtherControllers.has(ingress))
       .flatMap((ingress) => missingSecretEffects(snapshot, ingress)),
   ]
-  if (!includesOtherControllers) return ownEffects
+  if (!includesOtherControllers) return thisControllerEffects
   // Every controller ConfigMap except the one that this controller reads.
   const configMaps = controllerConfigMaps(snapshot).filter((one) => keyOf(one) !== translation.value.options.configMap)
   return [
-    ...ownEffects,
-    ...ignoredIngresses.flatMap((ingress) => fieldEffects(ingress, 'of another controller')),
-    ...configMaps.flatMap((one) => leafEffects(`${printRef(refOf(one))} (of another controller)`, one.data)),
+    ...thisControllerEffects,
+    ...ignoredIngresses.flatMap((ingress) => ingressFieldEffects(ingress, 'of another controller')),
+    ...configMaps.flatMap((one) => effectPerField(`${printRef(refOf(one))} (of another controller)`, one.data)),
   ]
 }
 
@@ -60,11 +60,11 @@ function missingSecretEffects(
 }
 
 /** Returns effects for the annotations, paths and other spec fields of an Ingress. `label` says why it is listed. */
-function fieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[] {
+function ingressFieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[] {
   const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
   // kubectl's own annotations, such as `last-applied-configuration`, do not affect traffic.
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
-  return leafEffects(`${printRef(refOf(ingress))} (${label})`, {
+  return effectPerField(`${printRef(refOf(ingress))} (${label})`, {
     // The paths are reversed so that the first of two equal paths is kept, because `Object.fromEntries` keeps the last.
     ...Object.fromEntries([...annotations, ...rules.flatMap(backendsByPath).reverse()]),
     spec,

@@ -6,26 +6,26 @@ import { coveringHostnames, type GatewayRoute, gatewayKindOf } from '@kubewire/k
 import { appliedObjects } from '@kubewire/kube-model/infer'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { servedRules } from '../../input/gateway-input.ts'
-import { type DiffSide, hasGatewayObjects, isConversion } from '../evaluate/sides.ts'
-import { diffEffects, type EffectChange, leafEffects, type ObservedEffect } from '../report/effect.ts'
+import { type DiffSide, hasGatewayObjects, isGatewayApiMigration } from '../evaluate/sides.ts'
+import { diffEffects, type EffectChange, effectPerField, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
-import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
+import { describeMigrationLimits, describeUnservedRoutes, gatewayErrorEffects } from './gateway-gaps.ts'
 
 /** The result of `diffGateways`. */
 export interface GatewayDiff {
   /** Changes in the errors that keep an object from being served as written. */
-  readonly errors: readonly EffectChange[]
+  readonly errorChanges: readonly EffectChange[]
   /** Changes in the specs. Empty unless both sides have Gateway API objects. */
-  readonly fields: readonly EffectChange[]
+  readonly specChanges: readonly EffectChange[]
   /** Lines for the report that say what the diff could not compare, such as routes that receive no requests. */
   readonly notCompared: readonly string[]
   /** Whether the diff is a migration: only one side has Ingresses. In that case the sample requests cover all hosts. */
-  readonly isConversion: boolean
+  readonly isMigration: boolean
   /**
    * The hosts that move between an Ingress and a Gateway. Each is written as `host NAME`, the heading (`subject`) under
    * which the diff groups that host's changes.
    */
-  readonly moved: ReadonlySet<string>
+  readonly movedHostSubjects: ReadonlySet<string>
 }
 
 /** Compares the Gateway API objects of the old and the new input (`sides`). Returns `undefined` if neither has any. */
@@ -34,7 +34,7 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
   if (!inputs.some(hasGatewayObjects)) return undefined
   // The Gateway API objects of each side, as `kubectl apply` would store them.
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
-  const isMigration = isConversion(inputs)
+  const isMigration = isGatewayApiMigration(inputs)
   const routeHostnames = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
   // A host has moved if an Ingress serves it on only one side, and a route on either side has that hostname or a
   // wildcard for it. A side's `model` is the configuration that the simulated controller derives from its input.
@@ -44,25 +44,25 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
     .filter((host) => coveringHostnames(host).some((name) => routeHostnames.has(name)))
   const isOnBothSides = before.length > 0 && after.length > 0
   return {
-    isConversion: isMigration,
-    moved: new Set(moved.map((host) => `host ${host}`)),
-    errors: diffEffects(errorEffects(sides[0], isMigration), errorEffects(sides[1], isMigration)),
-    fields: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
+    isMigration,
+    movedHostSubjects: new Set(moved.map((host) => `host ${host}`)),
+    errorChanges: diffEffects(gatewayErrorEffects(sides[0], isMigration), gatewayErrorEffects(sides[1], isMigration)),
+    specChanges: isOnBothSides ? diffEffects(before.flatMap(specEffects), after.flatMap(specEffects)) : [],
     notCompared: [
-      ...(isMigration || moved.length > 0 ? limitationsOf(sides, inputs, isMigration) : []),
-      ...unservedRoutes(sides[1]),
+      ...(isMigration || moved.length > 0 ? describeMigrationLimits(sides, inputs, isMigration) : []),
+      ...describeUnservedRoutes(sides[1]),
     ],
   }
 }
 
 /** Returns one "effect", a path and a value for the diff to compare, for each field of the object's spec. */
 function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
-  // `leafEffects` descends only into objects, so convert each list to an object keyed by index. Listeners are keyed by
+  // `effectPerField` descends only into objects, so convert each list to an object keyed by index. Listeners are keyed by
   // name instead, so that reordering them is not a change, and each listener is compared whole, as one string.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }
     return Object.fromEntries(value.map(({ name, ...listener }: { name: string }) => [name, JSON.stringify(listener)]))
   })
-  return leafEffects(printRef(refOf(object)), { spec: fields })
+  return effectPerField(printRef(refOf(object)), { spec: fields })
 }

@@ -1,23 +1,32 @@
 import { expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
-import { configMap, gateway, ingress, object, route, service, slice, to } from '../../testing/objects.ts'
-import { completeSides } from '../evaluate/sides.ts'
-import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
+import {
+  configMap,
+  endpointSlice,
+  gateway,
+  ingress,
+  object,
+  route,
+  routeRuleTo,
+  service,
+} from '../../testing/objects.ts'
+import { prepareDiffSides } from '../evaluate/sides.ts'
+import { describeMigrationLimits, describeUnservedRoutes, gatewayErrorEffects } from './gateway-gaps.ts'
 
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
-const routed = [edge(), route('x', [to('tea')])]
+const routed = [edge(), route('x', [routeRuleTo('tea')])]
 const site = (annotations, more) => ingress('x', ['/ Prefix tea'], annotations, more)
 const sidesOf = (objects, options = {}) => {
   const inputs = [toInput([]), toInput([objects].flat())]
-  return { inputs, sides: completeSides(inputs, options, false) }
+  return { inputs, sides: prepareDiffSides(inputs, options, false) }
 }
 const matching = (lines) => lines.map((line) => expect.stringMatching(line))
 
 const listeners = (listener) => ({ listeners: [{ name: 'a', port: 443, ...listener }] })
 const quic = listeners({ protocol: 'x.test/QUIC' })
 const extensionRef = { group: 'traefik.io', kind: 'Middleware', name: 'a' }
-const filtered = route('x', [{ ...to('tea'), filters: [{ type: 'ExtensionRef', extensionRef }] }])
+const filtered = route('x', [{ ...routeRuleTo('tea'), filters: [{ type: 'ExtensionRef', extensionRef }] }])
 const invalid = site({ 'auth-url': 'not a URL' })
 
 it.each([
@@ -27,7 +36,7 @@ it.each([
   ['an invalid setting', controllerSettings({ 'global-auth-url': 'not a URL' }), true, []],
   [
     'a route without its Gateway',
-    route('x', [to('tea')]),
+    route('x', [routeRuleTo('tea')]),
     false,
     [/^HTTPRoute default\/x spec\.parentRefs.*not attach/],
   ],
@@ -44,7 +53,7 @@ it.each([
     [],
   ],
 ])('the faults of %s', (_, objects, isConversion, lines) => {
-  const faults = errorEffects(sidesOf(objects).sides[1], isConversion)
+  const faults = gatewayErrorEffects(sidesOf(objects).sides[1], isConversion)
   const texts = faults.map(({ subject, question, answer }) => `${subject} ${question} ${answer}`)
   expect(texts.slice(0, 1)).toEqual(matching(lines))
 })
@@ -59,19 +68,19 @@ it.each([
     [/Gateway default\/edge.*not served.*global-auth-url/],
   ],
 ])('the routes that are not compared beside %s', (_, more, lines) => {
-  expect(unservedRoutes(sidesOf([...routed, more]).sides[1])).toEqual(matching(lines))
+  expect(describeUnservedRoutes(sidesOf([...routed, more]).sides[1])).toEqual(matching(lines))
 })
 
 const vendor = (kind, spec) => object(`x.test/v1 ${kind}`, 'p', spec)
-const regex = to('tea', {}, { path: { type: 'RegularExpression', value: '/a.*' } })
+const regex = routeRuleTo('tea', {}, { path: { type: 'RegularExpression', value: '/a.*' } })
 const foreign = site({}, { ingressClassName: 'traefik' })
-const tcp = [service('db'), slice('db', ['10.0.0.1']), configMap('tcp', { 9000: 'default/db:80' })]
+const tcp = [service('db'), endpointSlice('db', ['10.0.0.1']), configMap('tcp', { 9000: 'default/db:80' })]
 const backendTls = object('gateway.networking.k8s.io/v1 BackendTLSPolicy', 'p', { targetRefs: [] })
 
 it.each([
   ['plain paths', [site(), ...routed], true, []],
   ['a regex of an Ingress', site({ 'use-regex': 'true' }), true, [/only sampled/]],
-  ['a regex of a route', [...routed, route('y', [to('tea'), regex])], true, [/only sampled/]],
+  ['a regex of a route', [...routed, route('y', [routeRuleTo('tea'), regex])], true, [/only sampled/]],
   ['a Gateway of another class', gateway('edge'), true, [/another class.*Gateway default\/edge/]],
   [
     'policies and stream routes',
@@ -91,5 +100,5 @@ it.each([
   ['both, where Ingresses are compared anyway', [foreign, ...tcp], false, []],
 ])('the limits of a comparison with %s', (_, objects, isConversion, lines) => {
   const { sides, inputs } = sidesOf(objects, { tcpServices: 'default/tcp' })
-  expect(limitationsOf(sides, inputs, isConversion)).toEqual(matching([/defaults.*HSTS/, ...lines]))
+  expect(describeMigrationLimits(sides, inputs, isConversion)).toEqual(matching([/defaults.*HSTS/, ...lines]))
 })

@@ -5,8 +5,8 @@
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type GatewayKind, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'
 import { gatewayFaults, hasIngressHost } from '@kubewire/nginx-gen/gateway'
-import { isReadKind } from '../../input/api-versions.ts'
-import { listNames } from '../../input/describe-skipped.ts'
+import { isAnalysedKind } from '../../input/api-versions.ts'
+import { printCountAndNames } from '../../input/describe-skipped.ts'
 import { servedRules, unhandledParents } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
@@ -25,17 +25,17 @@ const unsupportedReasons = [
 /**
  * Returns an effect (an entry that is compared between the old and the new input) for each error that keeps an object
  * from being served as written. Missing certificates are assumed to exist. Errors of Ingresses count only if
- * `isConversion` is true, which means that the diff is a migration between Ingress and Gateway API.
+ * `isMigration` is true, which means that the diff is a migration between Ingress and Gateway API.
  */
-export function errorEffects(
+export function gatewayErrorEffects(
   { snapshot, translation, model, foreignGateways }: DiffSide,
-  isConversion: boolean,
+  isMigration: boolean,
 ): readonly ObservedEffect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
   // Each of the three kinds of error has a `fallback`, which says what happens instead.
   const controllerErrors = translation.problems.filter(
     ({ code, severity, object }) =>
-      severity === 'error' && (code === 'NGX_GATEWAY' || (isConversion && object.kind === 'Ingress')),
+      severity === 'error' && (code === 'NGX_GATEWAY' || (isMigration && object.kind === 'Ingress')),
   )
   const parentErrors = routes.flatMap((route) =>
     unhandledParents(snapshot, route).map((parent) => ({
@@ -79,7 +79,7 @@ export function errorEffects(
  * Returns lines for the report's "not compared" list. They name the routes that receive no requests, because an Ingress
  * has their host or their Gateway is not programmed.
  */
-export function unservedRoutes({ model }: DiffSide): readonly string[] {
+export function describeUnservedRoutes({ model }: DiffSide): readonly string[] {
   const hosts = servedRules(model)
     .map(({ hostname }) => hostname)
     .filter((host) => hasIngressHost(model, host))
@@ -96,10 +96,10 @@ export function unservedRoutes({ model }: DiffSide): readonly string[] {
 }
 
 /** Returns the lines of the "not compared" list that apply when hosts move between Ingresses and routes. */
-export function limitationsOf(
+export function describeMigrationLimits(
   sides: readonly DiffSide[],
   inputs: readonly Input[],
-  isConversion: boolean,
+  isMigration: boolean,
 ): readonly string[] {
   const hasRegex = sides.some(hasRegexPath)
   return [
@@ -115,7 +115,7 @@ export function limitationsOf(
         .flatMap(({ objects }) => objects.filter((object) => isStreamRoute(object) || isVendorPolicy(object)))
         .map((one) => printRef(refOf(one))),
     ),
-    ...(isConversion
+    ...(isMigration
       ? [
           ...lineWithNames(
             'Ingresses of another class (see --ingress-class)',
@@ -142,15 +142,15 @@ function isStreamRoute({ kind }: KubeObject): boolean {
 
 /**
  * Reports whether an object is a policy that Kubewire does not analyse. A policy is recognized by its `targetRef` or
- * `targetRefs`, and `isReadKind` is true for the kinds that are analysed.
+ * `targetRefs`, and `isAnalysedKind` is true for the kinds that are analysed.
  */
 function isVendorPolicy(
   object: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
 ): boolean {
   const target = object.spec?.targetRef ?? object.spec?.targetRefs
-  return target !== undefined && !isReadKind(object)
+  return target !== undefined && !isAnalysedKind(object)
 }
 
 function lineWithNames(title: string, names: readonly string[]): readonly string[] {
-  return names.length === 0 ? [] : [`${title}: ${listNames(names)}`]
+  return names.length === 0 ? [] : [`${title}: ${printCountAndNames(names)}`]
 }

@@ -4,14 +4,14 @@
 
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
-import { routesOf } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 
 /**
  * Returns one effect (a name with its addresses, which `diff` compares) for each hostname in the plugin's zones. A
  * hostname without an address is included, because addresses come from `status`, which manifests lack.
  */
-export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly ObservedEffect[] {
+export function k8sGatewayEffects({ listeners }: DnsServer, snapshot: ClusterSnapshot): readonly ObservedEffect[] {
   const effects = new Map<string, ObservedEffect>()
   for (const listener of listeners) {
     const zones = listener.blocks
@@ -41,7 +41,7 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
 function declaredHostnames(snapshot: ClusterSnapshot): ReadonlySet<string> {
   const hostnames = [
     ...[...snapshot.ingresses].flatMap(({ spec }) => spec?.rules?.map(({ host }) => host) ?? []),
-    ...routesOf(snapshot).flatMap(({ spec }) => spec?.hostnames ?? []),
+    ...gatewayRoutesOf(snapshot).flatMap(({ spec }) => spec?.hostnames ?? []),
     ...[...snapshot.services].flatMap(({ metadata: { name, namespace, annotations } = {} }) => [
       `${name}.${namespace}`,
       ...['coredns.io', 'external-dns.kubernetes.io', 'external-dns.alpha.kubernetes.io'].flatMap((prefix) =>

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { findController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
-import { ingress, service, slice } from '../../testing/objects.ts'
+import { endpointSlice, ingress, service } from '../../testing/objects.ts'
 import { ingressChanges } from './ingress-effects.ts'
 
-const served = (name, ...addresses) => [service(name), slice(name, addresses)]
+const served = (name, ...addresses) => [service(name), endpointSlice(name, addresses)]
 const base = [...served('tea', '10.0.0.1'), ...served('milk', '10.0.0.2')]
 const changes = (before, after) =>
-  ingressChanges(...[before, after].map((objects) => findController(toInput([...base, objects].flat()))))
+  ingressChanges(...[before, after].map((objects) => inferMainController(toInput([...base, objects].flat()))))
 const isRequest = ({ question }) => question.startsWith('GET ')
 const site = (paths, annotations, more) => ingress('x', paths, annotations, more)
 

@@ -6,40 +6,41 @@
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../input/find-controller.ts'
 import { endpointDeterminingFields } from '../../input/slices-of.ts'
-import { printAnswer } from '../../layers/http-request.ts'
+import { printHttpOutcome } from '../../layers/http-request.ts'
 import { explainDataPlane } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
-import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
+import { diffEffects, type EffectChange, effectPerField } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
 /** Returns the differences between two controllers' models. Hosts that are equal in both are skipped. */
 export function ingressChanges(before: InferredController, after: InferredController): readonly EffectChange[] {
-  return diffEffects(effectsAgainst(before, after), effectsAgainst(after, before))
+  return diffEffects(effectsToCompare(before, after), effectsToCompare(after, before))
 }
 
 /**
  * Returns the effects of the first controller. It skips the hosts that are equal in the second controller, and the
  * backends that the second lacks.
  */
-function effectsAgainst(
+function effectsToCompare(
   { snapshot, translation: { value: model } }: InferredController,
   { translation: { value: otherModel } }: InferredController,
 ): readonly ObservedEffect[] {
   const otherServers = new Map(otherModel.servers.map((server) => [server.host, server]))
-  const changed = model.servers.filter(
-    (server) => !deepEqual(hostState(model, server), hostState(otherModel, otherServers.get(server.host))),
+  const changedServers = model.servers.filter(
+    (server) =>
+      !deepEqual(comparableHostState(model, server), comparableHostState(otherModel, otherServers.get(server.host))),
   )
   // Only backends on both sides are compared. An added or removed one appears as a change of the route or setting that
   // refers to it.
   const sharedBackends = model.backends.filter(({ name }) => backendsByName(otherModel).has(name))
   return [
-    ...hostEffects(snapshot, { ...model, servers: changed }),
+    ...hostEffects(snapshot, { ...model, servers: changedServers }),
     // Each field of a backend becomes one effect. The ports are omitted, because the backend's name includes them.
     ...sharedBackends.flatMap(({ name, endpoints, service, port: _port, servicePort: _servicePort, ...rest }) =>
-      leafEffects(`backend ${name}`, {
+      effectPerField(`backend ${name}`, {
         ...rest,
         endpoints: endpoints.map(({ address, port }) => joinHostPort(address, port)).sort(),
         // If the input has no EndpointSlices for the Service, compare the fields that decide its endpoints instead,
@@ -51,7 +52,7 @@ function effectsAgainst(
 }
 
 /** Returns what is compared to decide whether a host has changed: its server, and its main and canary backends. */
-function hostState(model: Model, server: Server | undefined): unknown {
+function comparableHostState(model: Model, server: Server | undefined): unknown {
   const backends = backendsByName(model)
   const names = (server?.locations ?? []).flatMap(({ route }) => [
     route.backend,
@@ -62,14 +63,14 @@ function hostState(model: Model, server: Server | undefined): unknown {
 
 /** Returns effects for the routes and settings of a model's hosts, and for sample requests to each scheme and path. */
 function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
-  return [...model.servers.flatMap(routeEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
+  return [...model.servers.flatMap(pathBackendEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
 }
 
 /**
  * Returns the backend of each Ingress path (`rulePath`). One such path can give several nginx locations, each with its
  * own `match` and `path`, so the answer lists them: `shop-tea-80 (exact /tea, prefix /tea/)`.
  */
-function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
+function pathBackendEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
   return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, routesOfPath]) => ({
     subject: `host ${host}`,
@@ -89,12 +90,12 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
     const schemes = Object.hasOwn(model.tls.hosts, host) ? (['http', 'https'] as const) : (['http'] as const)
     // The catch-all server `_` and a wildcard host need a concrete name for the request.
     const name = host === '_' ? 'unknown.example.org' : host.replace(/^\*/, 'any')
-    const paths = new Set(locations.flatMap(({ route }) => examplesOf(route.rulePath, route.match)))
+    const paths = new Set(locations.flatMap(({ route }) => sampleRequestPaths(route.rulePath, route.match)))
     return schemes.flatMap((scheme) =>
       [...paths].map((path): ObservedEffect => {
         const request = { scheme, host: name, path }
-        const { trace, decision } = simulateIngresses(model, request)
-        const { backends: servingBackends } = decision
+        const { trace, decision } = simulateIngressesOnly(model, request)
+        const { receivingBackends: servingBackends } = decision
         // Describe each backend that may receive the request. The scheme is forced to `http`, because for `https`
         // `explainDataPlane` also describes the host's certificate, which would be repeated for every path.
         const dataPlaneSteps = explainDataPlane(model, servingBackends, { ...request, scheme: 'http' })
@@ -102,7 +103,7 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
           subject: `host ${host}`,
           question: `GET ${scheme}://${name}${path}`,
           answer: [
-            printAnswer(model, trace.outcome, servingBackends),
+            printHttpOutcome(model, trace.outcome, servingBackends),
             ...dataPlaneSteps.map(({ where, what }) => `${where}: ${what}`),
           ].join('; '),
         }
@@ -115,7 +116,10 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
  * Returns sample request paths for a rule: its own path and, unless the match is exact, a path below it. For a regex,
  * the literal prefix is used.
  */
-function examplesOf(path: string, match: Model['servers'][number]['locations'][number]['route']['match']): string[] {
+function sampleRequestPaths(
+  path: string,
+  match: Model['servers'][number]['locations'][number]['route']['match'],
+): string[] {
   if (match === 'exact') return [path]
   if (match === 'prefix') return [path, `${path.replace(/\/$/, '')}/below`]
   const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []

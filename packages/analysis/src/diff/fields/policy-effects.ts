@@ -4,9 +4,9 @@
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { podIndex } from '../../input/pod-index.ts'
-import { rulesOf } from '../../policy/network-policy.ts'
+import { policyRulesOf } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
-import { leafEffects, type ObservedEffect } from '../report/effect.ts'
+import { effectPerField, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
 /**
@@ -15,12 +15,12 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  */
 export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   return networkPolicies(objects).flatMap((policy) => {
-    // `rulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is omitted.
+    // `policyRulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is omitted.
     const rules = (['ingress', 'egress'] as const).map((direction) => [
       direction,
-      rulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),
+      policyRulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),
     ])
-    return leafEffects(printRef(refOf(policy)), {
+    return effectPerField(printRef(refOf(policy)), {
       podSelector: JSON.stringify(withSortedKeys(policy.spec?.podSelector ?? {})),
       ...Object.fromEntries(rules),
     })
@@ -31,7 +31,7 @@ export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
  * Returns effects for `dnsConfig` and `hostAliases` of each workload that also exists in `other`, the other side of the
  * diff. An added or removed workload is skipped, because it has no settings to compare with.
  */
-export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
+export function podDnsSettingEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
   const workloadsInOther = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
   const workloads = podIndex(objects).all
   return workloads
@@ -39,6 +39,6 @@ export function resolverEffects({ objects }: Input, other: Input): readonly Obse
     .flatMap(({ ref, spec }) =>
       Object.entries(spec)
         .filter(([key]) => key === 'dnsConfig' || key === 'hostAliases')
-        .flatMap(([key, value]) => leafEffects(printRef(ref), { [key]: value })),
+        .flatMap(([key, value]) => effectPerField(printRef(ref), { [key]: value })),
     )
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { summarizeChanges } from '../../testing/changes.ts'
-import { object, service, slice } from '../../testing/objects.ts'
+import { endpointSlice, object, service } from '../../testing/objects.ts'
 import { proxyChanges } from './proxy-effects.ts'
 
 const changes = (before, after, settings = {}) =>
@@ -16,12 +16,12 @@ const node = (name, addresses = [], spec = {}, labels = {}) =>
   )
 const tea = (spec, endpoints = ['10.244.1.11'], metadata = {}, rest = {}) => [
   service('tea', { clusterIP: '10.96.4.4', ...spec }, metadata, rest),
-  slice('tea', endpoints),
+  endpointSlice('tea', endpoints),
 ]
 const nodePort = { type: 'NodePort', ports: [{ port: 80, nodePort: 30_080 }] }
 const ipv6 = (spec) => [
   service('tea', { clusterIP: 'fd00::4', ...spec }),
-  slice('tea', ['fd01::11'], { addressType: 'IPv6' }),
+  endpointSlice('tea', ['fd01::11'], { addressType: 'IPv6' }),
 ]
 
 describe('packets', () => {

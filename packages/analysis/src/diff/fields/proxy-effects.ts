@@ -18,14 +18,20 @@ import {
   type Service,
   snapshotOf,
 } from '@kubewire/kube-model'
-import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
-import { endpointDeterminingFields, slicesOf } from '../../input/slices-of.ts'
+import {
+  localAddresses,
+  nodeAddressCidrs,
+  type ProxySettings,
+  proxyOptionsOf,
+  selectedNodeOf,
+} from '../../input/proxy-input.ts'
+import { endpointDeterminingFields, endpointSlicesOf } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
 import type { ObservedEffect } from '../report/effect.ts'
-import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
+import { diffEffects, type EffectChange, effectPerField } from '../report/effect.ts'
 import { emptyListText, flattenValue } from '../report/flatten-value.ts'
-import { frontEnds, outsideAddress } from '../samples/front-ends.ts'
-import { balancerEffects } from '../uncompared/not-modelled.ts'
+import { externalClientIp, servicePortAddresses } from '../samples/front-ends.ts'
+import { loadBalancerEffects } from '../uncompared/not-modelled.ts'
 
 /**
  * Returns the changes for the Services that differ. All Services are compared if a ServiceCIDR differs, or a Node's
@@ -43,7 +49,7 @@ export function proxyChanges(
       return (
         nodeChanges.length > 0 ||
         !deepEqual(service, counterpart) ||
-        !deepEqual(slicesOf(own, service), slicesOf(other, service))
+        !deepEqual(endpointSlicesOf(own, service), endpointSlicesOf(other, service))
       )
     })
   return [
@@ -56,7 +62,7 @@ export function proxyChanges(
 }
 
 /**
- * Returns the effects of the Nodes and ServiceCIDRs. `leafEffects` makes one effect for each field of a nested value,
+ * Returns the effects of the Nodes and ServiceCIDRs. `effectPerField` makes one effect for each field of a nested value,
  * with the field's path as the question.
  */
 function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readonly ObservedEffect[] {
@@ -66,13 +72,13 @@ function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readon
     )
     // `detector` is how kube-proxy recognizes traffic from Pods. If it uses a CIDR, that is the Pod network.
     const podNetworks = options.flatMap(({ detector }) => (detector?.kind === 'cidr' ? detector.cidr.text : []))
-    return leafEffects(printRef(refOf(node)), {
+    return effectPerField(printRef(refOf(node)), {
       zone: options[0]?.zone,
-      addresses: nodeNetworks(node).map(({ address }) => address.text),
+      addresses: nodeAddressCidrs(node).map(({ address }) => address.text),
       podNetworks,
     })
   })
-  return [...nodes, ...[...snapshot.serviceCidrs].flatMap((one) => leafEffects(printRef(refOf(one)), one.spec))]
+  return [...nodes, ...[...snapshot.serviceCidrs].flatMap((one) => effectPerField(printRef(refOf(one)), one.spec))]
 }
 
 /**
@@ -86,12 +92,12 @@ function proxyEffects(
 ): readonly ObservedEffect[] {
   const families = ([4, 6] as const).map((family) => {
     const options = proxyOptionsOf(snapshot, settings, family)
-    return { options, node: nodeFor(snapshot, settings, options.nodeIp, family) }
+    return { options, node: chooseSimulatedNode(snapshot, settings, options.nodeIp, family) }
   })
   return services.flatMap((service) => {
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
-    const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
+    const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...endpointSlicesOf(snapshot, service)])
     // If the Service's Pods are not in the input, `endpointDeterminingFields` returns the fields that decide its
     // endpoints, such as the selector, so that those are compared instead.
     const spec = {
@@ -99,9 +105,9 @@ function proxyEffects(
       ...endpointDeterminingFields(snapshot, service),
     }
     return [
-      ...families.flatMap(({ options, node }) => familyEffects(serviceSnapshot, options, node)),
-      ...balancerEffects(service),
-      ...leafEffects(printRef(refOf(service, 'Service')), { spec, endpoint: endpointPlacement(snapshot, service) }),
+      ...families.flatMap(({ options, node }) => ipFamilyEffects(serviceSnapshot, options, node)),
+      ...loadBalancerEffects(service),
+      ...effectPerField(printRef(refOf(service, 'Service')), { spec, endpoint: endpointPlacement(snapshot, service) }),
     ]
   })
 }
@@ -112,17 +118,17 @@ function proxyEffects(
  */
 function endpointPlacement(snapshot: ClusterSnapshot, service: Service): object {
   const isLocal = service.spec?.externalTrafficPolicy === 'Local' || service.spec?.internalTrafficPolicy === 'Local'
-  const entries = slicesOf(snapshot, service).flatMap(({ endpoints = [], ports = [] }) =>
+  const entries = endpointSlicesOf(snapshot, service).flatMap(({ endpoints = [], ports = [] }) =>
     endpoints
       .filter(({ hints }) => isLocal || hints !== undefined)
       .map(({ addresses = [], nodeName, hints, conditions = {} }) => {
         const state = endpointState(conditions)
-        const hinted = [...(hints?.forZones ?? []), ...(hints?.forNodes ?? [])]
+        const hintsText = [...(hints?.forZones ?? []), ...(hints?.forNodes ?? [])]
           .map(({ name }) => `, for ${name}`)
           .join('')
         return [
           `${addresses[0]}:${ports.map(({ port }) => port).join(',')}`,
-          `${state} on ${nodeName ?? 'any node'}${hinted}`,
+          `${state} on ${nodeName ?? 'any node'}${hintsText}`,
         ]
       }),
   )
@@ -135,7 +141,7 @@ function endpointState({ ready = true, serving = true, terminating = false }): s
 }
 
 /** Returns the effects of one IP family: the outcome of each sample packet, and the settings of each Service port. */
-function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
+function ipFamilyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
   const { ruleset, ports } = buildRuleset(snapshot, options)
   return [
     ...ports.flatMap((view) => packetEffects(ruleset, view, options, node)),
@@ -155,11 +161,11 @@ function packetEffects(
   // A packet from a Pod is simulated only if kube-proxy recognizes Pods by a CIDR, which then supplies the source.
   const clients = [
     ...(detector?.kind === 'cidr' ? [{ from: 'from a pod', source: detector.cidr.address }] : []),
-    { from: 'from outside', source: outsideAddress(family) },
+    { from: 'from outside', source: externalClientIp(family) },
   ]
   const effects: ObservedEffect[] = []
-  // `frontEnds` returns the cluster, external and load balancer IPs, and the node port.
-  for (const { ip, port, name } of frontEnds(view, node)) {
+  // `servicePortAddresses` returns the cluster, external and load balancer IPs, and the node port.
+  for (const { ip, port, name } of servicePortAddresses(view, node)) {
     // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
     const isForAnyClient = detector === undefined && ip === servicePort.clusterIp
     for (const { from, source } of clients) {
@@ -185,15 +191,15 @@ interface SimulatedNode {
 const assumedNodeIps: { readonly [family in IpFamily]: string } = { 4: '192.0.2.254', 6: '2001:db8::fe' }
 
 /** Returns the node to simulate on. If the input has no node address in this IP family, one is assumed. */
-function nodeFor(
+function chooseSimulatedNode(
   snapshot: ClusterSnapshot,
   settings: ProxySettings,
   nodeIp: Ip | undefined,
   family: IpFamily,
 ): SimulatedNode {
-  const node = nodeOf(snapshot, settings)
+  const node = selectedNodeOf(snapshot, settings)
   const knownAddresses = localAddresses(node)
-  if (nodeNetworks(node).some((cidr) => cidr.family === family))
+  if (nodeAddressCidrs(node).some((cidr) => cidr.family === family))
     return { ip: nodeIp, name: nodeIp?.text ?? '', localAddresses: knownAddresses }
   const ip = parseIp(assumedNodeIps[family])
   const assumedAddresses = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
@@ -208,7 +214,7 @@ function nodeFor(
  * The names under which a Service port's settings are reported. A setting that is not listed is reported under its
  * property name.
  */
-const fieldNames: { readonly [setting: string]: string } = {
+const settingLabels: { readonly [setting: string]: string } = {
   affinitySeconds: 'session affinity of a client address, seconds',
   sourceRanges: 'spec.loadBalancerSourceRanges',
   isExternalLocal: 'spec.externalTrafficPolicy is Local',
@@ -219,15 +225,15 @@ const fieldNames: { readonly [setting: string]: string } = {
 /** Returns one effect for each setting of a Service port. */
 function portSettingEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
   // These two statements discard the names and addresses, which the simulated packets already cover. What remains in
-  // `policies` are settings such as session affinity.
+  // `portSettings` are settings such as session affinity.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = servicePort
-  const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
+  const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...portSettings } = others
   const ranges = sourceRanges.map(({ text }) => text)
   const name = portName === '' ? `port ${port}` : `port ${portName}`
-  return [...flattenValue({ ...policies, sourceRanges: ranges })].map(([setting, answer]) => ({
+  return [...flattenValue({ ...portSettings, sourceRanges: ranges })].map(([setting, answer]) => ({
     subject: printRef(service),
     subjectPart: family === 4 ? name : `${name} over IPv6`,
-    question: fieldNames[setting] ?? setting,
+    question: settingLabels[setting] ?? setting,
     answer,
     // A default answer counts as equal to a missing one, so an added port does not list its disabled settings.
     isDefault: answer === 'false' || answer === emptyListText,

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { findController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../input/find-controller.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings, secret, summarizeChanges } from '../../testing/changes.ts'
-import { configMap, ingress, service, slice } from '../../testing/objects.ts'
+import { configMap, endpointSlice, ingress, service } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { diffEffects } from '../report/effect.ts'
 import { settingEffects } from './setting-effects.ts'
 
 const base = [
-  ...['tea', 'next'].flatMap((name) => [service(name), slice(name, ['10.0.0.1'])]),
+  ...['tea', 'next'].flatMap((name) => [service(name), endpointSlice(name, ['10.0.0.1'])]),
   secret('tls', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
 ]
 const front = (annotations, more, path = '/ Prefix') =>
@@ -20,7 +20,7 @@ const canary = (annotations) => [
 const tls = { tls: [{ hosts: ['tea.example', 'www.tea.example'], secretName: 'tls' }] }
 
 function effectsOf(objects, options) {
-  const { snapshot, translation } = findController(toInput([...base, objects].flat()), options)
+  const { snapshot, translation } = inferMainController(toInput([...base, objects].flat()), options)
   return settingEffects(snapshot, translation.value)
 }
 const changes = (before, after, options) => diffEffects(effectsOf(before, options), effectsOf(after, options))

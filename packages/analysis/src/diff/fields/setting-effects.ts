@@ -11,7 +11,7 @@
 //
 // - `settingGroup`: settings of one group that are added or removed together are reported in one line.
 // - `isDefault`: the value is the default, so adding or removing the setting is not reported as a change.
-// - `because`: returns the annotations or ConfigMap that set the value.
+// - `findCauses`: returns the annotations or ConfigMap that set the value.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import {
@@ -21,50 +21,54 @@ import {
   type Server,
   settings as settingDefinitions,
 } from '@kubewire/nginx-gen'
-import { rulesIn } from '../../engine/ingress-rules.ts'
+import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
-import { leafEffects } from '../report/effect.ts'
+import { effectPerField } from '../report/effect.ts'
 import { emptyListText, flattenValue } from '../report/flatten-value.ts'
-import { type AnnotationCauses, createAnnotationCauses } from './annotation-causes.ts'
+import { type AnnotationCauseLookup, createAnnotationCauseLookup } from './annotation-causes.ts'
 
 /**
  * Returns one effect for each setting of each location and host, each ConfigMap key and flag, each www redirect and
  * each TCP/UDP service.
  */
 export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonly ObservedEffect[] {
-  const causesOf = createAnnotationCauses(snapshot, model)
+  const causesOf = createAnnotationCauseLookup(snapshot, model)
   const locationEffects = createLocationEffects(snapshot, model, causesOf)
   return [
     ...model.servers.flatMap((server) => [
       ...serverEffects(server, model),
       ...server.locations.flatMap((location) => locationEffects(server, location)),
     ]),
-    ...globalEffects(model),
-    ...controllerEffects(model),
+    ...configMapEffects(model),
+    ...controllerFlagEffects(model),
     ...model.wwwRedirects.map(({ from, to, certificate }) => ({
       subject: `host ${from}`,
       question: 'any path',
-      answer: `redirects to ${to}${certificate === undefined ? '' : `, certificate ${shortId(certificate)}`}`,
+      answer: `redirects to ${to}${certificate === undefined ? '' : `, certificate ${shortCertificateId(certificate)}`}`,
     })),
     ...model.stream.map((service) => streamEffect(service)),
   ]
 }
 
 /** The model refers to a certificate by an ID, which is shortened for display. */
-function shortId(certificateId: string): string {
+function shortCertificateId(certificateId: string): string {
   return certificateId.slice(0, 8)
 }
 
 type LocationEffects = (server: Server, location: Location) => readonly ObservedEffect[]
 
-function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationEffects {
+function createLocationEffects(
+  snapshot: ClusterSnapshot,
+  model: Model,
+  causesOf: AnnotationCauseLookup,
+): LocationEffects {
   // `model.plain` has the settings of an Ingress without annotations.
   const defaults = flattenValue(model.plain)
   // `features` has the settings that an Ingress's annotations give a location. Thousands of locations share a few such
   // objects, so the flattened settings are cached.
   const leafCache = new Map<Location['features'], ReadonlyMap<string, string>>()
-  const canaries = canariesOf(snapshot, model)
+  const canaries = canariesByPrimaryBackend(snapshot, model)
   return ({ host }, { features, denied, route }) => {
     const leaves = leafCache.get(features) ?? settingLeaves(features)
     leafCache.set(features, leaves)
@@ -78,7 +82,7 @@ function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf
         ...(leaf.includes('.') ? { settingGroup: leaf.slice(0, leaf.indexOf('.')) } : {}),
         answer,
         isDefault: defaults.get(leaf) === answer,
-        because: () => (route.ingress === undefined ? [] : causesOf(route.ingress, leaf)),
+        findCauses: () => (route.ingress === undefined ? [] : causesOf(route.ingress, leaf)),
       }),
     )
     // `denied` is the reason why the location rejects every request.
@@ -86,8 +90,8 @@ function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf
       effects.push({ subject, subjectPart: pathLabel, question: 'every request', answer: `503: ${denied}` })
     const canary = canaries.get(route.backend)
     for (const [leaf, answer] of canary?.leaves ?? []) {
-      const because = (): readonly string[] => canary?.ingresses().flatMap((ref) => causesOf(ref, leaf)) ?? []
-      effects.push({ subject, subjectPart: pathLabel, question: leaf, answer, because })
+      const findCauses = (): readonly string[] => canary?.ingresses().flatMap((ref) => causesOf(ref, leaf)) ?? []
+      effects.push({ subject, subjectPart: pathLabel, question: leaf, answer, findCauses })
     }
     return effects
   }
@@ -105,7 +109,7 @@ interface AttachedCanary {
 }
 
 /** Returns the first canary of each primary backend, keyed by the primary's name. */
-function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string, AttachedCanary> {
+function canariesByPrimaryBackend(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string, AttachedCanary> {
   const byName = new Map(model.backends.map((backend) => [backend.name, backend]))
   return new Map(
     model.backends.flatMap(({ name, alternatives }): [string, AttachedCanary][] => {
@@ -113,17 +117,17 @@ function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string
       const canaryBackend = byName.get(alternatives[0] ?? '')
       if (canaryBackend === undefined) return []
       const leaves = flattenValue({ canary: { backend: canaryBackend.name, ...canaryBackend.canary } })
-      return [[name, { leaves, ingresses: () => ingressesOf(snapshot, canaryBackend) }]]
+      return [[name, { leaves, ingresses: () => ingressesUsingBackend(snapshot, canaryBackend) }]]
     }),
   )
 }
 
-function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly ObjectRef[] {
+function ingressesUsingBackend(snapshot: ClusterSnapshot, { service }: Backend): readonly ObjectRef[] {
   return [...snapshot.ingresses]
     .filter(
       (ingress) =>
         ingress.metadata?.namespace === service?.namespace &&
-        rulesIn([ingress]).some(({ backend }) => backend?.service?.name === service?.name),
+        listIngressPathRules([ingress]).some(({ backend }) => backend?.service?.name === service?.name),
     )
     .map(({ metadata }) => ({ kind: 'Ingress', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }))
 }
@@ -147,7 +151,7 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
     {
       subject,
       question: 'certificate',
-      answer: `${explainCertificate(model, host).what} (${shortId(certificate)})`,
+      answer: `${explainCertificate(model, host).what} (${shortCertificateId(certificate)})`,
     },
   ]
 }
@@ -156,8 +160,9 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
  * Returns the keys of the controller's ConfigMap (`settings`), and the contents of the ConfigMaps and Secrets that
  * those keys refer to (`global`).
  */
-function globalEffects({ settings, global, options }: Model): readonly ObservedEffect[] {
-  const because = (): readonly string[] => (options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`])
+function configMapEffects({ settings, global, options }: Model): readonly ObservedEffect[] {
+  const findCauses = (): readonly string[] =>
+    options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`]
   // The default value of each ConfigMap key.
   const defaults = flattenValue(
     Object.fromEntries(Object.entries(settingDefinitions).map(([key, { fallback }]) => [key, fallback])),
@@ -167,15 +172,15 @@ function globalEffects({ settings, global, options }: Model): readonly ObservedE
     question,
     answer,
     isDefault: answer === emptyListText || defaults.get(question) === answer,
-    because,
+    findCauses,
   }))
 }
 
-function controllerEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
-  // Three options are left out. `globalEffects` covers the ConfigMap, `diff` compares Gateway API separately, and
+function controllerFlagEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
+  // Three options are left out. `configMapEffects` covers the ConfigMap, `diff` compares Gateway API separately, and
   // `keyMatches` is a function, which cannot be compared.
   const { configMap: _configMap, keyMatches: _keyMatches, gateway: _gateway, ...flags } = options
-  return leafEffects('every host', {
+  return effectPerField('every host', {
     controller: flags,
     'default certificate': tls.defaultCertificate?.id,
     'stream snippets': streamSnippets,

@@ -27,7 +27,7 @@ test('a default is no difference to another default or to nothing, and is said w
   const usual = { ...timeout, answer: '60', isDefault: true }
   expect(diffEffects([usual], [{ ...usual, answer: '90' }])).toEqual([])
   expect(diffEffects([], [usual])).toEqual([])
-  expect(diffEffects([usual], [{ ...timeout, answer: '120', because: () => ['Ingress a x'] }])).toEqual([
+  expect(diffEffects([usual], [{ ...timeout, answer: '120', findCauses: () => ['Ingress a x'] }])).toEqual([
     { ...timeout, before: '60 (the default)', after: '120', because: ['Ingress a x'] },
   ])
 })
@@ -64,7 +64,7 @@ test('a family that is switched on is one line, its cause first; one that change
     settingGroup: 'cors',
     question: `cors.${name}`,
     answer,
-    because: () => ['Ingress a enable-cors'],
+    findCauses: () => ['Ingress a enable-cors'],
   })
   const on = [part('origins', '*'), part('methods', 'GET, PUT')]
   expect(printChanges(diffEffects([], on), 'text')).toBe(
@@ -81,7 +81,7 @@ test.each([
   ['another family', { settingGroup: 'auth', question: 'auth.url' }],
   ['another host', { subject: 'host b' }],
   ['another path', { subjectPart: '/b' }],
-  ['another cause', { because: () => ['Ingress b'] }],
+  ['another cause', { findCauses: () => ['Ingress b'] }],
 ])('a part of %s is not folded into a family', (_, other) => {
   const part = { subject: 'host a', subjectPart: '/', settingGroup: 'cors', question: 'cors.origins', answer: '*' }
   const second = { ...part, question: 'cors.methods', ...other }
@@ -99,7 +99,7 @@ test('a part that comes is not folded with one that goes', () => {
 })
 
 test('the causes of both sides are named, each once', () => {
-  const caused = (answer, ...causes) => [{ subject: 'host', question: 'q', answer, because: () => causes }]
+  const caused = (answer, ...causes) => [{ subject: 'host', question: 'q', answer, findCauses: () => causes }]
   expect(printChanges(diffEffects(caused('1', 'a', 'b'), caused('2', 'b', 'c')), 'text')).toContain('  a; b; c: q\n')
 })
 

@@ -23,7 +23,7 @@ export interface ObservedEffect {
   /** The answer is a default value. It counts as equal to any other default answer, and to a missing effect. */
   readonly isDefault?: boolean
   /** Returns the fields or annotations that cause the answer. Called only if the answer differs. */
-  readonly because?: () => readonly string[]
+  readonly findCauses?: () => readonly string[]
 }
 
 /** A query, packet or request whose result differs. `before` or `after` is absent if it does not apply to that side. */
@@ -68,7 +68,7 @@ export interface Witness {
 }
 
 /** Returns one effect for each leaf of a nested value, with the leaf's path as the question. */
-export function leafEffects(subject: string, value: unknown): readonly ObservedEffect[] {
+export function effectPerField(subject: string, value: unknown): readonly ObservedEffect[] {
   return [...flattenValue(value)].map(([question, answer]) => ({ subject, question, answer }))
 }
 
@@ -85,7 +85,7 @@ export function diffEffects(
   const byChange = new Map<string, ChangeInParts>()
   for (const [key, effect] of new Map([...oldEffects, ...newEffects])) {
     const [oldEffect, newEffect] = [oldEffects.get(key), newEffects.get(key)]
-    if (isSame(oldEffect, newEffect)) continue
+    if (haveEquivalentAnswers(oldEffect, newEffect)) continue
     const change = changeOf(effect, oldEffect, newEffect)
     // `change` omits `subjectPart`, so equal changes in different parts of a subject have the same text.
     const text = JSON.stringify(change)
@@ -96,7 +96,7 @@ export function diffEffects(
   }
   return sortedChanges(
     mergeSettingGroups([...byChange.values()]).map(({ change, parts: subjectParts }) =>
-      subjectParts.length === 0 ? change : { ...change, question: withParts(change, subjectParts) },
+      subjectParts.length === 0 ? change : { ...change, question: questionWithParts(change, subjectParts) },
     ),
   )
 }
@@ -137,7 +137,7 @@ function changeOf(
   oldEffect: ObservedEffect | undefined,
   newEffect: ObservedEffect | undefined,
 ): EffectChange {
-  const because = [...new Set([...(oldEffect?.because?.() ?? []), ...(newEffect?.because?.() ?? [])])]
+  const because = [...new Set([...(oldEffect?.findCauses?.() ?? []), ...(newEffect?.findCauses?.() ?? [])])]
   return {
     subject,
     question,
@@ -147,11 +147,11 @@ function changeOf(
   }
 }
 
-function withParts({ question }: EffectChange, subjectParts: readonly string[]): string {
+function questionWithParts({ question }: EffectChange, subjectParts: readonly string[]): string {
   return `${[...subjectParts].sort(compareText).join(', ')}: ${question}`
 }
 
-function isSame(oldEffect: ObservedEffect | undefined, newEffect: ObservedEffect | undefined): boolean {
+function haveEquivalentAnswers(oldEffect: ObservedEffect | undefined, newEffect: ObservedEffect | undefined): boolean {
   return (
     oldEffect?.answer === newEffect?.answer ||
     [oldEffect, newEffect].every((effect) => effect === undefined || effect.isDefault === true)

@@ -1,7 +1,7 @@
 // Flattens a nested value into paths and strings, so that `diff` can compare and report two values of any type field by
 // field.
 
-import { jsonValue } from '../../report/escape.ts'
+import { jsonReplacer } from '../../report/escape.ts'
 
 /**
  * Returns the leaves of a value as text, keyed by paths such as `cookie.maxAgeSeconds`. Unset fields are omitted, and a
@@ -9,7 +9,7 @@ import { jsonValue } from '../../report/escape.ts'
  */
 export function flattenValue(value: unknown, path = ''): ReadonlyMap<string, string> {
   const leaves = new Map<string, string>()
-  collect(value, path, leaves)
+  collectLeaves(value, path, leaves)
   return leaves
 }
 
@@ -23,21 +23,21 @@ export function withSortedKeys<T>(value: T): T {
   return Object.fromEntries(entries.map(([key, part]) => [key, withSortedKeys(part)])) as T
 }
 
-function collect(rawValue: unknown, path: string, leaves: Map<string, string>): void {
-  // `jsonValue` converts a Map or Set to an array, and a bigint to a string.
-  const value = jsonValue(path, rawValue)
+function collectLeaves(rawValue: unknown, path: string, leaves: Map<string, string>): void {
+  // `jsonReplacer` converts a Map or Set to an array, and a bigint to a string.
+  const value = jsonReplacer(path, rawValue)
   if (value === undefined || value === null) return
   if (typeof value !== 'object' || Array.isArray(value)) {
     leaves.set(path, leafText(value))
     return
   }
-  for (const [key, part] of Object.entries(value)) collect(part, path === '' ? key : `${path}.${key}`, leaves)
+  for (const [key, part] of Object.entries(value)) collectLeaves(part, path === '' ? key : `${path}.${key}`, leaves)
 }
 
 function leafText(value: unknown): string {
-  if (!Array.isArray(value)) return typeof value === 'string' ? plainText(value) : String(value)
+  if (!Array.isArray(value)) return typeof value === 'string' ? quoteIfUnprintable(value) : String(value)
   if (value.length === 0) return emptyListText
-  return value.every(isScalar) ? value.map(leafText).join(', ') : JSON.stringify(value, jsonValue)
+  return value.every(isScalar) ? value.map(leafText).join(', ') : JSON.stringify(value, jsonReplacer)
 }
 
 /** The text of a leaf that is an empty list. */
@@ -48,6 +48,6 @@ function isScalar(value: unknown): boolean {
 }
 
 // Quotes a string that is empty or has control characters, so that it is visible and stays on one line.
-function plainText(text: string): string {
+function quoteIfUnprintable(text: string): string {
   return text === '' || /[\u0000-\u001f\u007f\u2028\u2029]/.test(text) ? JSON.stringify(text) : text
 }

@@ -46,7 +46,7 @@ export interface NetworkDiff {
 }
 
 /** The heading of each section that lists changes. */
-export const titles = {
+export const diffSectionTitles = {
   exposed: 'Newly reachable from outside',
   lostProtections: 'Protections lost',
   cut: 'Connections cut',
@@ -55,7 +55,7 @@ export const titles = {
 } as const
 
 /** The sections that list changes, in the order in which they are printed. */
-export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
+export const diffSectionNames = Object.keys(diffSectionTitles) as (keyof typeof diffSectionTitles)[]
 
 /**
  * Returns the sections that fail a CI check: those with a change that is not accepted, and `notCompared` if
@@ -63,7 +63,7 @@ export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
  */
 export function failingSections(result: NetworkDiff, failOn?: readonly string[]): readonly string[] {
   const differing = [
-    ...sectionNames.filter((name) => result[name].some(({ isAccepted }) => !isAccepted)),
+    ...diffSectionNames.filter((name) => result[name].some(({ isAccepted }) => !isAccepted)),
     ...(result.hasUncomparedChanges ? ['notCompared'] : []),
   ]
   return differing.filter((name) => failOn?.includes(name) ?? true)

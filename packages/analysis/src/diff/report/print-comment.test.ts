@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { app, deployment, ingress, service } from '../../testing/objects.ts'
 import { diff } from '../diff-all.ts'
-import { printComment } from './print-comment.ts'
+import { printPullRequestComment } from './print-comment.ts'
 
 const gate = ['exposed', 'lostProtections', 'cut', 'notCompared']
 const shop = (name, paths = [], annotations = {}) => [
@@ -9,7 +9,7 @@ const shop = (name, paths = [], annotations = {}) => [
   ...app(`${name}/api`),
   ingress(`${name}/x`, ['/ Prefix web', ...paths], annotations, { host: `${name}.test` }),
 ]
-const visible = (result, failOn = gate) => printComment(result, failOn).split('</summary>')[0]
+const visible = (result, failOn = gate) => printPullRequestComment(result, failOn).split('</summary>')[0]
 
 it('a new path in six environments is one short sentence', () => {
   const results = [...'abcdef'].map((name) => ({ name, ...diff(shop(name), shop(name, ['/api Prefix api'])) }))
@@ -22,7 +22,7 @@ it('a new path in six environments is one short sentence', () => {
   )
   expect(visible(result).length).toBeLessThan(600)
   expect(visible(result, ['cut'])).toMatch(/^\*\*Kubewire passes.*Exposed/s)
-  expect(printComment(result, gate)).toContain(
+  expect(printPullRequestComment(result, gate)).toContain(
     '`kubewire explain http://f.test/api --from 192.0.2.99 --credentials none --env f`',
   )
 })

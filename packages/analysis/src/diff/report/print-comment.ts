@@ -33,27 +33,27 @@ type LabelledChange = EffectChange & { readonly label: string }
  * Returns the comment as Markdown for GitHub and GitLab. `failOn` lists the sections that fail the check; by default
  * all do.
  */
-export function printComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
+export function printPullRequestComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
   const entries = accessChanges(result)
   const allSentences = summarySentences(result, entries)
   const sentences = allSentences.slice(0, maxSentences)
   // The sentences beyond the limit move into the collapsed block.
-  const hidden = allSentences.slice(maxSentences)
-  const details = (hidden.join('') + printDetails(result, entries)).trim()
+  const overflowSentences = allSentences.slice(maxSentences)
+  const details = (overflowSentences.join('') + printDetails(result, entries)).trim()
   const collapsed = (summary: string): string => `<details><summary>${summary}</summary>\n\n${details}\n\n</details>\n`
-  const failing = [
+  const failureMessages = [
     ...(result.problems.length > 0 ? ['a file cannot be read'] : []),
     ...failingSections(result, failOn).map((name) => failureReasons[name]),
   ]
-  if (failing.length === 0 && sentences.length === 0) {
+  if (failureMessages.length === 0 && sentences.length === 0) {
     const line = `Kubewire passes: no change of access${result.notCompared.length > 0 ? ' in what was compared' : ''}.`
     return result.changes.length === 0 ? `${line}\n` : collapsed(line)
   }
   const verdict =
-    failing.length > 0
-      ? `**Kubewire fails:** ${failing.join('; ')}.`
+    failureMessages.length > 0
+      ? `**Kubewire fails:** ${failureMessages.join('; ')}.`
       : '**Kubewire passes:** the gate allows these changes.'
-  const summary = hidden.length > 0 ? `${hidden.length} more, and details` : 'Details'
+  const summary = overflowSentences.length > 0 ? `${overflowSentences.length} more, and details` : 'Details'
   return `${verdict}\n\n${sentences.join('')}\n${collapsed(summary)}`
 }
 
@@ -73,11 +73,13 @@ function summarySentences(
   entries: readonly LabelledChange[],
 ): readonly string[] {
   return [
-    ...new Set(problems.map((problem) => `- **Cannot be read:** ${shortened(printProblem(problem))}\n`)),
-    ...sentencesOf(entries.filter(({ isAccepted }) => !isAccepted)),
-    ...uncomparedChanges.map((line) => `- **Not compared:** ${shortened(uncomparedSentence(line))}\n`),
-    ...sentencesOf(entries.filter(({ isAccepted }) => isAccepted)),
-    ...acceptedUncompared.map((line) => `- **Not compared (accepted):** ${shortened(uncomparedSentence(line))}\n`),
+    ...new Set(problems.map((problem) => `- **Cannot be read:** ${truncateAndEscape(printProblem(problem))}\n`)),
+    ...sentencePerEdit(entries.filter(({ isAccepted }) => !isAccepted)),
+    ...uncomparedChanges.map((line) => `- **Not compared:** ${truncateAndEscape(uncomparedSentence(line))}\n`),
+    ...sentencePerEdit(entries.filter(({ isAccepted }) => isAccepted)),
+    ...acceptedUncompared.map(
+      (line) => `- **Not compared (accepted):** ${truncateAndEscape(uncomparedSentence(line))}\n`,
+    ),
   ]
 }
 
@@ -92,7 +94,7 @@ function printDetails(
       'If these values cannot affect access, first merge them under `diff.harmlessValues` of kubewire.yaml:',
       uncomparedValues,
     ),
-    changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(acrossEnvironments(changes), 'markdown')}`,
+    changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(mergeAcrossEnvironments(changes), 'markdown')}`,
     markdownList('Not compared:', notCompared.map(uncomparedSentence)),
   ].join('')
 }
@@ -101,20 +103,20 @@ function printDetails(
  * Returns one sentence for each edit. A single edit can produce entries in several sections, and in several
  * environments with different hosts and namespaces, so these are merged.
  */
-function sentencesOf(entries: readonly LabelledChange[]): readonly string[] {
+function sentencePerEdit(entries: readonly LabelledChange[]): readonly string[] {
   const byEdit = groupBy(mergeByRequest(entries), editKeyOf)
-  return [...byEdit.values()].map(sentenceOf)
+  return [...byEdit.values()].map(describeEdit)
 }
 
 /** Describes the first entry of an edit, with the environments of all entries and the number of other hosts. */
-function sentenceOf(entries: readonly LabelledChange[]): string {
+function describeEdit(entries: readonly LabelledChange[]): string {
   const first = entries[0] as LabelledChange
-  const environments = environmentsOf(entries)
-  const where = environments === '' ? '' : ` in ${shortened(environments)}`
+  const environments = printEnvironments(entries)
+  const environmentSuffix = environments === '' ? '' : ` in ${truncateAndEscape(environments)}`
   const otherHosts = new Set(entries.map(({ subject }) => subject)).size - 1
   const noun = otherHosts === 1 ? 'host' : 'hosts'
-  const likewise = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
-  return `- **${first.label}**${where}: ${shortened(describeChange(first))}${likewise}.\n`
+  const otherHostsSuffix = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
+  return `- **${first.label}**${environmentSuffix}: ${truncateAndEscape(describeChange(first))}${otherHostsSuffix}.\n`
 }
 
 /** Merges the entries that the same example request (`witness`) demonstrates, and joins their labels. */
@@ -169,20 +171,20 @@ function printWitness(change: LabelledChange): string {
 }
 
 /** Merges the changes that are the same in several environments into one that names all of them. */
-function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
+function mergeAcrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
   // The example requests are dropped, so that a difference in them does not prevent a merge.
   const withoutWitnesses = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
   const groups = groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
   return [...groups.values()].map((group) => {
     const first = group[0] as EffectChange
-    return first.environment ? { ...first, environment: environmentsOf(group) } : first
+    return first.environment ? { ...first, environment: printEnvironments(group) } : first
   })
 }
 
-function environmentsOf(changes: readonly EffectChange[]): string {
+function printEnvironments(changes: readonly EffectChange[]): string {
   return [...new Set(changes.flatMap(({ environment }) => environment ?? []))].join(', ')
 }
 
-function shortened(text: string): string {
+function truncateAndEscape(text: string): string {
   return escapeMarkdown(text.length > maxCharacters ? `${text.slice(0, maxCharacters)} …` : text)
 }

@@ -4,8 +4,8 @@
 import { escapeLine } from '@kubewire/kube-model'
 import { printJson } from '../../report/escape.ts'
 import { printChanges } from './effect.ts'
-import { type NetworkDiff, sectionNames, titles } from './network-diff.ts'
-import { printComment } from './print-comment.ts'
+import { diffSectionNames, diffSectionTitles, type NetworkDiff } from './network-diff.ts'
+import { printPullRequestComment } from './print-comment.ts'
 
 /**
  * Formats the result of `diff` as text for a terminal, as Markdown for a pull request comment, or as JSON. The Markdown
@@ -18,11 +18,13 @@ export function printDiff(
   options: { readonly failOn?: readonly string[] | undefined } = {},
 ): string {
   if (format === 'json') return printJson(result)
-  if (format === 'markdown') return printComment(result, options.failOn)
+  if (format === 'markdown') return printPullRequestComment(result, options.failOn)
   const { notCompared } = result
-  const changedSections = sectionNames.filter((key) => result[key].length > 0)
+  const changedSections = diffSectionNames.filter((key) => result[key].length > 0)
   const indent = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')
-  const sections = changedSections.map((key) => `${titles[key]}:\n${indent(printChanges(result[key], format))}`)
+  const sections = changedSections.map(
+    (key) => `${diffSectionTitles[key]}:\n${indent(printChanges(result[key], format))}`,
+  )
   const textWithoutSections = result.hasChanges
     ? 'Something differs that could not be compared.\n'
     : `No difference${notCompared.length === 0 ? '' : ' in what was compared'}.\n`

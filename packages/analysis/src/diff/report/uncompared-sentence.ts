@@ -3,7 +3,7 @@
 // environment is one variant of the manifests, such as `staging` or `prod`.
 
 /** For each title of a `notCompared` line, why the effect of its items is unknown. */
-const reasons = new Map([
+const reasonByTitle = new Map([
   ['objects of other APIs that differ', 'Kubewire does not evaluate this API'],
   ['objects and files that were not rendered or read that differ', 'Kubewire could not render or read this'],
   [
@@ -42,7 +42,7 @@ export function uncomparedSentence(line: string): string {
     .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
     .replaceAll(' (changed)', ' changed')
     .replaceAll(/ \((added|removed)\)/g, ' was $1')
-  const reason = reasons.get(title)
+  const reason = reasonByTitle.get(title)
   if (reason === undefined) return `${startSentence(title)}: ${items}.`
   // If nothing was replaced, the items are bare names and still need a verb.
   const change = items === list ? `${items} changed` : items

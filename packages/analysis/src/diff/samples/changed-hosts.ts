@@ -4,11 +4,11 @@
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname } from '@kubewire/kube-model/gateway'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
-import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
-import { rulesIn } from '../../engine/ingress-rules.ts'
+import { servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
+import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import type { Input } from '../../input/input.ts'
-import { hostnameOf } from './sample-requests.ts'
-import { workloadPortsOf, workloadsOf } from './workloads.ts'
+import { sampleHostnameOf } from './sample-requests.ts'
+import { workloadIndexOf, workloadPortsOf } from './workloads.ts'
 
 /** One side of a diff: its input, and the nginx configuration (model) of each simulated controller. */
 export interface ControllerModels {
@@ -34,37 +34,42 @@ export function changedHostnames(before: ControllerModels, after: ControllerMode
  * Reports whether a server is the catch-all or has a regex or trailing-wildcard alias, so that it may receive a request
  * for any host.
  */
-export function hasPatternName({ host, aliases }: Server): boolean {
+export function mayMatchAnyHost({ host, aliases }: Server): boolean {
   return host === '_' || aliases.some((alias) => alias.startsWith('~') || alias.endsWith('*'))
 }
 
 // The keys of the controller's ConfigMap that may affect which requests are admitted.
-const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
+const accessConfigMapKeys = Object.entries(settings).flatMap(([key, { access }]) =>
+  access === 'harmless' ? [] : [key],
+)
 
 /**
- * Returns what can affect access to any host: the flags, the values of `accessKeys`, the number of the controller's
+ * Returns what can affect access to any host: the flags, the values of `accessConfigMapKeys`, the number of the controller's
  * Services that hide client addresses (SNAT), and the aliases of the servers that may receive a request for any host.
  */
 function globalState(input: Input, model: Model): unknown {
   // Omit the options `configMap` and `gateway`, because the objects that they refer to are compared by content instead.
   // Omit `keyMatches`, because it is a function.
   const { keyMatches: _keyMatches, gateway: _gateway, configMap: _configMap, ...flags } = model.options
-  const values = Object.entries(model.settings).filter(([key]) => accessKeys.includes(key))
-  const snatServices = servicesWithSnat(frontServices(input, model), model)
-  return [flags, values, snatServices.length, model.servers.filter(hasPatternName).map(({ aliases }) => aliases)]
+  const values = Object.entries(model.settings).filter(([key]) => accessConfigMapKeys.includes(key))
+  const snatServices = servicesWithSnat(servicesExposingNginx(input, model), model)
+  return [flags, values, snatServices.length, model.servers.filter(mayMatchAnyHost).map(({ aliases }) => aliases)]
 }
 
 /** Returns, for each hostname, everything that can affect its requests, in a form that is used only for comparison. */
 function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<string, readonly unknown[]> {
   const states = new Map<string, unknown[]>()
-  // `hostnameOf` turns an nginx server name into the hostname to request. A regex becomes a matching example.
+  // `sampleHostnameOf` turns an nginx server name into the hostname to request. A regex becomes a matching example.
   const add = (name: string, state: unknown): void => {
-    const known = states.get(hostnameOf(name))
-    if (known === undefined) states.set(hostnameOf(name), [state])
-    else known.push(state)
+    const hostStates = states.get(sampleHostnameOf(name))
+    if (hostStates === undefined) states.set(sampleHostnameOf(name), [state])
+    else hostStates.push(state)
   }
-  // A callee is a Service port with its endpoints. Its `subject` has the form `Service shop/tea`.
-  const portsByService = groupBy(workloadsOf(input).callees.values(), ({ subject }) => subject)
+  // A callee is a Service port with its endpoints. Its `destinationName` has the form `Service shop/tea`.
+  const portsByService = groupBy(
+    workloadIndexOf(input).servicePortsByKey.values(),
+    ({ destinationName }) => destinationName,
+  )
   const serviceState = (name: string | undefined, namespace: string | undefined): unknown => {
     const { ports, externalName } = input.snapshot.services.get(name ?? '', namespace)?.spec ?? {}
     return [ports, externalName, portsByService.get(`Service ${namespace}/${name}`)?.map(workloadPortsOf)]
@@ -88,7 +93,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
   }
   // Add the Ingresses as written, because the models omit rejected ones and those of other classes.
   const byName = (a: Ingress, b: Ingress): number => (printRef(refOf(a)) < printRef(refOf(b)) ? -1 : 1)
-  for (const { host, ingress, backend } of rulesIn([...input.snapshot.ingresses].sort(byName))) {
+  for (const { host, ingress, backend } of listIngressPathRules([...input.snapshot.ingresses].sort(byName))) {
     const { metadata, spec } = ingress
     add(host, [metadata?.annotations, spec, serviceState(backend?.service?.name, metadata?.namespace)])
   }

@@ -6,37 +6,37 @@ import { ipOf } from '@kubewire/kube-model'
 import {
   type AuthRequirement,
   type Credential,
-  isListed,
-  outsideAddress,
-  parsedRanges,
-  satisfies,
+  parseRanges,
+  rangesContain,
+  sampleInternetAddress,
+  satisfiesRequirement,
 } from '../../engine/client.ts'
 
 const outsideIPv6Address = '2001:db8::99'
 
 /**
  * Returns sample addresses that these CIDR lists tell apart: no two samples are in exactly the same lists. They are
- * taken from the edges of the ranges. The first is always `outsideAddress`, the sample client on the internet.
+ * taken from the edges of the ranges. The first is always `sampleInternetAddress`, the sample client on the internet.
  */
-export function addressesAround(allLists: readonly (readonly string[])[]): readonly string[] {
+export function sampleAddressesForCidrs(allLists: readonly (readonly string[])[]): readonly string[] {
   const nonEmptyLists = allLists.filter((list) => list.length > 0)
-  const lists = firstOfEach(nonEmptyLists, (list) => list.join())
-  if (lists.length === 0) return [outsideAddress]
-  const edges = lists.flatMap(parsedRanges).flatMap(({ family, first, last }) =>
+  const lists = uniqueByJsonKey(nonEmptyLists, (list) => list.join())
+  if (lists.length === 0) return [sampleInternetAddress]
+  const edges = lists.flatMap(parseRanges).flatMap(({ family, first, last }) =>
     // `first + 1n` comes first so that the sample is a host address rather than the network address. `asUintN` wraps
     // a value that lies beyond either end of the address space.
     [first + 1n, first, last + 1n, first - 1n].map(
       (value) => ipOf(family, BigInt.asUintN(family === 4 ? 32 : 128, value)).text,
     ),
   )
-  return firstOfEach([outsideAddress, outsideIPv6Address, ...edges], (address) =>
-    lists.map((list) => isListed(list, address)),
+  return uniqueByJsonKey([sampleInternetAddress, outsideIPv6Address, ...edges], (address) =>
+    lists.map((list) => rangesContain(list, address)),
   )
 }
 
 /** Returns the first and last address of each range, and the addresses just outside it. */
 export function boundaryAddresses(ranges: readonly string[]): readonly string[] {
-  const addresses = parsedRanges(ranges).flatMap(({ family, first, last }) =>
+  const addresses = parseRanges(ranges).flatMap(({ family, first, last }) =>
     [first - 1n, first, last, last + 1n]
       // Drops the values before the first and after the last address of the IP family.
       .filter((value) => value === BigInt.asUintN(family === 4 ? 32 : 128, value))
@@ -49,10 +49,10 @@ export function boundaryAddresses(ranges: readonly string[]): readonly string[] 
  * Returns the combinations of credentials for sample clients to send, starting with none and ordered by size. Of
  * several credentials that satisfy exactly the same requirements, only the first is used.
  */
-export function credentialSets(requirements: readonly AuthRequirement[]): readonly (readonly Credential[])[] {
+export function sampleCredentialSets(requirements: readonly AuthRequirement[]): readonly (readonly Credential[])[] {
   const accepted = requirements.flatMap(({ kind, accepts }) => accepts.map((id) => ({ kind, id })))
-  const distinct = firstOfEach(accepted, (credential) =>
-    requirements.map((requirement) => satisfies(credential, requirement)),
+  const distinct = uniqueByJsonKey(accepted, (credential) =>
+    requirements.map((requirement) => satisfiesRequirement(credential, requirement)),
   )
   let sets: readonly (readonly Credential[])[] = [[]]
   // A request carries at most one credential of each kind.
@@ -64,7 +64,7 @@ export function credentialSets(requirements: readonly AuthRequirement[]): readon
 }
 
 /** Removes duplicates: keeps the first of the candidates for which `dedupKey` returns the same JSON. */
-export function firstOfEach<T>(candidates: readonly T[], dedupKey: (candidate: T) => unknown): readonly T[] {
+export function uniqueByJsonKey<T>(candidates: readonly T[], dedupKey: (candidate: T) => unknown): readonly T[] {
   const firsts = new Map<string, T>()
   for (const candidate of candidates) {
     const key = JSON.stringify(dedupKey(candidate))

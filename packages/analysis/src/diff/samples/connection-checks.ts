@@ -6,18 +6,18 @@
 // DNS lookup or the NetworkPolicy check, each with a verdict.
 
 import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { withoutClusterDns } from '../../engine/dns-failures.ts'
-import { type ExplainContext, portOf } from '../../engine/explain-context.ts'
+import { noClusterDnsHop } from '../../engine/dns-failures.ts'
+import { type ExplainContext, findPortByNumber } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
-import { follow } from '../../engine/hops.ts'
-import { next, type Plan, split } from '../../engine/plan.ts'
-import { followPublished, type Publication, publicationsOf } from '../../engine/publications.ts'
-import { readTarget } from '../../engine/read-question.ts'
-import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
+import { runPlan } from '../../engine/hops.ts'
+import { nextStep, type StepPlan, splitTraffic } from '../../engine/plan.ts'
+import { followPublishedHost, listPublications, type Publication } from '../../engine/publications.ts'
+import { parseConnectionTarget } from '../../engine/read-question.ts'
+import { findServiceEndpoints, knownOrInferredSlices } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
 import { usesClusterDns } from '../../layers/pod-resolver.ts'
-import { firstOfEach } from './clients.ts'
-import { differingObjects, workloadsOf } from './workloads.ts'
+import { uniqueByJsonKey } from './clients.ts'
+import { differingObjects, workloadIndexOf } from './workloads.ts'
 
 /** A connection that exists on both sides, with a function that follows it on one side. */
 export interface ConnectionCheck {
@@ -30,13 +30,13 @@ export interface ConnectionCheck {
   /** Describes what the client asks for, such as `TCP 80 of Service shop/tea`. */
   readonly request: string
   /** The arguments with which `kubewire explain` follows the same connection. */
-  readonly explain?: readonly string[]
+  readonly explainArgs?: readonly string[]
   readonly url?: string
   follow(context: ExplainContext): readonly Hop[]
 }
 
 /** How close a URL's rule or Service is to a changed object. */
-const distances = { changed: 0, sameNamespace: 1, unrelated: 2 }
+const distanceFromChange = { changed: 0, sameNamespace: 1, unrelated: 2 }
 
 /**
  * Returns the connections to follow, and the number of URLs in changed namespaces that were skipped.
@@ -44,18 +44,19 @@ const distances = { changed: 0, sameNamespace: 1, unrelated: 2 }
  * @param urlBudget - the maximum number of URLs, since each costs a pass over all Ingresses. Those closest to a changed
  * object are preferred.
  */
-export function connectionChecks(
+export function chooseConnectionChecks(
   inputs: readonly [Input, Input],
   urlBudget: number,
-): { readonly checks: readonly ConnectionCheck[]; readonly omittedUrls: number } {
+): { readonly checks: readonly ConnectionCheck[]; readonly omittedUrlCount: number } {
   const changed = differingObjects(inputs)
-  if (changed.size === 0) return { checks: [], omittedUrls: 0 }
+  if (changed.size === 0) return { checks: [], omittedUrlCount: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
   const requests = requestsByDistance(inputs, changed, namespaces)
   const urlChecks = requests.slice(0, urlBudget).map(({ question }) => urlCheck(question))
   return {
     checks: [...urlChecks, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
-    omittedUrls: requests.slice(urlBudget).filter(({ distance }) => distance !== distances.unrelated).length,
+    omittedUrlCount: requests.slice(urlBudget).filter(({ distance }) => distance !== distanceFromChange.unrelated)
+      .length,
   }
 }
 
@@ -68,33 +69,33 @@ function requestsByDistance(
   [before, after]: readonly [Input, Input],
   changedObjects: ReadonlyMap<string, unknown>,
   changedNamespaces: ReadonlySet<string>,
-): readonly { readonly question: Publication['question']; readonly distance: number }[] {
+): readonly { readonly question: Publication['sampleRequest']; readonly distance: number }[] {
   const distanceOf = (refs: readonly ObjectRef[]): number => {
-    if (refs.some((ref) => changedObjects.has(printRef(ref)))) return distances.changed
+    if (refs.some((ref) => changedObjects.has(printRef(ref)))) return distanceFromChange.changed
     const isNear = refs.some(({ namespace = '' }) => changedNamespaces.has(namespace))
-    return isNear ? distances.sameNamespace : distances.unrelated
+    return isNear ? distanceFromChange.sameNamespace : distanceFromChange.unrelated
   }
-  const oldUrls = new Set(publicationsOf(before).map(({ question }) => question.to))
-  // An Ingress has publications for both HTTP and HTTPS. `isOtherScheme` marks the secondary one, such as HTTP for an
+  const oldUrls = new Set(listPublications(before).map(({ sampleRequest }) => sampleRequest.to))
+  // An Ingress has publications for both HTTP and HTTPS. `isSecondaryScheme` marks the secondary one, such as HTTP for an
   // Ingress with TLS.
-  const ranked = publicationsOf(after)
-    .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
-    .map(({ owner, service, question }) => ({ question, distance: distanceOf([owner, service]) }))
+  const ranked = listPublications(after)
+    .filter(({ sampleRequest, isSecondaryScheme }) => !isSecondaryScheme && oldUrls.has(sampleRequest.to))
+    .map(({ owner, service, sampleRequest }) => ({ question: sampleRequest, distance: distanceOf([owner, service]) }))
     .sort((a, b) => a.distance - b.distance)
-  return firstOfEach(ranked, ({ question }) => question)
+  return uniqueByJsonKey(ranked, ({ question }) => question)
 }
 
-function urlCheck(request: Publication['question']): ConnectionCheck {
+function urlCheck(request: Publication['sampleRequest']): ConnectionCheck {
   const { to, method, headers = [] } = request
   return {
-    subject: `host ${readTarget(request).host}`,
+    subject: `host ${parseConnectionTarget(request).host}`,
     question: [`${to} from outside`, method ?? [], headers].flat().join(', '),
     client: 'a client outside',
     request: to,
     url: to,
-    explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
+    explainArgs: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
     // `{ kind: 'address' }` is a client outside the cluster.
-    follow: (context) => followPublished(context, { kind: 'address' }, request).hops,
+    follow: (context) => followPublishedHost(context, { kind: 'address' }, request).hops,
   }
 }
 
@@ -108,14 +109,14 @@ function servicePortChecks(
     .flatMap((newService) =>
       (newService.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(newService, 'Service')
-        const plansIn = (context: ExplainContext): readonly Plan[] => endpointPlans(context, ref, port, protocol)
-        if (inputs.some((input) => plansIn(workloadsOf(input).context).length === 0)) return []
+        const plansIn = (context: ExplainContext): readonly StepPlan[] => endpointPlans(context, ref, port, protocol)
+        if (inputs.some((input) => plansIn(workloadIndexOf(input).context).length === 0)) return []
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,
           client: anyPod.name,
           request: `${protocol} ${port} of Service ${keyOf(newService)}`,
-          follow: (context: ExplainContext) => follow(context, [split(plansIn(context), 'endpoints')]),
+          follow: (context: ExplainContext) => runPlan(context, [splitTraffic(plansIn(context), 'endpoints')]),
         }
       }),
     )
@@ -125,16 +126,16 @@ function servicePortChecks(
 const anyPod = { kind: 'unseen', name: 'a Pod' } as const
 
 /**
- * Returns a plan, which is a list of steps for `explain` to follow, for each endpoint of a Service port. Its one step
- * checks the connection from `anyPod` to that endpoint. `split` combines such plans as alternatives.
+ * Returns a plan, which is a list of steps for `explainArgs` to follow, for each endpoint of a Service port. Its one step
+ * checks the connection from `anyPod` to that endpoint. `splitTraffic` combines such plans as alternatives.
  */
-function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, protocol: string): readonly Plan[] {
+function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, protocol: string): readonly StepPlan[] {
   const service = context.snapshot.services.get(ref.name, ref.namespace)
-  const servicePort = service && portOf(service, port, protocol)
+  const servicePort = service && findPortByNumber(service, port, protocol)
   if (service === undefined || servicePort === undefined) return []
   const call = { from: anyPod, service, port, protocol, via: 'endpoints' } as const
-  return endpointsOf(context, slicesFor(context, service), servicePort).map((endpoint) => [
-    next('endpoint', { flow: { from: anyPod, to: endpoint.peer, port: endpoint.port, protocol }, call }),
+  return findServiceEndpoints(context, knownOrInferredSlices(context, service), servicePort).map((endpoint) => [
+    nextStep('endpoint', { flow: { from: anyPod, to: endpoint.peer, port: endpoint.port, protocol }, call }),
   ])
 }
 
@@ -143,12 +144,12 @@ function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, pr
  * only if the workload does not use the cluster DNS.
  */
 function dnsChecks([before, after]: readonly [Input, Input]): readonly ConnectionCheck[] {
-  return [...workloadsOf(after).clients].flatMap(([subject, newPod]) => {
-    const oldPod = workloadsOf(before).clients.get(subject)
+  return [...workloadIndexOf(after).podsByWorkload].flatMap(([subject, newPod]) => {
+    const oldPod = workloadIndexOf(before).podsByWorkload.get(subject)
     if (oldPod === undefined) return []
     const follow = (context: ExplainContext): readonly Hop[] => {
       const pod = context.input === before ? oldPod : newPod
-      return usesClusterDns(pod.spec, context.snapshot) ? [] : [withoutClusterDns(pod)]
+      return usesClusterDns(pod.spec, context.snapshot) ? [] : [noClusterDnsHop(pod)]
     }
     return { subject, question: 'the names of Services', client: subject, request: 'a DNS query for a Service', follow }
   })

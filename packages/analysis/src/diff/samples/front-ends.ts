@@ -15,7 +15,7 @@ export interface ServiceAddress {
  * Returns the addresses of a Service port: its cluster IP, its external IPs, its load balancer IPs with `ipMode: VIP`
  * (`vips`), and its node port on `node`.
  */
-export function frontEnds(
+export function servicePortAddresses(
   { facts: servicePort }: PortView,
   node: { readonly ip: Ip | undefined; readonly name: string },
 ): readonly ServiceAddress[] {
@@ -26,6 +26,6 @@ export function frontEnds(
 }
 
 /** Returns the address of a sample client outside the cluster, from a range that is reserved for documentation. */
-export function outsideAddress(family: IpFamily): Ip {
+export function externalClientIp(family: IpFamily): Ip {
   return parseIp(family === 4 ? '198.51.100.254' : '2001:db8:ffff::fe') as Ip
 }

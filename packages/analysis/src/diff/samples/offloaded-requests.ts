@@ -2,8 +2,8 @@
 // arrive through a proxy: a load balancer that terminates ("offloads") TLS and sets `X-Forwarded-Proto`.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
-import { isListed } from '../../engine/client.ts'
-import { addressesAround, firstOfEach } from './clients.ts'
+import { rangesContain } from '../../engine/client.ts'
+import { sampleAddressesForCidrs, uniqueByJsonKey } from './clients.ts'
 import type { HostRequests } from './sample-requests.ts'
 
 const schemeHeader = 'x-forwarded-proto'
@@ -12,7 +12,7 @@ const schemeHeader = 'x-forwarded-proto'
  * Returns sample addresses of proxies whose `X-Forwarded-Proto` is trusted in at least one of `models`, the ingress
  * controllers' configurations. Addresses that are in exactly the same lists of trusted CIDRs share one sample.
  */
-export function trustedProxies(models: readonly Model[]): readonly string[] {
+export function sampleTrustedProxies(models: readonly Model[]): readonly string[] {
   // Each list has the trusted CIDRs of one controller ConfigMap or one Gateway.
   const lists = models.flatMap(({ settings, gateway }) => [
     ...(settings['use-forwarded-headers'] ? [settings['proxy-real-ip-cidr']] : []),
@@ -20,7 +20,7 @@ export function trustedProxies(models: readonly Model[]): readonly string[] {
       parameters?.usesForwardedProto ? [parameters.trustedProxies ?? []] : [],
     ),
   ])
-  return addressesAround(lists).filter((address) => lists.some((list) => isListed(list, address)))
+  return sampleAddressesForCidrs(lists).filter((address) => lists.some((list) => rangesContain(list, address)))
 }
 
 /**
@@ -37,11 +37,11 @@ export function withOffloadedRequests(hostRequests: HostRequests, proxies: reado
       return { ...request, headers: { ...forwarded, ...request.headers }, proxyAddress }
     }),
   )
-  // `firstOfEach` removes duplicates, which arise if two samples differ only in the headers that were just added.
-  return { ...hostRequests, requests: [...direct, ...firstOfEach(offloaded, (request) => request)] }
+  // `uniqueByJsonKey` removes duplicates, which arise if two samples differ only in the headers that were just added.
+  return { ...hostRequests, requests: [...direct, ...uniqueByJsonKey(offloaded, (request) => request)] }
 }
 
 /** Reports whether the request comes through a proxy to which the client connected with HTTPS. */
-export function isOffloaded({ proxyAddress, headers }: SimulatedRequest): boolean {
+export function isTlsOffloaded({ proxyAddress, headers }: SimulatedRequest): boolean {
   return proxyAddress !== undefined && headers?.[schemeHeader] === 'https'
 }

@@ -4,30 +4,30 @@
 
 import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
-import { type Peer, type PolicyPeer, selects, typicalDnsPod } from '../../policy/network-policy.ts'
-import { firstOfEach } from './clients.ts'
-import type { Workloads } from './workloads.ts'
+import { type FlowEnd, type PolicyPeer, selectsLabels, typicalDnsPod } from '../../policy/network-policy.ts'
+import { uniqueByJsonKey } from './clients.ts'
+import type { WorkloadIndex } from './workloads.ts'
 
 /** One end of a sample connection, such as a workload or a synthetic Pod. */
-export interface Party {
+export interface SampleConnectionEnd {
   readonly name: string
   /** This end on the old and on the new side. */
-  readonly peers: readonly [Peer, Peer]
+  readonly peerBySide: readonly [FlowEnd, FlowEnd]
   /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
   /**
    * Set if the party stands for an arbitrary Pod in another namespace, or for Pods that the old policies excluded
    * by `NotIn` or `DoesNotExist`. If only the new side admits such a party, `diff` reports a lost protection.
    */
-  readonly isExcluded?: boolean
+  readonly wasMeantToBeDenied?: boolean
 }
 
-/** The workloads of the old and the new side. Each side's `clients` holds them by kind, namespace and name. */
-export type WorkloadSides = readonly [before: Workloads, after: Workloads]
+/** The workloads of the old and the new side. Each side's `podsByWorkload` holds them by kind, namespace and name. */
+export type WorkloadSides = readonly [before: WorkloadIndex, after: WorkloadIndex]
 
-const nameLabel = 'kubernetes.io/metadata.name'
+const namespaceNameLabel = 'kubernetes.io/metadata.name'
 /** The name of a synthetic namespace. No real namespace can have it. */
-const unnamedNamespace = '(another)'
+const syntheticNamespaceName = '(another)'
 /** The maximum number of sample workloads per group and side. */
 const maxExamples = 5
 
@@ -35,12 +35,12 @@ const maxExamples = 5
  * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
  * one.
  */
-export function workloadParty([before]: WorkloadSides, pod: KnownPod): Party {
+export function workloadConnectionEnd([before]: WorkloadSides, pod: KnownPod): SampleConnectionEnd {
   const name = printRef(pod.ref)
   return {
     name,
-    peers: [
-      { kind: 'pod', pod: before.clients.get(name) ?? pod },
+    peerBySide: [
+      { kind: 'pod', pod: before.podsByWorkload.get(name) ?? pod },
       { kind: 'pod', pod },
     ],
   }
@@ -51,12 +51,12 @@ export function workloadParty([before]: WorkloadSides, pod: KnownPod): Party {
  *
  * @param portNames - the port names that the Pod declares, so that rules with named ports match it
  */
-export function syntheticParty(
+export function syntheticPodEnd(
   namespace: string,
   labels: Labels,
   portNames: readonly string[],
   namespaceLabels?: Labels,
-): Party {
+): SampleConnectionEnd {
   // The port numbers are arbitrary, because only the names matter.
   const ports = portNames.flatMap((name, index) =>
     ['TCP', 'UDP', 'SCTP'].map((protocol) => ({ name, protocol, containerPort: 65_535 - index })),
@@ -68,7 +68,7 @@ export function syntheticParty(
     kind: 'pod',
     pod: { ...typicalDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
   } as const
-  return { name, peers: [peer, peer], namespaceLabels }
+  return { name, peerBySide: [peer, peer], namespaceLabels }
 }
 
 function describePod(labels: Labels): string {
@@ -76,7 +76,7 @@ function describePod(labels: Labels): string {
 }
 
 function describeNamespace(name: string, labels: Labels = {}): string {
-  if (name !== unnamedNamespace) return `namespace ${name}`
+  if (name !== syntheticNamespaceName) return `namespace ${name}`
   return Object.keys(labels).length === 0 ? 'any namespace' : `a namespace with ${printLabels(labels)}`
 }
 
@@ -93,28 +93,28 @@ function printLabels(labels: Labels): string {
  * @param oldPeers - the subset of `peers` that comes from the old side
  * @param portNames - the port names that synthetic Pods declare
  */
-export function podClasses(
+export function samplePeerPods(
   sides: WorkloadSides,
   namespace: string,
   peers: readonly PolicyPeer[],
   oldPeers: readonly PolicyPeer[],
   portNames: readonly string[],
-): readonly Party[] {
+): readonly SampleConnectionEnd[] {
   const [before, after] = sides
   const groups = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .flatMap((peer) => podGroupsOf(after, peer, namespace, oldPeers))
-  const parties = groups.flatMap((group) => samplesOf(sides, group, groups, portNames))
+  const sampleEnds = groups.flatMap((group) => sampleEndsOfGroup(sides, group, groups, portNames))
   // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
   // If the labels of that namespace are not in the input, it is taken to have none.
   const isNamespaceKnown = before.context.policies.environment.namespaceLabels(namespace) !== undefined
   const arbitraryPods = [
-    { ...syntheticParty(unnamedNamespace, {}, portNames, {}), isExcluded: true },
-    syntheticParty(namespace, {}, portNames, isNamespaceKnown ? undefined : {}),
+    { ...syntheticPodEnd(syntheticNamespaceName, {}, portNames, {}), wasMeantToBeDenied: true },
+    syntheticPodEnd(namespace, {}, portNames, isNamespaceKnown ? undefined : {}),
   ]
   // Only the first party of each name is kept, so the excluded ones go first to keep their flag.
-  const excluded = parties.filter(({ isExcluded }) => isExcluded)
-  return firstOfEach([...arbitraryPods, ...excluded, ...parties], ({ name }) => name)
+  const excluded = sampleEnds.filter(({ wasMeantToBeDenied }) => wasMeantToBeDenied)
+  return uniqueByJsonKey([...arbitraryPods, ...excluded, ...sampleEnds], ({ name }) => name)
 }
 
 /** The Pods with certain labels in one namespace. */
@@ -122,49 +122,52 @@ interface PodGroup {
   readonly namespace: SampleNamespace
   readonly labels: Labels
   /** Whether a policy of the old side explicitly excluded these Pods. */
-  readonly isExcluded: boolean
+  readonly wasMeantToBeDenied: boolean
 }
 
 /** Returns a group for each combination of a sample namespace and sample Pod labels for the peer's selectors. */
 function podGroupsOf(
-  side: Workloads,
+  side: WorkloadIndex,
   peer: PolicyPeer,
   policyNamespace: string,
   oldPeers: readonly PolicyPeer[],
 ): readonly PodGroup[] {
-  return namespacesOf(side, peer.namespaceSelector, policyNamespace).flatMap((namespace) =>
-    labelSets(peer.podSelector).map(({ labels, isException }) => ({
+  return sampleNamespaces(side, peer.namespaceSelector, policyNamespace).flatMap((namespace) =>
+    sampleLabelSets(peer.podSelector).map(({ labels, isExcludedBySelector }) => ({
       namespace,
       labels,
-      isExcluded: (isException || namespace.isException) && oldPeers.includes(peer),
+      wasMeantToBeDenied: (isExcludedBySelector || namespace.isExcludedBySelector) && oldPeers.includes(peer),
     })),
   )
 }
 
 /** Returns some workloads of a group, and a synthetic Pod if the workloads do not represent the group well. */
-function samplesOf(
+function sampleEndsOfGroup(
   sides: WorkloadSides,
-  { namespace, labels, isExcluded }: PodGroup,
+  { namespace, labels, wasMeantToBeDenied }: PodGroup,
   allGroups: readonly PodGroup[],
   portNames: readonly string[],
-): readonly Party[] {
+): readonly SampleConnectionEnd[] {
   const [before, after] = sides
   const oldPods = before.context.pods.select(namespace.name, { matchLabels: labels })
   const newPods = after.context.pods.select(namespace.name, { matchLabels: labels })
   // The new versions of the workloads that were in the group. Their labels may have changed.
-  const formerMembers = oldPods.flatMap((pod) => after.clients.get(printRef(pod.ref)) ?? [])
+  const formerMembers = oldPods.flatMap((pod) => after.podsByWorkload.get(printRef(pod.ref)) ?? [])
   const examples = [...formerMembers.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
-    workloadParty(sides, pod),
+    workloadConnectionEnd(sides, pod),
   )
   // If another group has these labels and more, such as `app=web,tier=front` for `app=web`, the workloads may all be in
   // both groups. A synthetic Pod with only `app=web` tells the two selectors apart.
-  const isWider = allGroups.some(
+  const hasNarrowerGroup = allGroups.some(
     (other) => other.namespace.name === namespace.name && isProperSubset(labels, other.labels),
   )
   const isEmptyOrUnlabelled = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
-  const needsSyntheticPod = isEmptyOrUnlabelled || isWider || isExcluded
+  const needsSyntheticPod = isEmptyOrUnlabelled || hasNarrowerGroup || wasMeantToBeDenied
   if (!needsSyntheticPod) return examples
-  return [...examples, { ...syntheticParty(namespace.name, labels, portNames, namespace.namespaceLabels), isExcluded }]
+  return [
+    ...examples,
+    { ...syntheticPodEnd(namespace.name, labels, portNames, namespace.namespaceLabels), wasMeantToBeDenied },
+  ]
 }
 
 function isProperSubset(labels: Labels, superset: Labels): boolean {
@@ -178,24 +181,24 @@ interface SampleNamespace {
   /** Set only for a synthetic namespace. */
   readonly namespaceLabels?: Labels
   /** Whether the selector excludes the namespace, by `NotIn` or `DoesNotExist`. */
-  readonly isException: boolean
+  readonly isExcludedBySelector: boolean
 }
 
 /**
  * Returns sample namespaces for a `namespaceSelector`: a matching Namespace of the input if there is one, and otherwise
  * a synthetic one.
  */
-function namespacesOf(
-  side: Workloads,
+function sampleNamespaces(
+  side: WorkloadIndex,
   selector: LabelSelector | undefined,
   policyNamespace: string,
 ): readonly SampleNamespace[] {
-  if (selector === undefined) return [{ name: policyNamespace, isException: false }]
-  return labelSets(selector).map(({ labels, isException }) => {
+  if (selector === undefined) return [{ name: policyNamespace, isExcludedBySelector: false }]
+  return sampleLabelSets(selector).map(({ labels, isExcludedBySelector }) => {
     const name = knownNamespaceWith(side, labels)
-    if (name !== undefined) return { name, isException }
-    const { [nameLabel]: selectedName, ...otherLabels } = labels
-    return { name: selectedName ?? unnamedNamespace, namespaceLabels: otherLabels, isException }
+    if (name !== undefined) return { name, isExcludedBySelector }
+    const { [namespaceNameLabel]: selectedName, ...otherLabels } = labels
+    return { name: selectedName ?? syntheticNamespaceName, namespaceLabels: otherLabels, isExcludedBySelector }
   })
 }
 
@@ -203,10 +206,10 @@ function namespacesOf(
  * Returns the name of the first Namespace of the input that has these labels. Returns `undefined` if `labels` is empty,
  * if no Namespace has them, or if the labels of that Namespace are not known.
  */
-function knownNamespaceWith({ context }: Workloads, labels: Labels): string | undefined {
+function knownNamespaceWith({ context }: WorkloadIndex, labels: Labels): string | undefined {
   if (Object.keys(labels).length === 0) return undefined
   const namespace = [...context.snapshot.namespaces].find(({ metadata }) =>
-    selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
+    selectsLabels({ matchLabels: labels }, { ...metadata?.labels, [namespaceNameLabel]: metadata?.name ?? '' }),
   )
   const name = namespace?.metadata?.name
   return name !== undefined && context.policies.environment.namespaceLabels(name) !== undefined ? name : undefined
@@ -214,13 +217,13 @@ function knownNamespaceWith({ context }: Workloads, labels: Labels): string | un
 
 /**
  * Returns sample label sets for a selector: one that matches it, and one more for each value in its `matchExpressions`.
- * The sets for `NotIn` and `DoesNotExist` have the forbidden label, so they do not match, and are marked `isException`.
+ * The sets for `NotIn` and `DoesNotExist` have the forbidden label, so they do not match, and are marked `isExcludedBySelector`.
  * `Exists` and `DoesNotExist` list no values, so the arbitrary value `any` is used.
  */
-export function labelSets({
+export function sampleLabelSets({
   matchLabels = {},
   matchExpressions = [],
-}: LabelSelector = {}): readonly { readonly labels: Labels; readonly isException: boolean }[] {
+}: LabelSelector = {}): readonly { readonly labels: Labels; readonly isExcludedBySelector: boolean }[] {
   const isNegative = (operator: string | undefined): boolean => operator === 'NotIn' || operator === 'DoesNotExist'
   const base: Record<string, string> = { ...matchLabels }
   for (const { key = '', operator, values } of matchExpressions)
@@ -228,8 +231,8 @@ export function labelSets({
   const variants = matchExpressions.flatMap(({ key = '', operator, values }) =>
     (values?.length ? values : ['any']).map((value) => ({
       labels: { ...base, [key]: value },
-      isException: isNegative(operator),
+      isExcludedBySelector: isNegative(operator),
     })),
   )
-  return [{ labels: base, isException: false }, ...variants]
+  return [{ labels: base, isExcludedBySelector: false }, ...variants]
 }

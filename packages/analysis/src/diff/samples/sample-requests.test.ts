@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { findController } from '../../input/find-controller.ts'
+import { inferMainController } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
 import { toInput } from '../../input/to-input.ts'
 import { controllerSettings } from '../../testing/changes.ts'
-import { gateway, ingress, object, route, service, to } from '../../testing/objects.ts'
-import { routeSamples, sampleRequests, serverSamples } from './sample-requests.ts'
+import { gateway, ingress, object, route, routeRuleTo, service } from '../../testing/objects.ts'
+import { buildHostRequests, routeSamples, serverSamples } from './sample-requests.ts'
 
 const https = { name: 'https', protocol: 'HTTPS', port: 8443, tls: { certificateRefs: [{ name: 'tls' }] } }
 const edge = (spec) => gateway('edge', { gatewayClassName: 'kubewire', ...spec })
@@ -13,9 +13,9 @@ const base = [
   service('tea'),
   controllerSettings({ 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }),
 ]
-const modelOf = (objects) => findController(toInput([...base, objects].flat())).translation.value
+const modelOf = (objects) => inferMainController(toInput([...base, objects].flat())).translation.value
 const requestsOf = (...sides) =>
-  sampleRequests(
+  buildHostRequests(
     sides.map(modelOf).flatMap((model) => [...serverSamples(model), ...routeSamples(servedRules(model))]),
   ).flatMap(({ sockets, requests }) =>
     sockets.flatMap((socket) => requests.map((request) => ({ ...socket, ...request }))),
@@ -23,7 +23,7 @@ const requestsOf = (...sides) =>
 const distinct = (objects, print) => [...new Set(requestsOf(objects).map(print))]
 
 const site = (path, annotations, more) => ingress('x', [`${path} ImplementationSpecific tea`], annotations, more)
-const matching = (match, spec) => route('x', [to('tea', match)], spec)
+const matching = (match, spec) => route('x', [routeRuleTo('tea', match)], spec)
 const path = (value, type = 'PathPrefix') => matching({ path: { type, value } })
 
 describe('paths', () => {
@@ -37,7 +37,7 @@ describe('paths', () => {
 
   const grpc = object('gateway.networking.k8s.io/v1 GRPCRoute', 'x', {
     parentRefs: [{ name: 'edge' }],
-    rules: [to('tea', { method: { method: 'Brew' } })],
+    rules: [routeRuleTo('tea', { method: { method: 'Brew' } })],
   })
 
   it.each([
@@ -134,7 +134,7 @@ describe('conditions', () => {
       site('/', { 'enable-cors': 'true', 'cors-allow-origin': 'http://a.test:81' }),
       preflights('http://a.test:81'),
     ],
-    ['CORS of a route', route('x', [{ ...to('tea'), filters: [cors] }]), preflights('https://any.a.test')],
+    ['CORS of a route', route('x', [{ ...routeRuleTo('tea'), filters: [cors] }]), preflights('https://any.a.test')],
   ])('%s', (_, objects, conditions) => {
     expect(conditionsOf(objects)).toEqual(conditions)
   })

@@ -1,95 +1,111 @@
 // Chooses the connections from workloads (clients) to Service ports (callees) that a change of NetworkPolicies or
-// labels may affect. A `Workloads` value has the clients, callees and policies of one side of the diff: the old or the
+// labels may affect. A `WorkloadIndex` value has the clients, callees and policies of one side of the diff: the old or the
 // new input. Clients and callees from the input are paired only if they exist on both sides. A "partner" of a changed
 // client is a callee that it is paired with, and vice versa.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
-import { commonCallees } from '../../engine/connections.ts'
+import { dnsAndInternetCallees } from '../../engine/connections.ts'
 import { peerOf } from '../../engine/explain-context.ts'
-import type { Direction, Peer } from '../../policy/network-policy.ts'
-import type { Workloads } from './workloads.ts'
+import type { Direction, FlowEnd } from '../../policy/network-policy.ts'
+import type { WorkloadIndex } from './workloads.ts'
 
-/** The key of a Service port in `Workloads.callees`, and the name of a client. */
-export type ServiceClientPair = readonly [calleeKey: string, clientName: string]
+/** The key of a Service port in `WorkloadIndex.servicePortsByKey`, and the name of a client. */
+export type ServiceClientPair = readonly [servicePortKey: string, clientName: string]
 
 const outsideClient = 'clients outside the cluster'
 /** The name of the client that represents the Pods that are not in the input. */
 export const otherNamespacesClient = 'Pods of other namespaces'
-const minPartners = 10
+const minPairsPerChangedEnd = 10
 
 /**
  * Returns the pairs in which at least one end has changed. If the pairs had to be sampled, `limit` is the number of
  * partners taken for each changed end.
  *
  * @param pairBudget - the approximate limit on the number of pairs, which otherwise grows quadratically. Each changed
- * end may take an equal share of it, or `minPartners` if that is more. Partners from its own namespace are preferred.
+ * end may take an equal share of it, or `minPairsPerChangedEnd` if that is more. Partners from its own namespace are preferred.
  */
-export function servicePairs(
-  before: Workloads,
-  after: Workloads,
+export function chooseServiceClientPairs(
+  before: WorkloadIndex,
+  after: WorkloadIndex,
   pairBudget: number,
-): { readonly pairs: readonly ServiceClientPair[]; readonly limit: number | undefined } {
+): { readonly pairs: readonly ServiceClientPair[]; readonly maxPairsPerChangedEnd: number | undefined } {
   if (before.context.policies.all.length + after.context.policies.all.length === 0)
-    return { pairs: [], limit: undefined }
-  const clientNames = [...after.clients.keys()].filter((clientName) => before.clients.has(clientName))
-  const calleeKeys = [...after.callees.keys()].filter((calleeKey) => before.callees.has(calleeKey))
-  const changedClients = clientNames.filter(
-    (name) => !deepEqual(clientProfile(before, name), clientProfile(after, name)),
+    return { pairs: [], maxPairsPerChangedEnd: undefined }
+  const clientNames = [...after.podsByWorkload.keys()].filter((clientName) => before.podsByWorkload.has(clientName))
+  const servicePortKeys = [...after.servicePortsByKey.keys()].filter((servicePortKey) =>
+    before.servicePortsByKey.has(servicePortKey),
   )
-  const changedCallees = calleeKeys.filter((key) => !deepEqual(calleeProfile(before, key), calleeProfile(after, key)))
-  const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedCallees.length)))
-  const clientNamespace = (clientName: string): string => namespaceOf(clientIn(after, clientName))
-  const calleeNamespace = (calleeKey: string): string => namespaceOf(after.callees.get(calleeKey)?.endpoints[0]?.peer)
+  const changedClients = clientNames.filter(
+    (name) => !deepEqual(clientPolicyState(before, name), clientPolicyState(after, name)),
+  )
+  const changedServicePorts = servicePortKeys.filter(
+    (key) => !deepEqual(servicePortPolicyState(before, key), servicePortPolicyState(after, key)),
+  )
+  const maxPairsPerChangedEnd = Math.max(
+    minPairsPerChangedEnd,
+    Math.floor(pairBudget / (changedClients.length + changedServicePorts.length)),
+  )
+  const clientNamespace = (clientName: string): string => namespaceOf(resolveClientPeer(after, clientName))
+  const servicePortNamespace = (servicePortKey: string): string =>
+    namespaceOf(after.servicePortsByKey.get(servicePortKey)?.endpoints[0]?.peer)
   const clientsByNamespace = groupBy(clientNames, clientNamespace)
-  const calleesByNamespace = groupBy(calleeKeys, calleeNamespace)
+  const servicePortsByNamespace = groupBy(servicePortKeys, servicePortNamespace)
 
   const pairs = new Map<string, ServiceClientPair>()
-  const add = (calleeKey: string, clientName: string): void => {
-    pairs.set(`${calleeKey} ${clientName}`, [calleeKey, clientName])
+  const add = (servicePortKey: string, clientName: string): void => {
+    pairs.set(`${servicePortKey} ${clientName}`, [servicePortKey, clientName])
   }
-  for (const calleeKey of changedCallees) {
-    const neighbours = clientsByNamespace.get(calleeNamespace(calleeKey)) ?? []
-    for (const clientName of samplePartners(clientNames, neighbours, limit)) add(calleeKey, clientName)
+  for (const servicePortKey of changedServicePorts) {
+    const neighbours = clientsByNamespace.get(servicePortNamespace(servicePortKey)) ?? []
+    for (const clientName of takePreferredFirst(clientNames, neighbours, maxPairsPerChangedEnd))
+      add(servicePortKey, clientName)
     // Also test one client that is not in the input: an external one for a NodePort or LoadBalancer Service
     // (`isExposed`), and otherwise a Pod of another namespace.
-    add(calleeKey, after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient)
+    add(servicePortKey, after.servicePortsByKey.get(servicePortKey)?.isExposed ? outsideClient : otherNamespacesClient)
   }
   for (const clientName of changedClients) {
-    const neighbours = calleesByNamespace.get(clientNamespace(clientName)) ?? []
-    for (const calleeKey of samplePartners(calleeKeys, neighbours, limit)) add(calleeKey, clientName)
+    const neighbours = servicePortsByNamespace.get(clientNamespace(clientName)) ?? []
+    for (const servicePortKey of takePreferredFirst(servicePortKeys, neighbours, maxPairsPerChangedEnd))
+      add(servicePortKey, clientName)
     // Also test the client's connections to the cluster DNS and the internet.
-    for (const calleeKey of commonCallees.keys()) add(calleeKey, clientName)
+    for (const servicePortKey of dnsAndInternetCallees.keys()) add(servicePortKey, clientName)
   }
   const isSampled =
-    (changedCallees.length > 0 && clientNames.length > limit) ||
-    (changedClients.length > 0 && calleeKeys.length > limit)
-  return { pairs: [...pairs.values()], limit: isSampled ? limit : undefined }
+    (changedServicePorts.length > 0 && clientNames.length > maxPairsPerChangedEnd) ||
+    (changedClients.length > 0 && servicePortKeys.length > maxPairsPerChangedEnd)
+  return { pairs: [...pairs.values()], maxPairsPerChangedEnd: isSampled ? maxPairsPerChangedEnd : undefined }
 }
 
 /** Returns up to `limit` items of `all`. If some must be dropped, those in `preferred` are kept first. */
-function samplePartners(all: readonly string[], preferred: readonly string[], limit: number): readonly string[] {
+function takePreferredFirst(all: readonly string[], preferred: readonly string[], limit: number): readonly string[] {
   if (all.length <= limit) return all
   const candidates = new Set([...preferred.slice(0, limit), ...all.slice(0, limit)])
   return [...candidates].slice(0, limit)
 }
 
-function namespaceOf(peer: Peer | undefined): string {
+function namespaceOf(peer: FlowEnd | undefined): string {
   return peer?.kind === 'pod' ? peer.pod.namespace : ''
 }
 
-function clientProfile(side: Workloads, clientName: string): unknown {
-  return policyProfile(side, clientIn(side, clientName), 'egress')
+function clientPolicyState(side: WorkloadIndex, clientName: string): unknown {
+  return policyRelevantState(side, resolveClientPeer(side, clientName), 'egress')
 }
 
-function calleeProfile(side: Workloads, calleeKey: string): unknown {
-  return side.callees.get(calleeKey)?.endpoints.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')])
+function servicePortPolicyState(side: WorkloadIndex, servicePortKey: string): unknown {
+  return side.servicePortsByKey
+    .get(servicePortKey)
+    ?.endpoints.map(({ peer, port }) => [port, policyRelevantState(side, peer, 'ingress')])
 }
 
 /**
  * Returns the properties of a Pod that affect NetworkPolicy decisions. An end of a connection counts as changed if they
  * differ between the two sides. Returns `undefined` for a peer that is not a Pod of the input.
  */
-export function policyProfile({ context: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
+export function policyRelevantState(
+  { context: { policies } }: WorkloadIndex,
+  peer: FlowEnd,
+  direction: Direction,
+): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod
   return [
@@ -97,7 +113,7 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
     spec.hostNetwork,
     spec.containers?.map(({ ports }) => ports),
     policies.environment.namespaceLabels(namespace),
-    policies.isolating(peer.pod, direction).map((policy) => policy.spec),
+    policies.isolatingPoliciesOf(peer.pod, direction).map((policy) => policy.spec),
   ]
 }
 
@@ -105,8 +121,8 @@ export function policyProfile({ context: { policies } }: Workloads, peer: Peer, 
  * Resolves the client name of a pair on one side. A name that is not a workload means an address outside the cluster,
  * except for `otherNamespacesClient`.
  */
-export function clientIn({ clients }: Workloads, clientName: string): Peer {
-  const pod = clients.get(clientName)
+export function resolveClientPeer({ podsByWorkload }: WorkloadIndex, clientName: string): FlowEnd {
+  const pod = podsByWorkload.get(clientName)
   if (clientName === otherNamespacesClient) return { kind: 'unseen', name: clientName }
   return pod === undefined ? { kind: 'address' } : peerOf(pod)
 }

@@ -1,27 +1,27 @@
 // Lookups that the comparisons of the `diff` command share. An input is the old or the new set of manifests. This file
 // lists the workloads and Service ports of one input, and the objects and unrendered charts that differ between two.
-// `oncePer` caches a function's result by the identity of its argument.
+// `memoizeByIdentity` caches a function's result by the identity of its argument.
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
-import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
+import { buildCallees, type Callee, indexClientPods } from '../../engine/connections.ts'
 import { createExplainContext, type ExplainContext } from '../../engine/explain-context.ts'
-import { oncePer } from '../../input/completeness.ts'
-import { nameOfObject } from '../../input/environments.ts'
+import { memoizeByIdentity } from '../../input/completeness.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 
-/** The workloads (`clients`) and Service ports (`callees`) of one input, by name. */
-export interface Workloads {
+/** The workloads (`podsByWorkload`) and Service ports (`servicePortsByKey`) of one input, by name. */
+export interface WorkloadIndex {
   /** The state with which connections in this input are simulated. */
   readonly context: ExplainContext
-  readonly clients: ReadonlyMap<string, KnownPod>
-  readonly callees: ReadonlyMap<string, Callee>
+  readonly podsByWorkload: ReadonlyMap<string, KnownPod>
+  readonly servicePortsByKey: ReadonlyMap<string, Callee>
 }
 
 /** Returns the workloads and Service ports of an input. The result is cached. */
-export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) => {
+export const workloadIndexOf: (input: Input) => WorkloadIndex = memoizeByIdentity((input: Input) => {
   const context = createExplainContext(input, {})
-  return { context, clients: clientsOf(context), callees: calleesOf(context) }
+  return { context, podsByWorkload: indexClientPods(context), servicePortsByKey: buildCallees(context) }
 })
 
 /**
@@ -43,12 +43,12 @@ export function workloadPortsOf({
  * Returns the objects of an input, keyed by `Kind namespace/name`. If an object is defined several times, the last
  * definition is used.
  */
-export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = oncePer(
-  ({ objects }: Input) => new Map(objects.map((one) => [nameOfObject(one), one])),
+export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = memoizeByIdentity(
+  ({ objects }: Input) => new Map(objects.map((one) => [printObjectRef(one), one])),
 )
 
-const changedBetween = oncePer((before: Input) =>
-  oncePer((after: Input): ReadonlyMap<string, KubeObject> => {
+const changedBetween = memoizeByIdentity((before: Input) =>
+  memoizeByIdentity((after: Input): ReadonlyMap<string, KubeObject> => {
     const [oldObjects, newObjects] = [objectsByName(before), objectsByName(after)]
     return new Map(
       [...oldObjects, ...newObjects].filter(([name]) => !deepEqual(oldObjects.get(name), newObjects.get(name))),

@@ -1,23 +1,23 @@
 // Reports changes to the ConfigMaps, environment variables and flags of applications, whose effect `diff` cannot
 // evaluate. The result has two lists. `harmless` names the changed ConfigMaps, because most settings do not affect who
-// can access an application. `differing` names the changed settings whose names suggest access control, such as
+// can access an application. `mayAffectAccess` names the changed settings whose names suggest access control, such as
 // `BASIC_AUTH`. A ConfigMap can appear in both.
 
 import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { digestOf, leafDigests, parseOrText } from '../../input/digest.ts'
-import { nameOfObject } from '../../input/environments.ts'
+import { digestOf, leafDigests, parseYamlOrKeepText } from '../../input/digest.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import {
   type ChangedValues,
-  changedValues,
+  compareDigests,
   type DigestsByPath,
   type NamedDigests,
   titledListLines,
 } from './changed-values.ts'
-import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
-import { contentOf } from './not-modelled.ts'
-import { configMapName, configuresProxy } from './uncompared.ts'
+import { accessSettingNames, looksLikeAccessControl } from './may-be-harmless.ts'
+import { comparableContentOf } from './not-modelled.ts'
+import { configuresProxy, nameWithoutKustomizeHash } from './uncompared.ts'
 
 /**
  * Returns the report lines for changed application settings.
@@ -25,60 +25,65 @@ import { configMapName, configuresProxy } from './uncompared.ts'
  * @param reportedSubjects - the headings under which `diff` already reports changes. A ConfigMap that is named by one
  *   of them is skipped.
  */
-export function applicationChanges(
+export function applicationSettingChanges(
   [before, after]: readonly [Input, Input],
   reportedSubjects: ReadonlySet<string>,
 ): ChangedValues {
   const oldMaps = configMapsOf(before)
-  const changed = [...configMapsOf(after)].flatMap(([name, newMap]) => {
+  const changedConfigMaps = [...configMapsOf(after)].flatMap(([name, newMap]) => {
     const oldMap = oldMaps.get(name)
-    if (oldMap === undefined || reportedSubjects.has(name) || deepEqual(contentOf(oldMap), contentOf(newMap))) return []
+    if (
+      oldMap === undefined ||
+      reportedSubjects.has(name) ||
+      deepEqual(comparableContentOf(oldMap), comparableContentOf(newMap))
+    )
+      return []
     // A ConfigMap that configures a proxy or network plugin is reported separately, by uncompared.ts.
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
   // A `NamedDigests` is an object's name, with a digest of each of its values by path.
   const oldSettings = [
-    ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
+    ...changedConfigMaps.map(({ name, oldMap }): NamedDigests => [name, configMapAccessDigests(oldMap)]),
     ...settingsOfWorkloadsInBoth(before, after),
   ]
   const newSettings = [
-    ...changed.map(({ name, newMap }): NamedDigests => [name, accessSettings(newMap)]),
+    ...changedConfigMaps.map(({ name, newMap }): NamedDigests => [name, configMapAccessDigests(newMap)]),
     ...settingsOfWorkloadsInBoth(after, before),
   ]
-  const { differing } = changedValues(oldSettings, newSettings, before.harmlessValues)
+  const { mayAffectAccess } = compareDigests(oldSettings, newSettings, before.harmlessValues)
   return {
-    differing: titledListLines('settings of applications that may decide who gets in', differing),
+    mayAffectAccess: titledListLines('settings of applications that may decide who gets in', mayAffectAccess),
     harmless: titledListLines(
       'the effect of changed ConfigMaps on their applications',
-      changed.map(({ name }) => name).sort(),
+      changedConfigMaps.map(({ name }) => name).sort(),
     ),
-    // `paths` would suggest settings that the user could tell `diff` to ignore. None of these is suggested, because
+    // `suggestedHarmlessPaths` would suggest settings that the user could tell `diff` to ignore. None of these is suggested, because
     // they may control access.
-    paths: [],
+    suggestedHarmlessPaths: [],
   }
 }
 
 function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
-  return new Map(objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [configMapName(one), one]))
+  return new Map(objects.filter(({ kind }) => kind === 'ConfigMap').map((one) => [nameWithoutKustomizeHash(one), one]))
 }
 
 /** Returns the access-related container settings of each workload that `other` also contains. */
 function settingsOfWorkloadsInBoth({ objects }: Input, other: Input): readonly NamedDigests[] {
   const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
-  const namesInOtherInput = new Set(other.objects.filter(isWorkload).map(nameOfObject))
-  return [...groupBy(objects.filter(isWorkload), nameOfObject)]
+  const namesInOtherInput = new Set(other.objects.filter(isWorkload).map(printObjectRef))
+  return [...groupBy(objects.filter(isWorkload), printObjectRef)]
     .filter(([name]) => namesInOtherInput.has(name))
-    .map(([name, definitions]) => [name, containerSettings(definitions)])
+    .map(([name, definitions]) => [name, containerAccessDigests(definitions)])
 }
 
 /**
  * Returns digests of the variables and flags whose names suggest access control, keyed by paths such as
  * `env.BASIC_AUTH` and `args.--anonymous-auth`. Values of several containers with the same path are combined.
  */
-function containerSettings(definitions: readonly KubeObject[]): DigestsByPath {
+function containerAccessDigests(definitions: readonly KubeObject[]): DigestsByPath {
   const digests: Record<string, string> = {}
   const add = (path: string, value: unknown): void => {
-    if (suggestsAccess(path)) digests[path] = digestOf([digests[path], value])
+    if (looksLikeAccessControl(path)) digests[path] = digestOf([digests[path], value])
   }
   const containers = definitions.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? [])
   for (const { env, command, args } of containers) {
@@ -96,14 +101,14 @@ function containerSettings(definitions: readonly KubeObject[]): DigestsByPath {
 
 /**
  * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's own access
- * settings (`accessKeys`) are skipped, because `diff` simulates their effect.
+ * settings (`accessSettingNames`) are skipped, because `diff` simulates their effect.
  */
-function accessSettings({ data }: ConfigMap): DigestsByPath {
+function configMapAccessDigests({ data }: ConfigMap): DigestsByPath {
   return Object.fromEntries(
     Object.entries(data ?? {})
-      .filter(([key]) => !accessKeys.has(key))
-      .flatMap(([key, text]) => settingsIn(key, String(text)))
-      .filter(([path]) => suggestsAccess(path)),
+      .filter(([key]) => !accessSettingNames.has(key))
+      .flatMap(([key, text]) => splitIntoSettingDigests(key, String(text)))
+      .filter(([path]) => looksLikeAccessControl(path)),
   )
 }
 
@@ -111,8 +116,8 @@ function accessSettings({ data }: ConfigMap): DigestsByPath {
  * Splits the value of one ConfigMap key into settings. The value may be a scalar, a YAML or JSON file, or lines that
  * each start with a name, optionally in INI or TOML sections.
  */
-function settingsIn(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
-  const parsed = /\.(?:ya?ml|json)$/.test(key) ? parseOrText(text) : text
+function splitIntoSettingDigests(key: string, text: string): readonly (readonly [path: string, digest: string])[] {
+  const parsed = /\.(?:ya?ml|json)$/.test(key) ? parseYamlOrKeepText(text) : text
   if (typeof parsed !== 'string')
     return Object.entries(leafDigests(parsed)).map(([path, digest]) => [`${key}.${path}`, digest])
   if (!text.includes('\n')) return [[key, digestOf(text)]]

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { changedTemplates } from './changed-templates.ts'
+import { classifyChangedTemplates } from './changed-templates.ts'
 
 it.each([
   ['helm.cattle.io/v1', 'HelmChartConfig', 'a', '', true],
@@ -15,7 +15,9 @@ it.each([
   const second = `apiVersion: ${apiVersion}\nkind: ${kind}\nmetadata:\n  name: ${name}\n${rest}\n`
   const side = (text) => [{ id: 'a.yaml', text, hasOutput: false }]
   for (const after of [second, `${first}---\n${second}`])
-    expect(changedTemplates(side(first), side(after))[matters ? 'differing' : 'harmless']).toEqual(['a.yaml'])
+    expect(classifyChangedTemplates(side(first), side(after))[matters ? 'mayAffectAccess' : 'harmless']).toEqual([
+      'a.yaml',
+    ])
 })
 
 it.each([
@@ -25,7 +27,9 @@ it.each([
   ['shop/config.yaml', 'title: a', false],
   ['a.yaml', '{\n  apiVersion: "db.test/v1",\n  kind: "Cluster",\n  metadata: {name: "a"},\n}', true],
 ])('a new %s with %j that nothing reads may matter: %s', (id, text, matters) => {
-  expect(changedTemplates([], [{ id, text, hasOutput: false }])[matters ? 'differing' : 'harmless']).toEqual([id])
+  expect(
+    classifyChangedTemplates([], [{ id, text, hasOutput: false }])[matters ? 'mayAffectAccess' : 'harmless'],
+  ).toEqual([id])
 })
 
 it.each([
@@ -34,5 +38,7 @@ it.each([
   ['templates/s.yaml', '{{/* a */}}kind: Service\n{{/* b */}}', true],
   ['k8s/s.yaml', 'a: |\n  {{/*\nkind: Service\nb: |\n  */}}', true],
 ])('deleting %s with the comments of Helm in %j may matter: %s', (id, text, matters) => {
-  expect(changedTemplates([{ id, text, hasOutput: false }], [])[matters ? 'differing' : 'harmless']).toEqual([id])
+  expect(
+    classifyChangedTemplates([{ id, text, hasOutput: false }], [])[matters ? 'mayAffectAccess' : 'harmless'],
+  ).toEqual([id])
 })

@@ -8,7 +8,7 @@ import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
 import type { ChangedValues } from './changed-values.ts'
-import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
+import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
 
 const networkingKind =
   /\bkind"?: *["']?(Service|\w*Ingress\w*|\w*Route|\w*Gateway|ListenerSet|ReferenceGrant|\w*(?:Network|Authorization|Security)Policy|VirtualService|HTTPProxy|Middleware|HelmRelease|Application(?:Set)?)\b/g
@@ -16,8 +16,8 @@ const helmComment = /^ *\{\{(?:- )?\/\*(?:(?!\*\/).)*\*\/(?: -)?\}\} *$/gms
 
 /** Returns the kinds in the text of a manifest or template that may affect networking. */
 export function networkingKindsIn(text: string): readonly string[] {
-  const known = [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
-  return [...known, ...text.split(/^---/m).flatMap((document) => unmodelledKind(document) ?? [])]
+  const matchedKinds = [...text.matchAll(networkingKind)].map(([, kind = '']) => kind)
+  return [...matchedKinds, ...text.split(/^---/m).flatMap((document) => unmodelledKind(document) ?? [])]
 }
 
 /**
@@ -32,24 +32,27 @@ function unmodelledKind(text: string): string | undefined {
   const name = /^metadata:.*?\bname:([^\n]*)/ms.exec(document)?.[1]
   if (kind === undefined || name === undefined) return undefined
   const mayHoldSettings = ['ConfigMap', 'Deployment', 'DaemonSet', 'StatefulSet'].includes(kind)
-  const isOfProxy = mayHoldSettings && (proxyNamePattern.test(name) || proxyDirective.test(document))
+  const isOfProxy = mayHoldSettings && (proxyNamePattern.test(name) || proxyDirectivePattern.test(document))
   return isOfProxy || hasUnsimulatedEffect({ apiVersion, kind, metadata: { name } }) ? kind : undefined
 }
 
 /**
  * Classifies the changed templates that have no output in `after` or, if they were removed, in `before`. The result's
- * `differing` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. `paths`, for
+ * `mayAffectAccess` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. `suggestedHarmlessPaths`, for
  * changed fields, is always empty.
  */
-export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
+export function classifyChangedTemplates(
+  before: Input['templates'] = [],
+  after: Input['templates'] = [],
+): ChangedValues {
   const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
-  const textOf = textWithUnrenderedIncludes(after)
-  const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
+  const textOf = createTemplateTextLookup(after)
+  const result = { mayAffectAccess: [] as string[], harmless: [] as string[], suggestedHarmlessPaths: [] }
   // `renderings` are those of `after`, unless the template was removed.
   for (const [id, renderings] of new Map([...oldById, ...newById])) {
     const [oldText, newText] = [textOf(oldById.get(id)?.[0]), textOf(newById.get(id)?.[0])]
     if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
-    if (mayAffectNetworking(id, oldText, newText)) result.differing.push(id)
+    if (mayAffectNetworking(id, oldText, newText)) result.mayAffectAccess.push(id)
     else result.harmless.push(id)
   }
   return result
@@ -74,7 +77,7 @@ type Template = NonNullable<Input['templates']>[number]
  * includes. A helper is left out if any template in `all` includes it and has output, because a change to that helper
  * is already compared through the output.
  */
-function textWithUnrenderedIncludes(all: readonly Template[]): (template: Template | undefined) => string | undefined {
+function createTemplateTextLookup(all: readonly Template[]): (template: Template | undefined) => string | undefined {
   const keyOf = ({ id, name }: { readonly id: string; readonly name: string }): string => `${id} ${name}`
   const rendered = new Set(all.flatMap(({ hasOutput, includes = [] }) => (hasOutput ? includes.map(keyOf) : [])))
   return (template) => {

@@ -2,7 +2,7 @@
 // the changed values, and lets a team declare some of them harmless with the setting `diff.harmlessValues`.
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
-import { mayBeHarmless } from './may-be-harmless.ts'
+import { canSuggestAsHarmless } from './may-be-harmless.ts'
 
 /** A digest of each value of an object or file, by a path such as `image.tag`. The empty path is the whole content. */
 export type DigestsByPath = { readonly [path: string]: string }
@@ -16,14 +16,14 @@ export type NamedDigests = readonly [name: string, values: DigestsByPath, decide
 /** The result of a comparison by values. Entries look like `name (changed) [path, path]`. */
 export interface ChangedValues {
   /** The entries that were added or removed, or in which a value changed that is not declared harmless. */
-  readonly differing: readonly string[]
+  readonly mayAffectAccess: readonly string[]
   /** The entries in which only harmless values changed. */
   readonly harmless: readonly string[]
   /**
-   * Suggested `diff.harmlessValues` patterns for the changed values in `differing`, except those that appear to affect
+   * Suggested `diff.harmlessValues` patterns for the changed values in `mayAffectAccess`, except those that appear to affect
    * access.
    */
-  readonly paths: readonly string[]
+  readonly suggestedHarmlessPaths: readonly string[]
 }
 
 /** The most paths that are printed in one entry. */
@@ -40,30 +40,32 @@ export function titledListLines(title: string, names: readonly string[]): readon
  * @param harmless - path suffixes whose changes are harmless, in which `*` matches any text: `image.tag`,
  * `resources.limits.*`
  */
-export function changedValues(
+export function compareDigests(
   before: readonly NamedDigests[],
   after: readonly NamedDigests[],
   harmless: readonly string[] = [],
 ): ChangedValues {
   const oldByName = groupBy(before, ([name]) => name)
   const newByName = groupBy(after, ([name]) => name)
-  const result = { differing: [] as string[], harmless: [] as string[], paths: [] as string[] }
+  const result = { mayAffectAccess: [] as string[], harmless: [] as string[], suggestedHarmlessPaths: [] as string[] }
   for (const name of [...new Set([...oldByName.keys(), ...newByName.keys()])].sort()) {
     const [oldDefinitions, newDefinitions] = [oldByName.get(name), newByName.get(name)]
     if (oldDefinitions === undefined || newDefinitions === undefined) {
-      result.differing.push(`${name} (${oldDefinitions ? 'removed' : 'added'})`)
+      result.mayAffectAccess.push(`${name} (${oldDefinitions ? 'removed' : 'added'})`)
       continue
     }
     const paths = changedPaths(oldDefinitions, newDefinitions)
     if (paths.length === 0) continue
     // The empty path represents the whole content, which can never be declared harmless.
-    const nonHarmlessPaths = paths.filter((path) => path === '' || !harmless.some((pattern) => endsLike(path, pattern)))
+    const nonHarmlessPaths = paths.filter(
+      (path) => path === '' || !harmless.some((pattern) => matchesPathSuffix(path, pattern)),
+    )
     const isHarmless = nonHarmlessPaths.length === 0
     const shownPaths = withWildcardIndexes(isHarmless ? paths : nonHarmlessPaths)
     const decidesAccess = newDefinitions.some(([_name, _values, decidesAccess]) => decidesAccess)
-    if (!isHarmless && !decidesAccess) result.paths.push(...shownPaths.filter(mayBeHarmless))
+    if (!isHarmless && !decidesAccess) result.suggestedHarmlessPaths.push(...shownPaths.filter(canSuggestAsHarmless))
     const list = printPaths(shownPaths)
-    result[isHarmless ? 'harmless' : 'differing'].push(`${name} (changed)${list && ` [${list}]`}`)
+    result[isHarmless ? 'harmless' : 'mayAffectAccess'].push(`${name} (changed)${list && ` [${list}]`}`)
   }
   return result
 }
@@ -104,15 +106,15 @@ function changedPaths(before: readonly NamedDigests[], after: readonly NamedDige
 export function differingPaths(before: DigestsByPath, after: DigestsByPath): readonly string[] {
   const paths = Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path])
   const isFilledMapping = (path: string): boolean =>
-    [before[path], after[path]].includes(emptyMapping) &&
+    [before[path], after[path]].includes(emptyMappingDigest) &&
     paths.some((other) => other.startsWith(`${path}.`) || other.startsWith(`${path}["`))
   return paths.filter((path) => !isFilledMapping(path))
 }
 
-const emptyMapping = digestOf({})
+const emptyMappingDigest = digestOf({})
 
 /** Reports whether `path` ends with a pattern of `diff.harmlessValues`, in which `*` matches any text. */
-export function endsLike(path: string, pattern: string): boolean {
+export function matchesPathSuffix(path: string, pattern: string): boolean {
   // The leading dots make the pattern start at a path segment: `tag` matches `image.tag`, but not `etag`.
   const pieces = `.${pattern}`.split('*')
   const last = pieces.pop() ?? ''

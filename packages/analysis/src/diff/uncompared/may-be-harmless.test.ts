@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { mayBeHarmless } from './may-be-harmless.ts'
+import { canSuggestAsHarmless } from './may-be-harmless.ts'
 
 it.each([
   ['values.hub.startTimeout', true],
@@ -14,4 +14,4 @@ it.each([
   ['spec.snippets[*].value', false],
   ['files["kustomization.yaml"].patches[*].patch', false],
   ['values.controller.config.use-forwarded-headers', false],
-])('%s: %s', (path, expected) => expect(mayBeHarmless(path)).toBe(expected))
+])('%s: %s', (path, expected) => expect(canSuggestAsHarmless(path)).toBe(expected))

@@ -1,36 +1,36 @@
 // Guesses from its name whether a Helm value or object field may affect which clients can reach a workload.
 // `kubewire diff` ignores changes to the values that users list under `diff.harmlessValues` in kubewire.yaml. It
-// suggests a value for that list only if `mayBeHarmless` accepts it, although users may add any value themselves.
+// suggests a value for that list only if `canSuggestAsHarmless` accepts it, although users may add any value themselves.
 
 import { annotations, settings } from '@kubewire/nginx-gen'
 
 /** The annotations and ConfigMap keys of the ingress controller that can affect access. */
-export const accessKeys: ReadonlySet<string> = new Set([
+export const accessSettingNames: ReadonlySet<string> = new Set([
   ...annotations.flatMap(({ names, access }) => (access === 'harmless' ? [] : names)),
   ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key])),
 ])
 
-const accessWords =
+const strongAccessWords =
   /\b(?:auth[nz]?|authenticat\w+|authoriz\w+|anonymous|oidc|login|acl|hba|rbac|cors|trusted|(?:allow|deny|white|black) ?list|(?:allow|allowed|deny|permit) (?:users|groups|hosts|origins|ips|from|empty))\b/i
 
 /** Reports whether the name of a setting suggests that it controls access. */
-export function suggestsAccess(path: string): boolean {
+export function looksLikeAccessControl(path: string): boolean {
   // Split the name into words at camelCase boundaries and punctuation: `ldap.allowedUsers` gives `ldap allowed Users`.
-  return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
+  return strongAccessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
 /**
- * Words that hint at access control, but are too common for `suggestsAccess` to rely on. They are enough to keep a path
+ * Words that hint at access control, but are too common for `looksLikeAccessControl` to rely on. They are enough to keep a path
  * from being suggested as harmless. `(?<!pull)polic` matches `networkPolicy`, but not `imagePullPolicy`.
  */
-const suspiciousWords =
+const weakAccessWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i
 
 /**
  * Reports whether the path of a value, such as `image.tag`, may be suggested as harmless: it names no setting that
  * affects access, and has no word that suggests one.
  */
-export function mayBeHarmless(path: string): boolean {
-  if (suggestsAccess(path) || suspiciousWords.test(path)) return false
-  return !path.split(/[^\w-]+/).some((key) => accessKeys.has(key))
+export function canSuggestAsHarmless(path: string): boolean {
+  if (looksLikeAccessControl(path) || weakAccessWords.test(path)) return false
+  return !path.split(/[^\w-]+/).some((key) => accessSettingNames.has(key))
 }

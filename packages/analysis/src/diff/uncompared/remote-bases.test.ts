@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { pairedName } from './remote-bases.ts'
+import { nameWithoutVersion } from './remote-bases.ts'
 
 it.each([
   ['https://git.test/a/b/v1.2.3/b-1.2.3.yaml', 'https://git.test/a/b/VERSION/b-VERSION.yaml'],
@@ -9,6 +9,6 @@ it.each([
   ['https://10.1/c.yaml'],
 ])('pairs %s without its version, if that is compared', (url, wanted = url) => {
   const name = `${url} in apps/1.0`
-  expect(pairedName({ name, values: { 'base.version': 'x' } })).toBe(`${wanted} in apps/1.0`)
-  expect(pairedName({ name })).toBe(name)
+  expect(nameWithoutVersion({ name, values: { 'base.version': 'x' } })).toBe(`${wanted} in apps/1.0`)
+  expect(nameWithoutVersion({ name })).toBe(name)
 })

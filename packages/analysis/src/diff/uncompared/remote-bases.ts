@@ -11,7 +11,7 @@ const versionInFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
  * `base.version` among its `values`, which are compared separately. Its name therefore omits the version: `?ref=v1.2`
  * becomes `?ref=VERSION`.
  */
-export function pairedName({ name, id = name, values }: Skipped): string {
+export function nameWithoutVersion({ name, id = name, values }: Skipped): string {
   if (values?.['base.version'] === undefined) return id
   return id.replace(/^\S+/, (url) =>
     url.replaceAll(versionInSegmentOrRef, 'VERSION').replace(versionInFileName, 'VERSION'),

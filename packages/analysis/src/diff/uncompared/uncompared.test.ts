@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { toInput } from '../../input/to-input.ts'
 import { configMap, deployment, gateway, ingress, object, policy, route, service } from '../../testing/objects.ts'
-import { uncomparedChanges } from './uncompared.ts'
+import { findUncomparedChanges } from './uncompared.ts'
 
 const inputOf = (objects, more = {}) => ({ ...toInput([objects].flat()), ...more })
 const namesIn = (lines) => lines.map((line) => line.replace(/^[^:]+: /, '').replaceAll('default/', ''))
@@ -233,7 +233,9 @@ it.each([
   ['security.istio.io/v1 AuthorizationPolicy', []],
   ['db.test/v1 Cluster', ['spec.paths[*]']],
 ])('proposes as harmless, of the values of a %s: %j', (type, paths) => {
-  expect(uncomparedChanges(['/a', '/*'].map((path) => inputOf(custom(type, { paths: [path] })))).paths).toEqual(paths)
+  expect(
+    findUncomparedChanges(['/a', '/*'].map((path) => inputOf(custom(type, { paths: [path] })))).suggestedHarmlessPaths,
+  ).toEqual(paths)
 })
 
 it.each(['k8s.bitwarden.com/v1 BitwardenSecret', 'secrets.hashicorp.com/v1beta1 VaultStaticSecret'])(
@@ -242,5 +244,5 @@ it.each(['k8s.bitwarden.com/v1 BitwardenSecret', 'secrets.hashicorp.com/v1beta1 
 )
 
 function differences(inputs) {
-  return uncomparedChanges(inputs).differing
+  return findUncomparedChanges(inputs).mayAffectAccess
 }

@@ -1,54 +1,56 @@
 // Finds differences between two inputs that may affect networking but that Kubewire has no model for, such as custom
 // resources and unrendered charts. `diff` lists them as not compared, so that it never reports "no difference" when it
-// cannot know. In the result, `differing` has the changes that may affect access, and `harmless` those that are taken
-// not to. `paths` suggests changed values, such as `image.tag`, for the user to list under `diff.harmlessValues` in
+// cannot know. In the result, `mayAffectAccess` has the changes that may affect access, and `harmless` those that are taken
+// not to. `suggestedHarmlessPaths` suggests changed values, such as `image.tag`, for the user to list under `diff.harmlessValues` in
 // kubewire.yaml.
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { isReadKind } from '../../input/api-versions.ts'
-import { oncePer } from '../../input/completeness.ts'
+import { isAnalysedKind } from '../../input/api-versions.ts'
+import { memoizeByIdentity } from '../../input/completeness.ts'
 import { leafDigests } from '../../input/digest.ts'
-import { nameOfObject } from '../../input/environments.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
-import { changedTemplates } from './changed-templates.ts'
-import { type ChangedValues, changedValues, type NamedDigests, titledListLines } from './changed-values.ts'
-import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
-import { asOneValue, contentOf, type NamedContent } from './not-modelled.ts'
-import { foreignAnnotationChanges } from './object-values.ts'
-import { pairedName } from './remote-bases.ts'
+import { classifyChangedTemplates } from './changed-templates.ts'
+import { type ChangedValues, compareDigests, type NamedDigests, titledListLines } from './changed-values.ts'
+import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
+import { comparableContentOf, type NamedContent, toWholeContentDigest } from './not-modelled.ts'
+import { vendorAnnotationChanges } from './object-values.ts'
+import { nameWithoutVersion } from './remote-bases.ts'
 
 /**
  * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
  * returns the name of every object or file in its part, with digests of its values. `allObjects` contains the objects
  * of the old and the new input.
  */
-const parts: {
+const digestCollectorsByTitle: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
 } = {
   'objects of other APIs': ({ objects }) =>
     objects.filter(hasUnsimulatedEffect).map((one) => {
-      // Another product's networking resource, such as an Istio policy, gets no suggestions in `paths`.
+      // Another product's networking resource, such as an Istio policy, gets no suggestions in `suggestedHarmlessPaths`.
       const decidesAccess = isVendorNetworking(one)
-      return [nameOfObject(one), leafDigests(contentOf(one)), decidesAccess]
+      return [printObjectRef(one), leafDigests(comparableContentOf(one)), decidesAccess]
     }),
   // An item without a `digest` cannot affect networking. Content that cannot be split into values is stored under the
-  // empty path. `pairedName` omits the version from a remote base's URL, so that both sides use the same name.
+  // empty path. `nameWithoutVersion` omits the version from a remote base's URL, so that both sides use the same name.
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap((one): readonly NamedDigests[] =>
-      one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
+      one.digest === undefined ? [] : [[nameWithoutVersion(one), one.values ?? { '': one.digest }]],
     ),
-  'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(asOneValue),
+  'settings of proxies and network plugins': ({ objects }) => objects.flatMap(proxySettings).map(toWholeContentDigest),
   'labels that other policies may select by': ({ objects }, allObjects) =>
-    selectedLabels(objects, allObjects).map(asOneValue),
+    labelsUsedBySelectors(objects, allObjects).map(toWholeContentDigest),
 }
 
-const uncomparedBetween = oncePer((before: Input) => oncePer((after: Input) => uncomparedChanges([before, after])))
+const uncomparedBetween = memoizeByIdentity((before: Input) =>
+  memoizeByIdentity((after: Input) => findUncomparedChanges([before, after])),
+)
 
 /**
- * Returns the result of `uncomparedChanges`. It is cached, because the DNS, proxy and ingress comparisons each need it.
+ * Returns the result of `findUncomparedChanges`. It is cached, because the DNS, proxy and ingress comparisons each need it.
  */
-export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedValues {
+export function cachedUncomparedChanges([before, after]: readonly [Input, Input]): ChangedValues {
   return uncomparedBetween(before)(after)
 }
 
@@ -56,28 +58,30 @@ export function uncomparedOf([before, after]: readonly [Input, Input]): ChangedV
  * Returns one report line for each kind of difference, with all affected names. Changes to the values in the old
  * input's `harmlessValues`, such as `image.tag`, are listed separately.
  */
-export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input]): ChangedValues {
+export function findUncomparedChanges([before, wholeAfter]: readonly [Input, Input]): ChangedValues {
   const allObjects = [...before.objects, ...wholeAfter.objects]
   // If the old input is a live cluster, only the kinds and namespaces that were listed there can be compared.
   const [after, unlisted] = splitByListed(wholeAfter, before.wasAskedFor)
   const unlistedNames = unlisted
-    ? Object.values(parts).flatMap((digestsIn) => digestsIn(unlisted, allObjects).map(([name]) => name))
+    ? Object.values(digestCollectorsByTitle).flatMap((digestsIn) =>
+        digestsIn(unlisted, allObjects).map(([name]) => name),
+      )
     : []
   const changes = [
-    ...Object.entries(parts).map(([title, digestsIn]) => ({
+    ...Object.entries(digestCollectorsByTitle).map(([title, digestsIn]) => ({
       title,
-      ...changedValues(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
+      ...compareDigests(digestsIn(before, allObjects), digestsIn(after, allObjects), before.harmlessValues),
     })),
-    { title: 'annotations that other controllers act on', ...foreignAnnotationChanges(before, after) },
+    { title: 'annotations that other controllers act on', ...vendorAnnotationChanges(before, after) },
   ]
   // Templates are compared only if both sides have charts.
   const hasCharts = Boolean(before.templates?.length && after.templates?.length)
-  const templates = unrenderedChanges(hasCharts ? [before.templates, after.templates] : [[], []])
+  const templates = describeUnrenderedChanges(hasCharts ? [before.templates, after.templates] : [[], []])
   return {
-    differing: [
-      ...changes.flatMap(({ title, differing }) => titledListLines(`${title} that differ`, differing)),
-      ...templates.differing,
-      ...titledListLines('what is deployed in another way', changedOrigins(before, after)),
+    mayAffectAccess: [
+      ...changes.flatMap(({ title, mayAffectAccess }) => titledListLines(`${title} that differ`, mayAffectAccess)),
+      ...templates.mayAffectAccess,
+      ...titledListLines('what is deployed in another way', describeChangedOrigins(before, after)),
       ...titledListLines(
         'what may differ from the cluster, which was not asked for it',
         [...new Set(unlistedNames)].sort(),
@@ -90,12 +94,12 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
       ),
       ...templates.harmless,
     ],
-    paths: changes.flatMap(({ paths }) => paths),
+    suggestedHarmlessPaths: changes.flatMap(({ suggestedHarmlessPaths }) => suggestedHarmlessPaths),
   }
 }
 
 /** Describes the directories, files and releases whose origin, which says how they are deployed, has changed. */
-function changedOrigins(before: Input, after: Input): readonly string[] {
+function describeChangedOrigins(before: Input, after: Input): readonly string[] {
   // The compared values of an unrendered release already include its source, so it is not reported here again.
   const isComparedByValues = (id: string): boolean =>
     [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
@@ -107,18 +111,21 @@ function changedOrigins(before: Input, after: Input): readonly string[] {
 }
 
 /** Returns the report lines for changed templates and manifests that produce no rendered output. */
-export function unrenderedChanges([before, after]: readonly [Input['templates'], Input['templates']]): ChangedValues {
-  const { differing, harmless } = changedTemplates(before, after)
+export function describeUnrenderedChanges([before, after]: readonly [
+  Input['templates'],
+  Input['templates'],
+]): ChangedValues {
+  const { mayAffectAccess, harmless } = classifyChangedTemplates(before, after)
   return {
-    differing: titledListLines('changed files that nothing renders', differing),
+    mayAffectAccess: titledListLines('changed files that nothing renders', mayAffectAccess),
     harmless: titledListLines('changed files that nothing renders, in which no networking object changed', harmless),
-    paths: [],
+    suggestedHarmlessPaths: [],
   }
 }
 
 /** Returns the name of a ConfigMap without the content hash that kustomize appends. */
-export function configMapName(object: KubeObject): string {
-  return nameOfObject(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
+export function nameWithoutKustomizeHash(object: KubeObject): string {
+  return printObjectRef(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
 }
 
 /**
@@ -138,18 +145,18 @@ function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly 
  * typical directives.
  */
 function proxySettings(object: KubeObject): readonly NamedContent[] {
-  // `isReadKind` accepts only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is not
+  // `isAnalysedKind` accepts only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is not
   // one of them.
-  if (!isReadKind(object) || object.kind === 'Pod') return []
+  if (!isAnalysedKind(object) || object.kind === 'Pod') return []
   if (object.kind === 'ConfigMap')
-    return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
+    return configuresProxy(object as ConfigMap) ? [[nameWithoutKustomizeHash(object), comparableContentOf(object)]] : []
   const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
   const isProxy = proxyNamePattern.test(object.metadata?.name ?? '')
   // If the workload is named after a proxy, all of its containers count.
   const settings = [...containers, ...initContainers]
     .filter(({ name, image }) => isProxy || proxyNamePattern.test(`${name} ${image}`))
     .map(({ command, args, env }) => [command, args, env])
-  return settings.length > 0 ? [[nameOfObject(object), settings]] : []
+  return settings.length > 0 ? [[printObjectRef(object), settings]] : []
 }
 
 /** Reports whether a ConfigMap appears to configure a proxy or network plugin. */
@@ -159,7 +166,7 @@ export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: Con
   // A dashboard is often named after the proxy that it monitors.
   return (
     (proxyNamePattern.test(name) && !name.includes('dashboard')) ||
-    Object.values(data).some((text) => proxyDirective.test(text))
+    Object.values(data).some((text) => proxyDirectivePattern.test(text))
   )
 }
 
@@ -169,10 +176,13 @@ const meshLabel = /istio|linkerd|kuma\.io|cilium/
  * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
  * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
  */
-function selectedLabels(objects: readonly KubeObject[], allObjects: readonly KubeObject[]): readonly NamedContent[] {
+function labelsUsedBySelectors(
+  objects: readonly KubeObject[],
+  allObjects: readonly KubeObject[],
+): readonly NamedContent[] {
   // The formats of vendor policies are unknown, so every word in a policy counts as a possible label key.
   const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
-    new Set(policies.flatMap((one) => JSON.stringify(contentOf(one)).split(/[^\w./-]+/)))
+    new Set(policies.flatMap((one) => JSON.stringify(comparableContentOf(one)).split(/[^\w./-]+/)))
   const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))
   const networkPolicyKeys = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
   return objects.flatMap((object): readonly NamedContent[] => {
@@ -184,6 +194,6 @@ function selectedLabels(objects: readonly KubeObject[], allObjects: readonly Kub
     return [
       ...Object.entries(labels).filter(([key]) => maySelectBy(key)),
       ...Object.entries(annotations).filter(([key]) => meshLabel.test(key)),
-    ].map(([key, value]) => [`${nameOfObject(object)} ${key}`, value])
+    ].map(([key, value]) => [`${printObjectRef(object)} ${key}`, value])
   })
 }

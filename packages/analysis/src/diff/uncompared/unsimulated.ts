@@ -12,26 +12,26 @@ import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf }
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { annotations, settings } from '@kubewire/nginx-gen'
-import { nginxPrefix, rulesIn } from '../../engine/ingress-rules.ts'
-import { isRangeKey } from '../../input/access.ts'
+import { listIngressPathRules, nginxAnnotationPrefix } from '../../engine/ingress-rules.ts'
+import { isAllowlistKey } from '../../input/access.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
-import { routesOf } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import { foreignIngresses, unservedObjects } from '../evaluate/entry-points.ts'
+import { unservedObjects, unsimulatedIngresses } from '../evaluate/entry-points.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
 import { type ChangedValues, titledListLines } from './changed-values.ts'
-import { changedObjectValues, type ObjectValues } from './object-values.ts'
+import { compareObjectValues, type ObjectValues } from './object-values.ts'
 
-const annotationAccess = new Map(
+const accessImpactByAnnotation = new Map(
   annotations.flatMap(({ names, access }) => names.map((name) => [name, access] as const)),
 )
-const settingAccess = new Map(Object.entries(settings).map(([key, { access }]) => [key, access] as const))
+const accessImpactBySetting = new Map(Object.entries(settings).map(([key, { access }]) => [key, access] as const))
 
 /**
  * Describes which objects the sample requests did and did not exercise. The two sides are the old and the new input.
  */
-interface Coverage {
+interface RequestCoverage {
   /**
    * Reports whether both sides have the object. `diff` already reports the access that an added or removed object opens
    * or cuts, so its Ingress or Gateway class need not be compared.
@@ -57,7 +57,7 @@ export function unsimulatedChanges(
   sides: readonly [DiffSide, DiffSide],
   reachedRules: ReadonlySet<string>,
 ): ChangedValues {
-  const coverage = coverageOf(sides, reachedRules)
+  const coverage = buildRequestCoverage(sides, reachedRules)
   const usedConfigMaps = new Set(
     sides
       .flatMap((side) => [side, ...side.otherControllers])
@@ -69,31 +69,39 @@ export function unsimulatedChanges(
   )
   const valuesOf = (side: DiffSide): readonly ObjectValues[] => [
     ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
-    ...settingsValues(side, usedConfigMaps),
+    ...controllerConfigMapValues(side, usedConfigMaps),
     ...gatewayApiValues(side.input, coverage),
   ]
-  const { differing, harmless } = changedObjectValues(
+  const { mayAffectAccess, harmless } = compareObjectValues(
     valuesOf(sides[0]),
     valuesOf(sides[1]),
     sides[0].input.harmlessValues,
   )
   return {
-    differing: titledListLines('settings that can affect access, and whose effect is not simulated', differing),
+    mayAffectAccess: titledListLines(
+      'settings that can affect access, and whose effect is not simulated',
+      mayAffectAccess,
+    ),
     harmless: titledListLines('settings that are declared harmless', harmless),
-    // `paths` would suggest entries for `diff.harmlessValues`. It is empty, because every value here can affect access.
-    paths: [],
+    // `suggestedHarmlessPaths` would suggest entries for `diff.harmlessValues`. It is empty, because every value here can affect access.
+    suggestedHarmlessPaths: [],
   }
 }
 
-function coverageOf(sides: readonly [DiffSide, DiffSide], reachedRules: ReadonlySet<string>): Coverage {
+function buildRequestCoverage(
+  sides: readonly [DiffSide, DiffSide],
+  reachedRules: ReadonlySet<string>,
+): RequestCoverage {
   const inputs = [sides[0].input, sides[1].input] as const
   const changed = differingObjects(inputs)
-  const unreached = new Set(inputs.flatMap((input) => unreachedObjects(input, reachedRules, changed)))
+  const unreached = new Set(inputs.flatMap((input) => objectsWithUnreachedRules(input, reachedRules, changed)))
   // The objects that a simulated controller rejects, and the Ingresses of other controllers.
   const notSimulated = new Set(
-    sides.flatMap((side) => [...unservedObjects(side), ...foreignIngresses(side).map(nameOf)]),
+    sides.flatMap((side) => [...unservedObjects(side), ...unsimulatedIngresses(side).map(nameOf)]),
   )
-  const gatewaysWithRoutes = new Set(inputs.flatMap(({ snapshot }) => routesOf(snapshot).flatMap(parentKeys)))
+  const gatewaysWithRoutes = new Set(
+    inputs.flatMap(({ snapshot }) => gatewayRoutesOf(snapshot).flatMap(parentGatewayKeys)),
+  )
   const isOnBothSides = (object: KubeObject): boolean =>
     inputs.every((input) => objectsByName(input).has(nameOf(object)))
   return {
@@ -106,7 +114,7 @@ function coverageOf(sides: readonly [DiffSide, DiffSide], reachedRules: Readonly
 
 const nameOf = (object: KubeObject): string => printRef(refOf(object))
 
-function parentKeys({ metadata, spec }: GatewayRoute): readonly string[] {
+function parentGatewayKeys({ metadata, spec }: GatewayRoute): readonly string[] {
   return (spec?.parentRefs ?? []).map(({ name, namespace = metadata?.namespace }) => `${namespace}/${name}`)
 }
 
@@ -114,22 +122,26 @@ function parentKeys({ metadata, spec }: GatewayRoute): readonly string[] {
  * Returns the objects that have a rule that no request matched, among the changed Ingresses and all HTTPRoutes and
  * GRPCRoutes. This happens if no sample matches the rule's regex, or if another rule shadows it.
  */
-function unreachedObjects(
+function objectsWithUnreachedRules(
   { snapshot }: Input,
-  reached: ReadonlySet<string>,
-  changed: ReadonlyMap<string, unknown>,
+  reachedRuleIds: ReadonlySet<string>,
+  changedObjectsByName: ReadonlyMap<string, unknown>,
 ): readonly string[] {
-  const ofIngresses = rulesIn([...snapshot.ingresses].filter((ingress) => changed.has(nameOf(ingress))))
-    // Skip default backends and canaries, because `reached` never lists them as the rule that matched.
+  const ofIngresses = listIngressPathRules(
+    [...snapshot.ingresses].filter((ingress) => changedObjectsByName.has(nameOf(ingress))),
+  )
+    // Skip default backends and canaries, because `reachedRuleIds` never lists them as the rule that matched.
     .filter(
       ({ pathType, ingress }) =>
-        pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
+        pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
     )
-    // The entries of `reached` are like `Ingress shop/web /path` and `HTTPRoute shop/web spec.rules[0]`.
-    .filter(({ ingress, path }) => !reached.has(`${nameOf(ingress)} ${path || '/'}`))
-  const ofRoutes = routesOf(snapshot)
+    // The entries of `reachedRuleIds` are like `Ingress shop/web /path` and `HTTPRoute shop/web spec.rules[0]`.
+    .filter(({ ingress, path }) => !reachedRuleIds.has(`${nameOf(ingress)} ${path || '/'}`))
+  const ofRoutes = gatewayRoutesOf(snapshot)
     .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
-    .filter((route) => route.spec?.rules?.some((_, index) => !reached.has(`${nameOf(route)} spec.rules[${index}]`)))
+    .filter((route) =>
+      route.spec?.rules?.some((_, index) => !reachedRuleIds.has(`${nameOf(route)} spec.rules[${index}]`)),
+    )
   return [...ofIngresses.map(({ ingress }) => ingress), ...ofRoutes].map(nameOf)
 }
 
@@ -141,12 +153,12 @@ function unsimulatedValues(
   { snapshot }: Input,
   { metadata }: KubeObject,
   entries: readonly (readonly [key: string, value: unknown])[],
-  accessOf: (key: string) => string | undefined,
+  accessImpactOf: (key: string) => string | undefined,
   isUntested: boolean,
 ): ObjectValues['values'] {
   // A `simulated` setting still counts if the sample requests missed its object.
   const isUnsimulated = (key: string): boolean =>
-    accessOf(key) === 'simulated' ? isUntested : accessOf(key) !== 'harmless'
+    accessImpactOf(key) === 'simulated' ? isUntested : accessImpactOf(key) !== 'harmless'
   const withReferencedData = (value: unknown): unknown => {
     // Any value may be a reference, as `name` or `namespace/name`.
     const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
@@ -158,16 +170,17 @@ function unsimulatedValues(
   )
 }
 
-function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: Coverage): ObjectValues {
-  const prefixes = [nginxPrefix, `${model.options.annotationsPrefix}/`]
+function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: RequestCoverage): ObjectValues {
+  const prefixes = [nginxAnnotationPrefix, `${model.options.annotationsPrefix}/`]
   const entries = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) =>
     prefixes.some((one) => key.startsWith(one)),
   )
-  const accessOf = (key: string): string | undefined => annotationAccess.get(key.slice(key.indexOf('/') + 1))
+  const accessImpactOf = (key: string): string | undefined =>
+    accessImpactByAnnotation.get(key.slice(key.indexOf('/') + 1))
   return {
     object: ingress,
     values: {
-      ...unsimulatedValues(input, ingress, entries, accessOf, coverage.isUntested(ingress)),
+      ...unsimulatedValues(input, ingress, entries, accessImpactOf, coverage.isUntested(ingress)),
       // A different class means a different load balancer, and only its name suggests which clients can reach it.
       'spec.ingressClassName': coverage.isOnBothSides(ingress) ? classOf(ingress) : undefined,
       'spec.rules': coverage.hasUnreachedRule(ingress) ? ingress.spec?.rules : undefined,
@@ -181,7 +194,7 @@ function ingressValues({ input, model }: DiffSide, ingress: Ingress, coverage: C
  *
  * @param usedConfigMaps - the ConfigMaps that a simulated controller reads, as `namespace/name`
  */
-function settingsValues(
+function controllerConfigMapValues(
   { input, model }: DiffSide,
   usedConfigMaps: ReadonlySet<string | undefined>,
 ): readonly ObjectValues[] {
@@ -194,7 +207,10 @@ function settingsValues(
   const configMapValues = (object: ConfigMap): ObjectValues => {
     const entries = Object.entries(object.data ?? {})
     const isUntested = !usedConfigMaps.has(keyOf(object))
-    return { object, values: unsimulatedValues(input, object, entries, (key) => settingAccess.get(key), isUntested) }
+    return {
+      object,
+      values: unsimulatedValues(input, object, entries, (key) => accessImpactBySetting.get(key), isUntested),
+    }
   }
   return [...settingsMaps, ...streamMaps.filter((one) => !usedConfigMaps.has(keyOf(one)))].map(configMapValues)
 }
@@ -202,12 +218,12 @@ function settingsValues(
 /** The filter types whose effect on access the sample requests show. */
 const simulatedFilters = ['RequestRedirect', 'CORS']
 
-function gatewayApiValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
+function gatewayApiValues(input: Input, coverage: RequestCoverage): readonly ObjectValues[] {
   const snapshot: GatewaySnapshot = input.snapshot
   const policies = input.objects.filter(({ kind }) => kind === 'BackendTLSPolicy')
   return [
     ...[...(snapshot.gateways ?? [])].map((gateway) => gatewayValues(input, gateway, coverage)),
-    ...routesOf(snapshot).map((route) => routeValues(input, route, coverage)),
+    ...gatewayRoutesOf(snapshot).map((route) => routeValues(input, route, coverage)),
     ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
   ]
 }
@@ -216,23 +232,31 @@ function gatewayApiValues(input: Input, coverage: Coverage): readonly ObjectValu
  * Returns the unsimulated values of the ConfigMap that a Gateway or route (`owner`) refers to. Its keys are the names
  * of ingress-nginx annotations and settings.
  */
-function referencedValues(
+function referencedConfigMapValues(
   input: Input,
   owner: KubeObject,
   reference: { readonly kind?: string; readonly name: string } | undefined,
-  coverage: Coverage,
+  coverage: RequestCoverage,
 ): ObjectValues['values'] {
   const configMap =
     reference?.kind === 'ConfigMap'
       ? input.snapshot.configMaps.get(reference.name, owner.metadata?.namespace)
       : undefined
-  // `isRangeKey` recognizes the other names of source range allowlists, such as `load-balancer-source-ranges`.
-  const accessOf = (key: string): string | undefined =>
-    annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
-  return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isUntested(owner))
+  // `isAllowlistKey` recognizes the other names of source range allowlists, such as `load-balancer-source-ranges`.
+  const accessImpactOf = (key: string): string | undefined =>
+    accessImpactByAnnotation.get(key) ??
+    accessImpactBySetting.get(key) ??
+    (isAllowlistKey(key) ? 'simulated' : undefined)
+  return unsimulatedValues(
+    input,
+    owner,
+    Object.entries(configMap?.data ?? {}),
+    accessImpactOf,
+    coverage.isUntested(owner),
+  )
 }
 
-function gatewayValues(input: Input, object: Gateway, coverage: Coverage): ObjectValues {
+function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage): ObjectValues {
   const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
   const { default: common, perPort = [] } = tls?.frontend ?? {}
   const caBundles = [common, ...perPort.map((one) => one.tls)]
@@ -240,13 +264,13 @@ function gatewayValues(input: Input, object: Gateway, coverage: Coverage): Objec
     .map(({ name, namespace = object.metadata?.namespace }) => input.snapshot.configMaps.get(name, namespace)?.data)
   const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
   const values = {
-    ...referencedValues(input, object, infrastructure?.parametersRef, coverage),
+    ...referencedConfigMapValues(input, object, infrastructure?.parametersRef, coverage),
     'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
     'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
     'spec.addresses': addresses,
     'spec.tls': tls && [tls, caBundles],
     'spec.infrastructure.annotations': infrastructure?.annotations,
-    // A ConfigMap is compared by its contents instead, through `referencedValues` above.
+    // A ConfigMap is compared by its contents instead, through `referencedConfigMapValues` above.
     'spec.infrastructure.parametersRef':
       infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
     'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
@@ -255,7 +279,7 @@ function gatewayValues(input: Input, object: Gateway, coverage: Coverage): Objec
 }
 
 /** Each filter is compared together with its rule's `matches`, so that moving it to another rule is a change. */
-function routeValues(input: Input, object: GatewayRoute, coverage: Coverage): ObjectValues {
+function routeValues(input: Input, object: GatewayRoute, coverage: RequestCoverage): ObjectValues {
   const { rules = [] } = object.spec ?? {}
   const values: Record<string, unknown[]> = {}
   const add = (path: string, value: unknown): void => {
@@ -266,7 +290,9 @@ function routeValues(input: Input, object: GatewayRoute, coverage: Coverage): Ob
       // A rewrite of only the path is simulated too.
       const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
       if (filter.extensionRef?.kind === 'ConfigMap')
-        for (const [key, value] of Object.entries(referencedValues(input, object, filter.extensionRef, coverage)))
+        for (const [key, value] of Object.entries(
+          referencedConfigMapValues(input, object, filter.extensionRef, coverage),
+        ))
           add(key, [matches, value])
       else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
     }

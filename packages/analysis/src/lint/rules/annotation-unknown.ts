@@ -25,7 +25,7 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) => {
-    const known = annotations.flatMap(({ names }) => names)
+    const knownNames = annotations.flatMap(({ names }) => names)
     // `translationOf` reads the Ingresses as the controller would. Skip the annotations for which it reports a problem
     // on the same Ingress, such as those that ingress-nginx has removed.
     const reported = new Set(translationOf(snapshot).problems.map(({ object, path }) => `${printRef(object)} ${path}`))
@@ -33,16 +33,20 @@ spec:
       sortedEntries(ingress.metadata?.annotations)
         .filter(([key]) => key.startsWith(annotationPrefix))
         .map(([key]) => key.slice(annotationPrefix.length))
-        .filter((name) => !known.includes(name))
+        .filter((name) => !knownNames.includes(name))
         .filter((name) => !reported.has(`${printRef(refOf(ingress, 'Ingress'))} ${annotationPath(name)}`))
         .map((name) =>
-          finding(ingress, annotationPath(name), `unknown annotation "${name}" is ignored${suggestion(name, known)}`),
+          finding(
+            ingress,
+            annotationPath(name),
+            `unknown annotation "${name}" is ignored${suggestion(name, knownNames)}`,
+          ),
         ),
     )
   },
 }
 
-function suggestion(name: string, known: readonly string[]): string {
-  const near = nearestWord(name, known, /* maxEdits */ 3)
+function suggestion(name: string, knownNames: readonly string[]): string {
+  const near = nearestWord(name, knownNames, /* maxEdits */ 3)
   return near === undefined ? '' : `; did you mean "${near}"?`
 }

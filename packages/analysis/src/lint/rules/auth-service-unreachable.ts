@@ -2,7 +2,7 @@
 // Service cannot be reached. nginx then returns 500 for every request.
 
 import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/kube-model'
-import { authServiceOf, describeAuthError, runsIngressNginx } from '../../layers/external-auth.ts'
+import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
 import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
@@ -35,20 +35,21 @@ spec: {ports: [{port: 4180}]}
 `,
   check: (snapshot, objects = []) =>
     authUrlsIn(snapshot).flatMap(({ object, path, url }): readonly LintFinding[] => {
-      const service = authServiceOf(snapshot, url)
+      const service = resolveAuthService(snapshot, url)
       if (service?.error === undefined) return []
       const { what, fix } = describeAuthError(service)
-      const problem = finding(object, path, `${what}: requests return 500; ${fix}`)
+      const baseFinding = finding(object, path, `${what}: requests return 500; ${fix}`)
       // A missing Service may be defined elsewhere. With `needsComplete`, the finding is reported only if the input
       // is known to be the whole cluster.
-      if (service.error === 'absent') return [{ ...problem, needsComplete: true }]
+      if (service.error === 'absent') return [{ ...baseFinding, needsComplete: true }]
       // The error is now a wrong port or a short name, such as `sso.shop.svc`. A wrong port affects every controller. A
       // short name fails in ingress-nginx, but resolves in ingress-ts, this project's controller.
       const isAffected = service.error === 'port' || runsIngressNginx(objects)
       // `undefined` means that the input runs neither controller. Unless the input is the whole cluster, the finding
       // then becomes a note with the text of `ifIncomplete`.
-      if (isAffected === undefined) return [{ ...problem, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
-      return isAffected ? [problem] : []
+      if (isAffected === undefined)
+        return [{ ...baseFinding, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
+      return isAffected ? [baseFinding] : []
     }),
 }
 
@@ -59,13 +60,13 @@ spec: {ports: [{port: 4180}]}
 function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; path: string; url: string }[] {
   // `options.configMap` is the controller's `--configmap` flag, in the form `namespace/name`.
   const [namespace, name = ''] = (translationOf(snapshot).value.options.configMap ?? '').split('/')
-  const settings = snapshot.configMaps.get(name, namespace)
+  const configMap = snapshot.configMaps.get(name, namespace)
   return [
     ...sortedObjects(snapshot.ingresses)
       .filter((ingress) => !isCanary(ingress))
       .map((object) => ({ object, path: annotationPath('auth-url'), url: annotationOf(object, 'auth-url') ?? '' })),
-    ...(settings
-      ? [{ object: settings, path: 'data["global-auth-url"]', url: settings.data?.['global-auth-url'] ?? '' }]
+    ...(configMap
+      ? [{ object: configMap, path: 'data["global-auth-url"]', url: configMap.data?.['global-auth-url'] ?? '' }]
       : []),
   ]
 }

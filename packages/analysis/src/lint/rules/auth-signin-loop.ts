@@ -1,12 +1,12 @@
 // Lint rule `auth-signin-loop`: reports an `auth-signin` page that is itself protected by the same `auth-url`, so that
 // clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
-// The simulation assumes that every backend has an endpoint (`withEndpoints`).
+// The simulation assumes that every backend has an endpoint (`withDummyEndpoints`).
 
 import { sortedObjects } from '@kubewire/kube-model'
-import { protectedSignIn } from '../../layers/external-auth.ts'
+import { findLoopingSignInUrl } from '../../layers/external-auth.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf, withEndpoints } from '../translation-of.ts'
+import { translationOf, withDummyEndpoints } from '../translation-of.ts'
 
 export const authSigninLoop: LintRule = {
   id: 'auth-signin-loop',
@@ -39,7 +39,11 @@ spec:
       const loopingSignInUrls = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
         (http?.paths ?? []).flatMap(
           ({ path = '/' }) =>
-            protectedSignIn(withEndpoints(model), { scheme: 'https', host: host.replace(/^\*/, 'any'), path }) ?? [],
+            findLoopingSignInUrl(withDummyEndpoints(model), {
+              scheme: 'https',
+              host: host.replace(/^\*/, 'any'),
+              path,
+            }) ?? [],
         ),
       )
       return loopingSignInUrls.slice(0, 1).map((page) => {

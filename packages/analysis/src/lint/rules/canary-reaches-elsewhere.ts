@@ -7,7 +7,7 @@ import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { outcomeOf, translationOf } from '../translation-of.ts'
+import { simulateRequestOutcome, translationOf } from '../translation-of.ts'
 
 export const canaryReachesElsewhere: LintRule = {
   id: 'canary-reaches-elsewhere',
@@ -37,10 +37,10 @@ export const canaryReachesElsewhere: LintRule = {
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
-        const declared = declaredBy(ingress)
+        const declared = declaredPathsAndServices(ingress)
         const reaching = new Set([...declared.services].flatMap(hostPathsReaching))
         const undeclared = [...reaching].filter((hostPath) => !declared.hostPaths.has(hostPath))
-        const served = undeclared.filter((hostPath) => isServed(snapshot, hostPath)).sort()
+        const served = undeclared.filter((hostPath) => mayReachBackend(snapshot, hostPath)).sort()
         if (served.length === 0) return []
         const message = `requests for ${served.join(', ')} also go to this canary: they use the same Service port`
         return [finding(ingress, 'spec.rules', message)]
@@ -80,19 +80,22 @@ function indexCanaryHostPaths({ backends, servers }: Model): (service: string) =
  * Simulates a request for a host and path. Returns false if nginx responds itself (the outcome `answer`), for example
  * with a redirect, because no canary then receives the request.
  */
-function isServed(snapshot: ClusterSnapshot, hostPath: string): boolean {
+function mayReachBackend(snapshot: ClusterSnapshot, hostPath: string): boolean {
   const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(hostPath) ?? []
   const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'
   // The path may be a regular expression and the host a wildcard, but the request needs concrete values.
   const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
-  return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !== 'answer'
+  return (
+    simulateRequestOutcome(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !==
+    'answer'
+  )
 }
 
 /**
  * Returns what an Ingress declares: its hosts and paths, such as `shop.example.org/api` (the host `_` is nginx's
  * catch-all server), and its Services, in the form of `printRef`.
  */
-function declaredBy({ metadata, spec }: Ingress): {
+function declaredPathsAndServices({ metadata, spec }: Ingress): {
   readonly hostPaths: ReadonlySet<string>
   readonly services: ReadonlySet<string>
 } {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { controllerSettings } from '../../testing/changes.ts'
-import { controller, front, ingress } from '../../testing/objects.ts'
+import { controllerDeployment, controllerService, ingress } from '../../testing/objects.ts'
 import { lint } from '../lint.ts'
 
 const office = { 'allowlist-source-range': '10.0.0.0/8' }
@@ -12,8 +12,8 @@ it.each([
   ['Cluster', office, { 'use-proxy-protocol': 'true' }, 0],
 ])('the policy %s with %j and %j has %i notes', (externalTrafficPolicy, annotations, settings, length) => {
   const edge = [
-    controller('ingress-nginx'),
-    front('ingress-nginx', { externalTrafficPolicy }),
+    controllerDeployment('ingress-nginx'),
+    controllerService('ingress-nginx', { externalTrafficPolicy }),
     controllerSettings(settings),
   ]
   const { findings, isClean } = lint([...edge, ingress('x', ['/ Prefix web'], annotations)], {

@@ -2,7 +2,7 @@
 // controller replaces the client's address with a node's.
 
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
-import { frontServices, printSnatWarning, servicesWithSnat } from '../../engine/client-address.ts'
+import { printSnatWarning, servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -29,7 +29,7 @@ data: {whitelist-source-range: 10.0.0.0/8}
   check: (snapshot, objects = []) => {
     // `model` describes the nginx configuration that the controller would generate from these objects.
     const { value: model } = translationOf(snapshot)
-    const snatServices = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
+    const snatServices = servicesWithSnat(servicesExposingNginx({ snapshot, objects }, model), model)
     if (snatServices.length === 0) return []
     // `features` are the parsed annotation values that apply to one nginx location.
     const ingressFeatures = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))

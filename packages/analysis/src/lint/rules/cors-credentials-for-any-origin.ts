@@ -1,7 +1,7 @@
 // Lint rule `cors-credentials-for-any-origin`: reports a route's CORS filter that allows credentials for every origin.
 
 import type { GatewayRoute, RouteFilter } from '@kubewire/kube-model/gateway'
-import { routesOf } from '../../input/gateway-input.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
@@ -13,7 +13,7 @@ export const corsCredentialsForAnyOrigin: LintRule = {
   docs: "With `allowCredentials`, Gateway API answers `*` with the request's own origin, so any site can read what a signed-in user sees. An Ingress with `enable-cors` sends a literal `*`, which browsers reject for such requests, but ingress2gateway converts it to this filter. List the origins, or remove `allowCredentials`.",
   example: exampleRoute({ filter: '{type: CORS, cors: {allowOrigins: ["*"], allowCredentials: true}}' }),
   check: (snapshot) =>
-    routesOf(snapshot).flatMap((route) =>
+    gatewayRoutesOf(snapshot).flatMap((route) =>
       filtersWithPaths(route)
         .filter(({ filter }) => admitsAnySite(filter))
         .map(({ path }) => finding(route, `${path}.cors`, message)),

@@ -30,7 +30,7 @@ spec: {type: ExternalName, externalName: a.shop.svc.cluster.local}
           finding(service, 'spec.externalName', `"${target}" is an IP address and does not resolve as a CNAME target`),
         ]
       }
-      const chain = loopFrom(snapshot, service)
+      const chain = findCnameLoop(snapshot, service)
       return chain === undefined ? [] : [finding(service, 'spec.externalName', `CNAME loop: ${chain.join(' → ')}`)]
     }),
 }
@@ -41,7 +41,7 @@ const maxChainLength = 20
  * Follows ExternalName targets from `start`. Returns the chain of Services if it leads back to `start` within
  * `maxChainLength` steps, and otherwise `undefined`.
  */
-function loopFrom(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
+function findCnameLoop(snapshot: ClusterSnapshot, start: Service): readonly string[] | undefined {
   const first = keyOf(start)
   const chain = [first]
   for (let next = targetServiceOf(snapshot, start); next !== undefined; next = targetServiceOf(snapshot, next)) {

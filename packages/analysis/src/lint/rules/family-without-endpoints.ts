@@ -2,7 +2,7 @@
 // cluster IP in the other, as a dual-stack Service does. Connections over that other family are refused.
 
 import { type IpFamily, parseIp, type Service, sortedObjects } from '@kubewire/kube-model'
-import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
+import { endpointSlicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const familyWithoutEndpoints: LintRule = {
@@ -31,12 +31,12 @@ endpoints: [{addresses: [10.244.1.11]}]
 `,
   check: (snapshot) =>
     sortedObjects(snapshot.services).flatMap((service): LintFinding[] => {
-      const slices = slicesOf(snapshot, service)
-      const served = ([4, 6] as const).filter(
+      const slices = endpointSlicesOf(snapshot, service)
+      const familiesWithEndpoints = ([4, 6] as const).filter(
         (family) => usableEndpoints(slices.filter(({ addressType }) => addressType === `IPv${family}`)).length > 0,
       )
-      const [onlyFamily] = served
-      if (onlyFamily === undefined || served.length > 1) return []
+      const [onlyFamily] = familiesWithEndpoints
+      if (onlyFamily === undefined || familiesWithEndpoints.length > 1) return []
       return familiesOf(service)
         .filter((family) => family !== onlyFamily)
         .map((family) =>

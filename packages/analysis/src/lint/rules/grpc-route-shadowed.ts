@@ -1,8 +1,8 @@
 // Lint rule `grpc-route-shadowed`: reports a GRPCRoute whose calls go to an HTTPRoute with a match of equal precedence.
-// Each finding comes from a `kubewire/ShadowedByHTTPRoute` condition (`lostTieCondition`) that the controller would
+// Each finding comes from a `kubewire/ShadowedByHTTPRoute` condition (`shadowedByHttpRouteType`) that the controller would
 // write to the route's status.
 
-import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
+import { shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'
 import type { LintRule } from '../lint-rule.ts'
 
@@ -27,5 +27,5 @@ spec:
   hostnames: [shop.example.org]
   rules: [{backendRefs: [{name: tea, port: 80}]}]
 `,
-  check: (snapshot) => gatewayFindings(snapshot, ({ type }) => type === lostTieCondition),
+  check: (snapshot) => gatewayFindings(snapshot, ({ type }) => type === shadowedByHttpRouteType),
 }

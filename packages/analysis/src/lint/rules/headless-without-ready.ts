@@ -2,9 +2,9 @@
 // resolve. DNS publishes only ready endpoints, unless the Service sets `publishNotReadyAddresses`.
 
 import { sortedObjects } from '@kubewire/kube-model'
-import { readyEndpoints, slicesOf } from '../../input/slices-of.ts'
+import { endpointSlicesOf, readyEndpoints } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
-import { noEndpointsFinding } from '../no-endpoints.ts'
+import { noEndpointsFindingBuilder } from '../no-endpoints.ts'
 
 export const headlessWithoutReady: LintRule = {
   id: 'headless-without-ready',
@@ -21,8 +21,8 @@ spec: {clusterIP: None, selector: {app: db}, ports: [{port: 5432}]}
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services)
       .filter(({ spec }) => spec?.clusterIP === 'None' && spec.type !== 'ExternalName')
-      .filter((service) => readyEndpoints(slicesOf(snapshot, service)).length === 0)
-      // `noEndpointsFinding` returns a function that builds the finding for a Service. It lowers the warning to a note
+      .filter((service) => readyEndpoints(endpointSlicesOf(snapshot, service)).length === 0)
+      // `noEndpointsFindingBuilder` returns a function that builds the finding for a Service. It lowers the warning to a note
       // if the Service's Pods may be defined in files that were not given.
-      .map(noEndpointsFinding(snapshot, objects, 'no endpoint is ready: its name does not resolve')),
+      .map(noEndpointsFindingBuilder(snapshot, objects, 'no endpoint is ready: its name does not resolve')),
 }

@@ -30,18 +30,18 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
-    const similar = similarServices(snapshot)
+    const findIntendedService = buildServiceTypoLookup(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const namespace = ingress.metadata?.namespace
       return backendsOf(ingress).flatMap(({ path, backend }) => {
-        const missing = whatIsMissing(snapshot, namespace, backend)
+        const missing = describeMissingBackend(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
         // A snapshot is in `otherControllerSnapshots` if its Ingresses belong to a controller other than ingress-nginx
         // or Kubewire's replacement for it. That controller's status code is not known.
         const message = `${missing}: requests ${otherControllerSnapshots.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
-        const intended = similar(namespace, name)
+        const intended = findIntendedService(namespace, name)
         if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
         // Unless the input is known to be the whole cluster, the finding is only a note with this text.
         const noteIfIncomplete = `Service ${namespace}/${name} is not in the files; it must be defined elsewhere`
@@ -66,7 +66,7 @@ function backendsOf({ spec }: Ingress): readonly { path: string; backend: Ingres
  * Returns a function that finds an existing Service of which a name is probably a typo. Names that differ only in a
  * number or a one-letter word, as in `api-v2` or `shop-b`, are not typos.
  */
-function similarServices({
+function buildServiceTypoLookup({
   services,
 }: ClusterSnapshot): (namespace: string | undefined, name: string) => string | undefined {
   const stem = (name: string): string => name.replaceAll(/\d+|\b[a-z]\b/g, '')
@@ -82,18 +82,18 @@ function similarServices({
 }
 
 /** Describes the Service or port that a backend lacks, or returns `undefined` if it lacks nothing. */
-function whatIsMissing(
+function describeMissingBackend(
   snapshot: ClusterSnapshot,
   namespace: string | undefined,
   backend: IngressBackend | undefined,
 ): string | undefined {
-  const wanted = backend?.service
+  const serviceRef = backend?.service
   // With the port name `use-annotation`, the AWS controller takes the backend from an annotation.
-  if (wanted?.name === undefined || wanted.port?.name === 'use-annotation') return undefined
-  const service = snapshot.services.get(wanted.name, namespace)
-  if (service === undefined) return `there is no Service ${wanted.name} in namespace ${namespace}`
-  const { name, number } = wanted.port ?? {}
-  if (name === undefined && number === undefined) return `the backend specifies no port for Service ${wanted.name}`
+  if (serviceRef?.name === undefined || serviceRef.port?.name === 'use-annotation') return undefined
+  const service = snapshot.services.get(serviceRef.name, namespace)
+  if (service === undefined) return `there is no Service ${serviceRef.name} in namespace ${namespace}`
+  const { name, number } = serviceRef.port ?? {}
+  if (name === undefined && number === undefined) return `the backend specifies no port for Service ${serviceRef.name}`
   // For an ExternalName Service, a port number that the Service does not list is used as it is (ingress-nginx
   // externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
@@ -102,5 +102,5 @@ function whatIsMissing(
     ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))
     : findServicePort(service, String(name || number)) !== undefined
   if (hasPort) return undefined
-  return `Service ${wanted.name} has no port ${name || number}`
+  return `Service ${serviceRef.name} has no port ${name || number}`
 }

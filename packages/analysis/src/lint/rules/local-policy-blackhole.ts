@@ -14,7 +14,7 @@ import {
   snapshotOf,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { slicesOf } from '../../input/slices-of.ts'
+import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const localPolicyBlackhole: LintRule = {
@@ -57,7 +57,7 @@ spec:
 function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[] {
   const { externalTrafficPolicy, internalTrafficPolicy, ports = [], clusterIP = '' } = service.spec ?? {}
   if (externalTrafficPolicy !== 'Local' && internalTrafficPolicy !== 'Local') return []
-  const slices = slicesOf(snapshot, service)
+  const slices = endpointSlicesOf(snapshot, service)
   const endpoints = slices.flatMap((slice) => slice.endpoints ?? [])
   // Endpoints without a node name do not show which nodes have one. A Service without any endpoint is reported by
   // `service-without-endpoints`.
@@ -75,11 +75,13 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
     findings.push(finding(service, path, `${destination} is dropped on ${names}: no ready endpoint there`))
   }
   if (externalTrafficPolicy === 'Local' && nodePort !== undefined) {
-    const dropping = nodes.filter((node) => drops(serviceSnapshot, node, addressOf(node), nodePort, 'arriving'))
+    const dropping = nodes.filter((node) =>
+      nodeDropsPackets(serviceSnapshot, node, internalIpOf(node), nodePort, 'arriving'),
+    )
     report('spec.externalTrafficPolicy', `node port ${nodePort}`, dropping)
   }
   if (internalTrafficPolicy === 'Local') {
-    const dropping = nodes.filter((node) => drops(serviceSnapshot, node, parseIp(clusterIP), port, 'local'))
+    const dropping = nodes.filter((node) => nodeDropsPackets(serviceSnapshot, node, parseIp(clusterIP), port, 'local'))
     report('spec.internalTrafficPolicy', 'its cluster IP', dropping)
   }
   return findings
@@ -89,14 +91,14 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
  * Reports whether the node's rules drop every TCP packet to the destination. `entry` says whether the packet arrives
  * from outside or is sent by the node itself.
  */
-function drops(
+function nodeDropsPackets(
   snapshot: ClusterSnapshot,
   node: Node,
   destination: Ip | undefined,
   port: number,
   entry: 'arriving' | 'local',
 ): boolean {
-  const nodeIp = addressOf(node)
+  const nodeIp = internalIpOf(node)
   // An arbitrary external client, from the address ranges reserved for documentation.
   const source = parseIp(destination?.family === 6 ? '2001:db8:ffff::fe' : '198.51.100.254')
   if (destination === undefined || source === undefined) return false
@@ -118,6 +120,6 @@ function drops(
   return outcomes.every(({ verdict }) => verdict === 'drop')
 }
 
-function addressOf(node: Node): Ip | undefined {
+function internalIpOf(node: Node): Ip | undefined {
   return parseIp(node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '')
 }

@@ -4,9 +4,9 @@
 
 import type { ClusterSnapshot, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { isReadKind } from '../../input/api-versions.ts'
-import { podResolver } from '../../layers/pod-resolver.ts'
-import { searchNames } from '../../layers/search-list.ts'
+import { isAnalysedKind } from '../../input/api-versions.ts'
+import { buildPodResolverConfig } from '../../layers/pod-resolver.ts'
+import { expandSearchList } from '../../layers/search-list.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const ndotsCost: LintRule = {
@@ -27,16 +27,17 @@ spec:
     spec:
       containers: [{name: tea, env: [{name: API, value: "https://api.example.org/v1"}]}]
 `,
-  // `isReadKind` skips the kinds that are not analysed, including custom resources named like a built-in kind.
-  check: (snapshot, objects = []) => objects.filter(isReadKind).flatMap((object) => costsOf(object, snapshot)),
+  // `isAnalysedKind` skips the kinds that are not analysed, including custom resources named like a built-in kind.
+  check: (snapshot, objects = []) =>
+    objects.filter(isAnalysedKind).flatMap((object) => checkEnvHostnames(object, snapshot)),
 }
 
-function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
+function checkEnvHostnames(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
   // `podTemplateOf` does not handle Jobs, but a Job has its template in the same field as a Deployment.
   const spec = podTemplateOf(object.kind === 'Job' ? { ...object, kind: 'Deployment' } : object)?.spec
   const path = object.kind === 'Pod' ? 'spec' : 'spec.template.spec'
   if (spec === undefined) return []
-  const resolver = podResolver(spec, object.metadata?.namespace ?? 'default')
+  const resolver = buildPodResolverConfig(spec, object.metadata?.namespace ?? 'default')
   // A lower `ndots` means that it was set deliberately, or that the Pod uses its node's resolver with a different
   // search list.
   if (resolver.ndots < 5) return []
@@ -45,7 +46,7 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
       const name = hostIn(value)
       if (name === undefined || needsSearchList(name, snapshot)) return []
       // The resolver tries the names in order, and stops at the absolute one.
-      const namesBeforeAbsolute = searchNames(name, resolver).indexOf(`${name}.`)
+      const namesBeforeAbsolute = expandSearchList(name, resolver).indexOf(`${name}.`)
       if (namesBeforeAbsolute <= 0) return []
       const namesTried = namesBeforeAbsolute + 1
       const message = `${name} takes ${namesTried * 2} queries (${namesTried} names, A and AAAA); with a trailing dot it takes 2`

@@ -3,7 +3,7 @@
 // only to the load balancer's addresses.
 
 import { finding, type LintRule } from '../lint-rule.ts'
-import { rangedPorts } from '../ranged-ports.ts'
+import { portsWithSourceRanges } from '../ranged-ports.ts'
 
 export const nodePortBypassesRanges: LintRule = {
   id: 'node-port-bypasses-ranges',
@@ -19,8 +19,10 @@ metadata: {name: tea, namespace: shop}
 spec: {type: LoadBalancer, loadBalancerSourceRanges: [203.0.113.0/24], ports: [{port: 80, nodePort: 30080}]}
 `,
   check: (snapshot) => {
-    // `rangedPorts` lists each LoadBalancer Service with source ranges once per IP family, so duplicates are removed.
-    const open = rangedPorts(snapshot).filter(({ ports }) => ports.some(({ nodePort }) => nodePort !== undefined))
+    // `portsWithSourceRanges` lists each LoadBalancer Service with source ranges once per IP family, so duplicates are removed.
+    const open = portsWithSourceRanges(snapshot).filter(({ ports }) =>
+      ports.some(({ nodePort }) => nodePort !== undefined),
+    )
     return [...new Set(open.map(({ service }) => service))].map((service) =>
       finding(
         service,

@@ -5,7 +5,7 @@ import { sortedObjects } from '@kubewire/kube-model'
 import { exampleIngress, exampleService } from '../example-objects.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { outcomeOf, translationOf } from '../translation-of.ts'
+import { simulateRequestOutcome, translationOf } from '../translation-of.ts'
 
 export const plainHttpDespiteTls: LintRule = {
   id: 'plain-http-despite-tls',
@@ -33,7 +33,7 @@ export const plainHttpDespiteTls: LintRule = {
           // Simulate a request for the rule's first path, to confirm that it reaches a backend without a redirect. For
           // a wildcard host, `*.example.org` is requested as `any.example.org`.
           const request = { scheme: 'http', host: host.replace(/^\*/, 'any'), path: first.path ?? '/' } as const
-          const outcome = outcomeOf(snapshot, request)
+          const outcome = simulateRequestOutcome(snapshot, request)
           return outcome.kind === 'proxy'
             ? [finding(ingress, annotationPath('ssl-redirect'), `http://${host}${request.path} is served without TLS`)]
             : []

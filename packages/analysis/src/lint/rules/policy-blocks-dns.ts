@@ -4,8 +4,8 @@
 import { printRef } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/explain-context.ts'
 import { podIndex } from '../../input/pod-index.ts'
-import { type NetworkPolicy, type PolicyRule, rulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
-import { policyIndex } from '../../policy/policy-index.ts'
+import { type NetworkPolicy, type PolicyRule, policyRulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
+import { buildPolicyIndex } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const policyBlocksDns: LintRule = {
@@ -26,28 +26,30 @@ metadata: {name: tea, namespace: shop}
 spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
 `,
   check: (snapshot, objects = []) => {
-    // `policyIndex` also expects the problems and file positions of the input, which a lint rule does not receive.
-    const policies = policyIndex({ objects, snapshot, problems: [], positions: new Map() })
+    // `buildPolicyIndex` also expects the problems and file positions of the input, which a lint rule does not receive.
+    const policies = buildPolicyIndex({ objects, snapshot, problems: [], positions: new Map() })
     if (policies.all.length === 0) return []
     // A Pod's finding names only its first policy with egress rules, and each policy is reported at most once.
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
-      const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
-      // `isAllowed` is true, false, or a text that says why the result is undecided. `isolating` lists the policies
-      // that select the Pod for egress. Each of `rules` says whether its `peers` and `ports` match the query.
-      const { isAllowed, isolating, rules, undecidedPolicy } = policies.decide(query, 'egress')
+      const dnsFlow = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
+      // `verdict` is true, false, or a text that says why the result is undecided. `isolatingPolicies` lists the policies
+      // that select the Pod for egress. Each of `ruleResults` says whether its `peers` and `ports` match the query.
+      const { verdict, isolatingPolicies, ruleResults, undecidedPolicy } = policies.decide(dnsFlow, 'egress')
       // If no policy has an egress rule, the Pod is taken to be isolated on purpose.
-      const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
+      const policy = isolatingPolicies.find((one) => policyRulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
-      if (isAllowed === true || pod.spec.hostNetwork) continue
+      if (verdict === true || pod.spec.hostNetwork) continue
       // Policies of other APIs, such as Cilium's, are not evaluated, and one of them might allow DNS.
       const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
-      const hasDnsRule = rules.some(({ rule, peers, ports }) => (peers === true && ports === true) || mayAllowDns(rule))
+      const hasDnsRule = ruleResults.some(
+        ({ rule, peersMatch, portsMatch }) => (peersMatch === true && portsMatch === true) || mayAllowDns(rule),
+      )
       if (mayOtherPolicyKindDecide || hasDnsRule) continue
       const message = `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`
       // Unless the input is known to be the whole cluster, an undecided result is only a note with this text.
       const noteIfIncomplete =
-        isAllowed === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${isAllowed}`
+        verdict === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${verdict}`
       findings.set(policy, finding(policy, 'spec.egress', message, noteIfIncomplete))
     }
     return [...findings.values()]

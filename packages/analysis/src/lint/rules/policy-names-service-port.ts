@@ -8,7 +8,7 @@ import {
   matchPorts,
   type NetworkPolicy,
   type PolicyRule,
-  rulesOf,
+  policyRulesOf,
 } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
@@ -37,13 +37,13 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     const policies = networkPolicies(objects)
     if (policies.length === 0) return []
     const pods = podIndex(objects)
-    const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
-    const servedByPod = groupBy(served, ({ pod }) => pod)
-    const servicesOf = (pod: KnownPod): Service[] => (servedByPod.get(pod) ?? []).map(({ service }) => service)
+    const podServicePairs = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
+    const pairsByPod = groupBy(podServicePairs, ({ pod }) => pod)
+    const servicesOf = (pod: KnownPod): Service[] => (pairsByPod.get(pod) ?? []).map(({ service }) => service)
     const findings: LintFinding[] = []
     for (const policy of policies) {
       for (const direction of ['ingress', 'egress'] as const) {
-        for (const rule of rulesOf(policy, direction) ?? []) {
+        for (const rule of policyRulesOf(policy, direction) ?? []) {
           if (rule.ports.length === 0) continue
           const selectors = destinationSelectors(policy, direction, rule)
           const destinations = selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))

@@ -2,8 +2,8 @@
 // protects nothing, or the peer allows nothing. Peers with a `namespaceSelector` are not checked.
 
 import { type LabelSelector, printRef, printSelector, selectorOf } from '@kubewire/kube-model'
-import { misspeltLabel, podIndex } from '../../input/pod-index.ts'
-import { rulesOf } from '../../policy/network-policy.ts'
+import { findMisspeltLabel, podIndex } from '../../input/pod-index.ts'
+import { policyRulesOf } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
@@ -36,7 +36,7 @@ spec: {podSelector: {matchLabels: {app: tee}}}
         const message = `${printSelector(requirements)} matches no Pod in namespace ${namespace}`
         const nearMatch = pods
           .select(namespace, {})
-          .map((pod) => ({ pod, label: misspeltLabel(selector.matchLabels ?? {}, pod.labels) }))
+          .map((pod) => ({ pod, label: findMisspeltLabel(selector.matchLabels ?? {}, pod.labels) }))
           .find(({ label }) => label !== undefined)
         // Without a likely typo, the Pods may be defined elsewhere. Unless the input is known to be the whole cluster,
         // the finding is then only a note, with the last argument as its text.
@@ -45,7 +45,7 @@ spec: {podSelector: {matchLabels: {app: tee}}}
           : [finding(policy, path, `${message}; ${printRef(nearMatch.pod.ref)} has ${nearMatch.label}`)]
       }
       const peers = (['ingress', 'egress'] as const)
-        .flatMap((direction) => rulesOf(policy, direction) ?? [])
+        .flatMap((direction) => policyRulesOf(policy, direction) ?? [])
         .flatMap(({ path, peersField, peers }) =>
           peers.flatMap(({ podSelector, namespaceSelector }, index) =>
             namespaceSelector === undefined ? check(`${path}.${peersField}[${index}].podSelector`, podSelector) : [],

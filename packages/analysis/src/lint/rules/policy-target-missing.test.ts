@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { object, route, to } from '../../testing/objects.ts'
+import { object, route, routeRuleTo } from '../../testing/objects.ts'
 import { lint } from '../lint.ts'
 
 it.each([
@@ -10,6 +10,6 @@ it.each([
     targetRefs: [{ kind: 'HTTPRoute', name }],
     oidc: {},
   })
-  const { findings, isClean } = lint([login, route('web', [to('web')])], { only: ['policy-target-missing'] })
+  const { findings, isClean } = lint([login, route('web', [routeRuleTo('web')])], { only: ['policy-target-missing'] })
   expect([findings.length, isClean]).toEqual([length, true])
 })

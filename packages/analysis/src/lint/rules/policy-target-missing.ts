@@ -2,8 +2,8 @@
 // route or Gateway is not among the linted objects.
 
 import { printRef } from '@kubewire/kube-model'
-import { isAccessPolicy, targetsOf } from '../../input/attached-policies.ts'
-import { nameOfObject } from '../../input/environments.ts'
+import { isAccessPolicy, policyTargetsOf } from '../../input/attached-policies.ts'
+import { printObjectRef } from '../../input/environments.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
 export const policyTargetMissing: LintRule = {
@@ -17,11 +17,11 @@ metadata: {name: staff}
 spec: {targetRefs: [{kind: HTTPRoute, name: front}], basicAuth: {users: {name: staff}}}
 `,
   check: (_snapshot, objects = []) => {
-    // `objects` includes custom resources such as these policies. `nameOfObject` and `printRef` both identify an object
+    // `objects` includes custom resources such as these policies. `printObjectRef` and `printRef` both identify an object
     // by kind, namespace and name, so their results can be compared.
-    const names = new Set(objects.map(nameOfObject))
+    const names = new Set(objects.map(printObjectRef))
     return objects.filter(isAccessPolicy).flatMap((policy) =>
-      targetsOf(policy)
+      policyTargetsOf(policy)
         .flatMap(({ kind = '', name, namespace = policy.metadata?.namespace ?? 'default' }) =>
           name && /Route$|^Gateway$/.test(kind) ? printRef({ kind, namespace, name }) : [],
         )

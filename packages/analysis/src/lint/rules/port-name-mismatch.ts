@@ -4,7 +4,7 @@
 
 import { printRef, type Service, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type PodIndex, podIndex, whyNoNamedPort } from '../../input/pod-index.ts'
-import { slicesOf } from '../../input/slices-of.ts'
+import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
 export const portNameMismatch: LintRule = {
@@ -28,7 +28,7 @@ endpoints: [{addresses: [10.244.1.11]}]
 `,
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services).flatMap((service) => {
-      const slices = slicesOf(snapshot, service).filter(({ endpoints = [] }) => endpoints.length > 0)
+      const slices = endpointSlicesOf(snapshot, service).filter(({ endpoints = [] }) => endpoints.length > 0)
       const names = new Set(slices.flatMap(({ ports = [] }) => ports.map(({ name = '' }) => name)))
       if (slices.length === 0 || service.spec?.clusterIP === 'None') return []
       return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort, protocol = 'TCP' }, i) => {

@@ -2,7 +2,7 @@
 // its container does not declare.
 
 import { sortedObjects } from '@kubewire/kube-model'
-import { neverReady } from '../../input/never-ready.ts'
+import { findProbeBlockingReadiness } from '../../input/never-ready.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
@@ -21,10 +21,10 @@ kind: Service
 metadata: {name: tea}
 spec: {selector: {app: tea}, ports: [{port: 80}]}
 `,
-  // `neverReady` returns a probe only if every Pod that the Service selects has such a probe. The finding points to the
+  // `findProbeBlockingReadiness` returns a probe only if every Pod that the Service selects has such a probe. The finding points to the
   // Pod or workload that defines the probe.
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services)
-      .flatMap((service) => neverReady(podIndex(objects), service) ?? [])
+      .flatMap((service) => findProbeBlockingReadiness(podIndex(objects), service) ?? [])
       .map(({ pod, field, what }) => finding(pod.object, field, what)),
 }

@@ -5,7 +5,7 @@ import { type Ingress, sortedObjects } from '@kubewire/kube-model'
 import type { RequestOutcome, SimulatedRequest } from '@kubewire/nginx-gen'
 import { annotationOf } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { outcomeOf } from '../translation-of.ts'
+import { simulateRequestOutcome } from '../translation-of.ts'
 
 export const redirectLoop: LintRule = {
   id: 'redirect-loop',
@@ -32,10 +32,10 @@ spec:
       redirectAnnotations.some((name) => annotationOf(ingress, name) !== undefined),
     )
     if (redirecting.length === 0) return []
-    const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
+    const simulate = (request: SimulatedRequest): RequestOutcome => simulateRequestOutcome(snapshot, request)
     return redirecting.flatMap((ingress) => {
       const findings = startingRequestsOf(ingress).flatMap(({ request, field }): LintFinding[] => {
-        const urls = loopFrom(request, simulate)
+        const urls = findRedirectLoop(request, simulate)
         return urls === undefined ? [] : [finding(ingress, field, `redirect loop: ${urls.join(' → ')}`)]
       })
       // Several requests may lead into the same loop, so report only the first finding for each Ingress.
@@ -53,7 +53,7 @@ const redirectAnnotations = [
   'force-ssl-redirect',
 ]
 
-interface Start {
+interface StartingRequest {
   readonly request: SimulatedRequest
   /** The Ingress field that the request was derived from, such as `spec.rules[0].http.paths[1]`. */
   readonly field: string
@@ -63,8 +63,8 @@ interface Start {
  * Returns an HTTP request for each path of the Ingress, and one for `/`, which `app-root` redirects. A missing or
  * wildcard host is replaced by an example: `*.example.org` becomes `any.example.org`.
  */
-function startingRequestsOf({ spec }: Ingress): Start[] {
-  const starts: Start[] = []
+function startingRequestsOf({ spec }: Ingress): StartingRequest[] {
+  const starts: StartingRequest[] = []
   for (const [ruleIndex, { host = 'unknown.example.org', http }] of (spec?.rules ?? []).entries()) {
     for (const [pathIndex, { path: declaredPath = '/' }] of (http?.paths ?? []).entries()) {
       const field = `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`
@@ -79,7 +79,7 @@ function startingRequestsOf({ spec }: Ingress): Start[] {
  * Follows redirects from `start`. Returns the URLs of the loop, with the first repeated at the end, or `undefined` if
  * there is none among the first ten URLs.
  */
-function loopFrom(
+function findRedirectLoop(
   start: SimulatedRequest,
   simulate: (request: SimulatedRequest) => RequestOutcome,
 ): readonly string[] | undefined {

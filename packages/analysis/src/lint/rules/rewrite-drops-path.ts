@@ -5,7 +5,7 @@ import { sortedObjects } from '@kubewire/kube-model'
 import { exampleIngress, exampleService } from '../example-objects.ts'
 import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { outcomeOf } from '../translation-of.ts'
+import { simulateRequestOutcome } from '../translation-of.ts'
 
 export const rewriteDropsPath: LintRule = {
   id: 'rewrite-drops-path',
@@ -42,7 +42,7 @@ export const rewriteDropsPath: LintRule = {
                 host: host.replace(/^\*/, 'any'),
                 path: target,
               } as const
-              const outcome = outcomeOf(snapshot, request)
+              const outcome = simulateRequestOutcome(snapshot, request)
               // A request that is not proxied keeps its own path, so the two results differ and nothing is reported.
               return outcome.kind === 'proxy' ? outcome.path : target
             })

@@ -2,7 +2,7 @@
 // no parentRefs.
 
 import { unhandledParents } from '../../input/gateway-input.ts'
-import { exampleRoute, gatewayFindings, isAttachmentError, notInFiles } from '../gateway-findings.ts'
+import { exampleRoute, gatewayFindings, isAttachmentError, rewordAsNotInFiles } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
 
@@ -23,7 +23,7 @@ export const routeNotAttached: LintRule = {
             .filter(({ isMissing }) => isMissing)
             .map(({ path, message }) =>
               // The last argument is the milder message for files that may not describe the whole cluster.
-              finding(route.object, path, `${message}; it does not attach`, notInFiles(message)),
+              finding(route.object, path, `${message}; it does not attach`, rewordAsNotInFiles(message)),
             )
         : finding(route.object, 'spec', 'the route has no parentRefs, so it gets no requests'),
     ),

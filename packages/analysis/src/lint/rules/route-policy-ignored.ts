@@ -2,7 +2,7 @@
 // that ingress-ts, Kubewire's ingress and Gateway controller, serves. ingress-ts does not enforce the policy.
 
 import { printRef } from '@kubewire/kube-model'
-import { isAccessPolicy, selects, targetsOf } from '../../input/attached-policies.ts'
+import { isAccessPolicy, policyTargetsOf, targetSelectsObject } from '../../input/attached-policies.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 import { translationOf } from '../translation-of.ts'
@@ -34,7 +34,7 @@ spec:
     return policies.flatMap((policy) =>
       served
         .filter(({ ref, object }) =>
-          targetsOf(policy).some((target) => selects(target, policy, { ...object, kind: ref.kind })),
+          policyTargetsOf(policy).some((target) => targetSelectsObject(target, policy, { ...object, kind: ref.kind })),
         )
         .map(({ ref, object }) =>
           finding(

@@ -3,7 +3,7 @@
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
 import { podIndex } from '../../input/pod-index.ts'
-import { strayPods } from '../../input/stray-pods.ts'
+import { splitSelectedPodsByPort } from '../../input/stray-pods.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
 /** The severity is `note`, because a process may listen on a port that it does not declare. */
@@ -37,7 +37,7 @@ spec: {selector: {app: tea}, ports: [{port: 80, targetPort: 8080}]}
       if (clusterIP === 'None' || type === 'ExternalName') return []
       const messages = ports.flatMap(({ port, targetPort = port }) => {
         if (typeof targetPort !== 'number') return []
-        const { podsWithPort, podsWithoutPort } = strayPods(podIndex(objects), service, targetPort)
+        const { podsWithPort, podsWithoutPort } = splitSelectedPodsByPort(podIndex(objects), service, targetPort)
         if (podsWithPort[0] === undefined || podsWithoutPort[0] === undefined) return []
         const [server, stray] = [printRef(podsWithPort[0].ref), printRef(podsWithoutPort[0].ref)]
         return `${server} declares port ${targetPort}, but the selector also takes ${stray}, which does not: a share of the connections may be refused`

@@ -3,9 +3,9 @@
 // ready, or terminating but still serving.
 
 import { sortedObjects } from '@kubewire/kube-model'
-import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
+import { endpointSlicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
-import { noEndpointsFinding } from '../no-endpoints.ts'
+import { noEndpointsFindingBuilder } from '../no-endpoints.ts'
 
 export const serviceWithoutEndpoints: LintRule = {
   id: 'service-without-endpoints',
@@ -22,6 +22,6 @@ spec: {selector: {app: tea}, ports: [{port: 80}]}
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services)
       .filter(({ spec }) => spec?.type !== 'ExternalName' && spec?.clusterIP !== 'None')
-      .filter((service) => usableEndpoints(slicesOf(snapshot, service)).length === 0)
-      .map(noEndpointsFinding(snapshot, objects, 'no endpoint is ready: connections to it are refused')),
+      .filter((service) => usableEndpoints(endpointSlicesOf(snapshot, service)).length === 0)
+      .map(noEndpointsFindingBuilder(snapshot, objects, 'no endpoint is ready: connections to it are refused')),
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ingress, textOf } from '../../testing/objects.ts'
+import { ingress, manifestText } from '../../testing/objects.ts'
 import { lint } from '../lint.ts'
 
 const made = (name, day, paths, annotations) => {
@@ -17,6 +17,6 @@ it.each([
   ['not a canary', [made('a', 1, tea), made('b', 2, ['/tea Prefix milk'], { canary: 'true' })], []],
   ['not behind a rejected Ingress', [made('a', 1, tea, { 'configuration-snippet': 'x;' }), made('b', 2, tea)], []],
 ])('finds %s', (_, objects, expected) => {
-  const { findings } = lint(textOf(objects), { only: ['shadowed-path'] })
+  const { findings } = lint(manifestText(objects), { only: ['shadowed-path'] })
   expect(findings.map(({ object, path }) => `${object.name} ${path.at(-2)}`)).toEqual(expected)
 })

@@ -2,7 +2,7 @@
 // families. kube-proxy does not restrict a family for which there is no range.
 
 import { finding, type LintRule } from '../lint-rule.ts'
-import { rangedPorts } from '../ranged-ports.ts'
+import { portsWithSourceRanges } from '../ranged-ports.ts'
 
 export const sourceRangesOneFamily: LintRule = {
   id: 'source-ranges-one-family',
@@ -17,9 +17,9 @@ metadata: {name: tea, namespace: shop}
 spec: {type: LoadBalancer, ipFamilies: [IPv4, IPv6], loadBalancerSourceRanges: [203.0.113.0/24], ports: [{port: 80}]}
 `,
   check: (snapshot) =>
-    // `rangedPorts` has an entry for each IP family of each Service with source ranges. A port's `sourceRanges` are
+    // `portsWithSourceRanges` has an entry for each IP family of each Service with source ranges. A port's `sourceRanges` are
     // only those of that family.
-    rangedPorts(snapshot)
+    portsWithSourceRanges(snapshot)
       .filter(({ ports }) => ports.some(({ sourceRanges }) => sourceRanges.length === 0))
       .map(({ service, family }) =>
         finding(

@@ -1,7 +1,7 @@
 import { queryOf } from '@kubewire/dns-core'
 import { emptySnapshot } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
-import { plainListener, startClusterDns } from '../../input/cluster-dns.ts'
+import { createClusterDns, plainDnsListener } from '../../input/cluster-dns.ts'
 import { simulateLookup } from '../simulate-lookup.ts'
 import { serverBlockHints } from './block-hints.ts'
 
@@ -21,10 +21,10 @@ example.org:53 {
 `
 
 async function hintsFor(name: string): Promise<readonly (string | undefined)[]> {
-  const { server } = startClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
-  const listener = plainListener(server)
-  const { tried } = await simulateLookup(listener, emptySnapshot, { name, type: 'A', client: '' })
-  const explanation = tried[0]?.explanation
+  const { server } = createClusterDns(emptySnapshot, { text: corefile, fileName: 'Corefile' })
+  const listener = plainDnsListener(server)
+  const { attempts } = await simulateLookup(listener, emptySnapshot, { name, type: 'A', client: '' })
+  const explanation = attempts[0]?.explanation
   if (explanation === undefined) throw new Error('nothing was asked')
   const hints = await serverBlockHints(listener, emptySnapshot, queryOf(`${name}.`, 1), explanation)
   server.close()

@@ -30,7 +30,7 @@ export async function serverBlockHints(
   if (zone === undefined) return []
   const hints: Explanation[] = []
   for (const block of listener.blocks) {
-    const blockZone = zoneOf(block, listener, query)
+    const blockZone = longestMatchingZone(block, listener, query)
     if (blockZone === undefined || blockZone.length >= zone.length) continue
     const alternative = await queryBlock(block, listener, snapshot, query)
     if (alternative === undefined) continue
@@ -49,7 +49,7 @@ export async function serverBlockHints(
 }
 
 /** Returns the block's longest zone on this listener that contains the query name. */
-function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Query): string | undefined {
+function longestMatchingZone({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Query): string | undefined {
   // The keys are the addresses before the block's opening brace, such as `example.org:53`. `foldName` lowercases.
   const zones = plan.facts.keys.filter((key) => key.scheme === scheme && key.port === port).map(({ zone }) => zone)
   const containing = zones.filter((zone) => isUnder(zone, foldName(name)))

@@ -8,7 +8,7 @@ import type { Hop } from '../../engine/hop.ts'
  * Finds the first hop in one of `stages` whose verdict is not `reaches`, and returns it as one explanation step.
  * Returns an empty list if there is no such hop.
  */
-export function failureStep(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
+export function explainFirstFailure(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
   const hop = hops.find(({ verdict, stage }) => verdict !== 'reaches' && stages.includes(stage))
   if (hop === undefined) return []
   const { what, cause, objects } = hop

@@ -3,7 +3,7 @@ import { service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { createExplainContext } from '../../engine/explain-context.ts'
 import { toInput } from '../../input/to-input.ts'
-import { nameHints } from './name-hints.ts'
+import { unresolvedNameHints } from './name-hints.ts'
 
 const objects = [
   service('shop/orders'),
@@ -14,7 +14,7 @@ const objects = [
 ]
 const scene = createExplainContext(toInput(objects), { isComplete: true })
 const hint = async (name: string, outcome: QueryExplanation['outcome']): Promise<string | undefined> =>
-  (await nameHints(scene, name, { outcome }))[0]?.what
+  (await unresolvedNameHints(scene, name, { outcome }))[0]?.what
 
 it.each<[string, string, QueryExplanation['outcome'], string | undefined]>([
   [
@@ -57,5 +57,7 @@ it.each<[string, string, QueryExplanation['outcome'], string | undefined]>([
 })
 
 it('leads nowhere from a zone that has a block of its own', async () => {
-  expect(await nameHints(scene, 'orders.example.org', { outcome: 'failure', zone: 'example.org.' })).toEqual([])
+  expect(await unresolvedNameHints(scene, 'orders.example.org', { outcome: 'failure', zone: 'example.org.' })).toEqual(
+    [],
+  )
 })

@@ -4,22 +4,22 @@
 import type { Explanation } from '@kubewire/kube-model'
 import type { Decision } from '@kubewire/nginx-gen/internal'
 import type { ExplainContext } from '../../engine/explain-context.ts'
-import { follow } from '../../engine/hops.ts'
-import { next } from '../../engine/plan.ts'
-import { failureStep } from './failure-step.ts'
+import { runPlan } from '../../engine/hops.ts'
+import { nextStep } from '../../engine/plan.ts'
+import { explainFirstFailure } from './failure-step.ts'
 
 /**
  * Returns one explanation step with the reason for the 503. The `Decision` is what nginx did with the request. Returns
  * no step if the decision is neither `denied` nor `no-endpoints`, or if no cause is found.
  */
-export function noEndpointReason(
+export function explainServiceUnavailable(
   context: ExplainContext,
-  { kind, location, targets }: Decision,
+  { kind, location, ruleBackends }: Decision,
 ): readonly Explanation[] {
   const { ingress, serviceName = '' } = location?.route ?? {}
   if (kind === 'denied' && ingress !== undefined && location?.denied !== undefined)
     return [{ where: 'why', what: `the location is denied: ${location.denied}`, origin: [ingress] }]
-  const backend = targets[0]?.backend
+  const backend = ruleBackends[0]?.backend
   if (kind !== 'no-endpoints' || backend === undefined) return []
   const service =
     backend.service ?? (ingress && { kind: 'Service', namespace: ingress.namespace ?? '', name: serviceName })
@@ -30,5 +30,5 @@ export function noEndpointReason(
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
   // Report the first problem with the Service or with the reference to it. Other stages are ignored.
-  return failureStep(follow(context, [next('backend', { from, reference })]), 'service', 'backend')
+  return explainFirstFailure(runPlan(context, [nextStep('backend', { from, reference })]), 'service', 'backend')
 }

@@ -3,10 +3,10 @@
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
-import { createExplainContext, peerAt, servicesAt } from '../../engine/explain-context.ts'
-import { combineShares, decidingHop } from '../../engine/hop.ts'
-import { follow } from '../../engine/hops.ts'
-import { toEndpoint } from '../../engine/plan.ts'
+import { createExplainContext, peerAt, servicesWithAddress } from '../../engine/explain-context.ts'
+import { combineTrafficShares, decidingHop } from '../../engine/hop.ts'
+import { runPlan } from '../../engine/hops.ts'
+import { planEndpointArrival } from '../../engine/plan.ts'
 import type { Input } from '../../input/input.ts'
 
 /**
@@ -15,25 +15,36 @@ import type { Input } from '../../input/input.ts'
  * @param sent - The packet as the client sent it.
  * @param arrived - The packet after NAT, for each outcome that the rules accept.
  */
-export function policyHints(input: Input, sent: Packet, arrived: readonly Outcome['packet'][]): readonly Explanation[] {
+export function networkPolicyHints(
+  input: Input,
+  sentPacket: Packet,
+  packetsAfterNat: readonly Outcome['packet'][],
+): readonly Explanation[] {
   // Nothing can deny the packet if the input has no policies. `partial` is set if RBAC hid some objects, which may be
   // policies.
   if (input.partial === undefined && !input.objects.some(({ kind }) => kind?.endsWith('Policy'))) return []
   const context = createExplainContext(input, {})
-  const [service] = servicesAt(context, sent.destination.text)
-  const paths = arrived.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
+  const [service] = servicesWithAddress(context, sentPacket.destination.text)
+  const paths = packetsAfterNat.map(({ destination: ip, destinationPort = 0, protocol, isDnat }) => {
     const owner = peerAt(context, ip)
     // An unknown address after DNAT is probably a Pod that is not in the input (`unseen`).
     const to =
       owner.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : owner
-    const flow = { from: peerAt(context, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
+    const flow = {
+      from: peerAt(context, sentPacket.source),
+      to,
+      port: destinationPort,
+      protocol: protocol.toUpperCase(),
+    }
     // The connection to the Service, if the client sent the packet to a Service's address.
-    const call = service && { ...flow, service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
+    const call = service && { ...flow, service, port: sentPacket.destinationPort ?? 0, via: 'clusterIP' as const }
     // Simulate the connection to the endpoint, and keep only the steps (hops) that check egress and ingress policies.
-    return follow(context, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
+    return runPlan(context, planEndpointArrival(flow, call)).filter(
+      ({ stage }) => stage === 'egress' || stage === 'ingress',
+    )
   })
   // Take the endpoint with the worst result, and the step that causes it. There is none if every policy check passes.
-  const hop = decidingHop(combineShares(paths, 'endpoints'))
+  const hop = decidingHop(combineTrafficShares(paths, 'endpoints'))
   return hop === undefined
     ? []
     : [{ where: hop.verdict === 'unknown' ? 'not evaluated' : 'denied', what: hop.what, origin: hop.objects }]

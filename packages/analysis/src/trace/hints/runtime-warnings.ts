@@ -30,7 +30,9 @@ export function runtimeWarnings(
     ...(isInspected(model, trace)
       ? [{ where: 'unknown', what: 'ModSecurity inspects the request; its rules are not simulated' }]
       : []),
-    ...(gatewayTrace === undefined ? untestedSnippet(snapshot, trace) : unprogrammedListener(snapshot, gatewayTrace)),
+    ...(gatewayTrace === undefined
+      ? untestedSnippetWarnings(snapshot, trace)
+      : listenerStatusWarnings(snapshot, gatewayTrace)),
   ]
 }
 
@@ -38,7 +40,7 @@ export function runtimeWarnings(
  * Warns that the Ingress has a snippet. The simulation does not run `nginx -t`. If the snippet fails that test, the
  * controller quarantines the Ingress: it does not serve this version of it.
  */
-function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
+function untestedSnippetWarnings({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
   // The nginx variables `$ingress_name` and `$namespace` identify the Ingress that matched the request.
   const ingress = ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])
   if (!ingress || !Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))) return []
@@ -46,7 +48,7 @@ function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): 
   return [{ where: 'unknown', what, origin: [refOf(ingress, 'Ingress')] }]
 }
 
-function unprogrammedListener(
+function listenerStatusWarnings(
   { gateways, listenerSets }: GatewaySnapshot,
   { listener: { ref, object } }: GatewayTrace,
 ): readonly Explanation[] {

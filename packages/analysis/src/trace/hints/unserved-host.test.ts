@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { ingress, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
 import { translateInput } from '../../input/ingress-input.ts'
-import { unservedHost } from './unserved-host.ts'
+import { unservedHostHints } from './unserved-host.ts'
 
 const backend = { service: { name: 'tea', port: { number: 80 } } }
 const rules = (host: string): object => ({
@@ -39,7 +39,7 @@ test.each<[string, string, string | undefined]>([
   ],
   ['an Ingress that is rejected', 'raw.example.org', 'the Ingress is rejected'],
 ])('%s', (_, host, wanted) => {
-  const [step] = unservedHost(snapshot, translation, host)
+  const [step] = unservedHostHints(snapshot, translation, host)
   if (wanted === undefined) expect(step).toBeUndefined()
   else expect(step?.what).toContain(wanted)
 })

@@ -2,7 +2,7 @@
 // its use of the host.
 //
 // A `Translation` is what the controller made of the cluster: its model of the nginx configuration (`value`), the
-// Ingresses that it `accepted`, and the `problems` that it found. `claimsOf` lists the host names and patterns that an
+// Ingresses that it `accepted`, and the `problems` that it found. `listHostClaims` lists the host names and patterns that an
 // Ingress uses, each with its field path.
 
 import {
@@ -16,13 +16,13 @@ import {
   sortedObjects,
 } from '@kubewire/kube-model'
 import type { Translation } from '@kubewire/nginx-gen'
-import { claimsOf, matchesHost } from '@kubewire/nginx-gen/internal'
+import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
 
 /**
  * Returns a line of explanation for each Ingress that cannot use the host because another namespace owns it. If no
  * accepted Ingress serves the host, also returns one for each ignored Ingress that defines it.
  */
-export function unservedHost(
+export function unservedHostHints(
   snapshot: ClusterSnapshot,
   { value: model, accepted, problems }: Pick<Translation, 'value' | 'accepted' | 'problems'>,
   requestHost: string,
@@ -53,23 +53,24 @@ function hostOwnershipProblem(
   problems: readonly Problem[],
 ): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
-  const paths = claimsOf(ingress, prefix)
+  const paths = listHostClaims(ingress, prefix)
     // Skip the hosts of `spec.tls`, which route no requests, and the catch-all (`unclaimed`) of a rule without a host.
     .filter((claim) => claim.source !== 'tls' && claim.match !== 'unclaimed' && matchesHost(claim, host))
-    .map(({ path }) => path)
+    .map(({ fieldPath }) => fieldPath)
   return problems.find(
     ({ code, object, path }) => code === 'NGX_HOST_OWNED' && paths.includes(path) && printRef(object) === key,
   )
 }
 
 function definesHost(ingress: Ingress, host: string, prefix: string): boolean {
-  return claimsOf(ingress, prefix).some((claim) => claim.source !== 'tls' && matchesHost(claim, host))
+  return listHostClaims(ingress, prefix).some((claim) => claim.source !== 'tls' && matchesHost(claim, host))
 }
 
 /** Gives the Ingress's first error, or else its first problem, as the reason. `fallback` is its consequence. */
 function explainIgnoredIngress(object: ObjectRef, problems: Translation['problems']): Explanation {
-  const ofObject = problems.filter((problem) => printRef(problem.object) === printRef(object))
-  const { path, message, fallback } = ofObject.find(({ severity }) => severity === 'error') ?? ofObject[0] ?? {}
+  const ingressProblems = problems.filter((problem) => printRef(problem.object) === printRef(object))
+  const { path, message, fallback } =
+    ingressProblems.find(({ severity }) => severity === 'error') ?? ingressProblems[0] ?? {}
   const fieldPrefix = path === '' ? '' : `${path}: `
   const because = message === undefined ? '' : `: ${fieldPrefix}${message}; ${fallback}`
   return { where: 'why', what: `${printRef(object)} defines this host but is ignored${because}`, origin: [object] }

@@ -3,41 +3,47 @@
 // mismatch, are thrown, and the caller must catch them.
 
 import { compileGoRegexp } from '../regexp/go-regexp.ts'
-import { builtins, closures, type ExpressionValue, isMap } from './builtins.ts'
+import { builtinFunctions, type ExpressionValue, higherOrderBuiltins, isMap } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
 
 /** The variables and functions that an expression can use in addition to the built-in ones. */
 export interface ExpressionScope {
-  readonly values: { readonly [name: string]: ExpressionValue }
+  readonly variables: { readonly [name: string]: ExpressionValue }
   readonly functions: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue }
 }
 
 /** Returns the first identifier that is neither built in nor accepted by `isDefined`. */
-export function unknownName(expression: Expression, isDefined: (name: string) => boolean): string | undefined {
-  const isKnown = (name: string): boolean => isDefined(name) || Object.hasOwn(builtins, name) || closures.has(name)
-  return namesOf(expression).find((name) => !isKnown(name))
+export function findUnknownIdentifier(
+  expression: Expression,
+  isDefined: (name: string) => boolean,
+): string | undefined {
+  const isKnown = (name: string): boolean =>
+    isDefined(name) || Object.hasOwn(builtinFunctions, name) || higherOrderBuiltins.has(name)
+  return collectIdentifiers(expression).find((name) => !isKnown(name))
 }
 
-function namesOf(expression: Expression): string[] {
+function collectIdentifiers(expression: Expression): string[] {
   switch (expression.kind) {
     case 'name':
       return [expression.name]
     case 'call':
-      return [expression.name, ...expression.args.flatMap(namesOf)]
+      return [expression.name, ...expression.args.flatMap(collectIdentifiers)]
     case 'list':
-      return expression.items.flatMap(namesOf)
+      return expression.items.flatMap(collectIdentifiers)
     case 'map':
-      return expression.entries.flatMap(([key, value]) => [...namesOf(key), ...namesOf(value)])
+      return expression.entries.flatMap(([key, value]) => [...collectIdentifiers(key), ...collectIdentifiers(value)])
     case 'unary':
-      return namesOf(expression.operand)
+      return collectIdentifiers(expression.operand)
     case 'binary':
-      return [...namesOf(expression.left), ...namesOf(expression.right)]
+      return [...collectIdentifiers(expression.left), ...collectIdentifiers(expression.right)]
     case 'choice':
-      return [expression.test, expression.yes, expression.no].flatMap(namesOf)
+      return [expression.test, expression.yes, expression.no].flatMap(collectIdentifiers)
     case 'member':
-      return [...namesOf(expression.object), ...namesOf(expression.key)]
+      return [...collectIdentifiers(expression.object), ...collectIdentifiers(expression.key)]
     case 'slice':
-      return [expression.object, expression.from, expression.to].flatMap((part) => (part ? namesOf(part) : []))
+      return [expression.object, expression.from, expression.to].flatMap((part) =>
+        part ? collectIdentifiers(part) : [],
+      )
     case 'value':
     case 'element':
       return []
@@ -48,15 +54,19 @@ function namesOf(expression: Expression): string[] {
  * Evaluates an expression, and throws on a runtime error. An unknown variable evaluates to `null`. `element` is the
  * value of `#`, which stands for the current list item in a call such as `any(list, # > 1)`.
  */
-export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
-  const evaluateChild = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
+export function evaluateExpression(
+  expression: Expression,
+  scope: ExpressionScope,
+  element?: ExpressionValue,
+): ExpressionValue {
+  const evaluateChild = (inner: Expression): ExpressionValue => evaluateExpression(inner, scope, element)
   switch (expression.kind) {
     case 'value':
       return expression.value
     case 'element':
       return element ?? null
     case 'name':
-      return Object.hasOwn(scope.values, expression.name) ? (scope.values[expression.name] ?? null) : null
+      return Object.hasOwn(scope.variables, expression.name) ? (scope.variables[expression.name] ?? null) : null
     case 'list':
       return expression.items.map(evaluateChild)
     case 'map':
@@ -68,7 +78,7 @@ export function evaluate(expression: Expression, scope: ExpressionScope, element
         ? !asBoolean(evaluateChild(expression.operand))
         : applySign(expression.operator, evaluateChild(expression.operand))
     case 'binary':
-      return binary(
+      return evaluateBinary(
         expression.operator,
         () => evaluateChild(expression.left),
         () => evaluateChild(expression.right),
@@ -76,36 +86,36 @@ export function evaluate(expression: Expression, scope: ExpressionScope, element
     case 'choice':
       return evaluateChild(asBoolean(evaluateChild(expression.test)) ? expression.yes : expression.no)
     case 'member':
-      return memberOf(evaluateChild(expression.object), evaluateChild(expression.key), expression.isOptional)
+      return evaluateMember(evaluateChild(expression.object), evaluateChild(expression.key), expression.isOptional)
     case 'slice':
-      return sliceOf(
+      return evaluateSlice(
         evaluateChild(expression.object),
         expression.from && evaluateChild(expression.from),
         expression.to && evaluateChild(expression.to),
       )
     case 'call':
-      return call(expression, scope, element)
+      return evaluateCall(expression, scope, element)
   }
 }
 
-function call(
+function evaluateCall(
   { name, args }: Extract<Expression, { kind: 'call' }>,
   scope: ExpressionScope,
   element: ExpressionValue | undefined,
 ): ExpressionValue {
   const scopeFunction = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
-  if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluate(arg, scope, element)))
-  // `closures` holds the built-in functions, such as `any`, that evaluate their second argument for each list item.
-  const listFunction = closures.get(name)
+  if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluateExpression(arg, scope, element)))
+  // `higherOrderBuiltins` holds the built-in functions, such as `any`, that evaluate their second argument for each list item.
+  const listFunction = higherOrderBuiltins.get(name)
   if (listFunction !== undefined) {
     const [list, body] = args
-    const items = list === undefined ? null : evaluate(list, scope, element)
+    const items = list === undefined ? null : evaluateExpression(list, scope, element)
     if (!Array.isArray(items)) throw new Error(`builtin ${name} takes only array`)
-    return listFunction(items, (item) => (body === undefined ? item : evaluate(body, scope, item)))
+    return listFunction(items, (item) => (body === undefined ? item : evaluateExpression(body, scope, item)))
   }
-  const builtin = Object.hasOwn(builtins, name) ? builtins[name] : undefined
+  const builtin = Object.hasOwn(builtinFunctions, name) ? builtinFunctions[name] : undefined
   if (builtin === undefined) throw new Error(`unknown name ${name}`)
-  return builtin(...args.map((arg) => evaluate(arg, scope, element)))
+  return builtin(...args.map((arg) => evaluateExpression(arg, scope, element)))
 }
 
 function asBoolean(value: ExpressionValue): boolean {
@@ -119,7 +129,7 @@ function applySign(operator: string, value: ExpressionValue): number {
 }
 
 /** Applies a binary operator. The operands are functions, so that `||`, `&&` and `??` can skip the right one. */
-function binary(operator: string, left: () => ExpressionValue, right: () => ExpressionValue): ExpressionValue {
+function evaluateBinary(operator: string, left: () => ExpressionValue, right: () => ExpressionValue): ExpressionValue {
   switch (operator) {
     case '||':
     case 'or':
@@ -164,7 +174,7 @@ function applyToStrings(operator: string, a: string, b: string): boolean | strin
     case 'endsWith':
       return a.endsWith(b)
     case 'matches': {
-      const pattern = compiledPattern(b)
+      const pattern = compileRegexpCached(b)
       if ('error' in pattern) throw new Error(pattern.error)
       return pattern.test(a)
     }
@@ -177,13 +187,13 @@ function applyToStrings(operator: string, a: string, b: string): boolean | strin
  * Caches compiled patterns, because compiling costs far more than matching. Its size is bounded, because a pattern can
  * be built from the data of a DNS query.
  */
-const patterns = new Map<string, ReturnType<typeof compileGoRegexp>>()
-const maxPatterns = 64
+const regexpCache = new Map<string, ReturnType<typeof compileGoRegexp>>()
+const maxCachedRegexps = 64
 
-function compiledPattern(text: string): ReturnType<typeof compileGoRegexp> {
-  const pattern = patterns.get(text) ?? compileGoRegexp(text)
-  if (patterns.size > maxPatterns) patterns.clear()
-  patterns.set(text, pattern)
+function compileRegexpCached(text: string): ReturnType<typeof compileGoRegexp> {
+  const pattern = regexpCache.get(text) ?? compileGoRegexp(text)
+  if (regexpCache.size > maxCachedRegexps) regexpCache.clear()
+  regexpCache.set(text, pattern)
   return pattern
 }
 
@@ -234,7 +244,7 @@ function isEqual(a: ExpressionValue, b: ExpressionValue): boolean {
 }
 
 /** Evaluates `object[key]` or `object.key`. `isOptional` is true for `object?.key`. */
-function memberOf(object: ExpressionValue, key: ExpressionValue, isOptional: boolean): ExpressionValue {
+function evaluateMember(object: ExpressionValue, key: ExpressionValue, isOptional: boolean): ExpressionValue {
   if (Array.isArray(object) && typeof key === 'number') {
     const item = object.at(key)
     if (item === undefined) throw new Error(`index out of range: ${key} (array length is ${object.length})`)
@@ -245,7 +255,7 @@ function memberOf(object: ExpressionValue, key: ExpressionValue, isOptional: boo
   throw new Error(`cannot fetch ${String(key)}`)
 }
 
-function sliceOf(
+function evaluateSlice(
   object: ExpressionValue,
   from: ExpressionValue | undefined,
   to: ExpressionValue | undefined,

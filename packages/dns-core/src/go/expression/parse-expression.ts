@@ -27,23 +27,23 @@ export function parseExpression(text: string): ParsedExpression {
     const reader = new TokenReader(lex(text))
     const expression = readPipe(reader)
     const trailingToken = reader.peek()
-    if (trailingToken.kind !== 'end') throw unexpected(trailingToken)
+    if (trailingToken.kind !== 'end') throw unexpectedTokenError(trailingToken)
     return { expression }
   } catch (cause) {
-    if (cause instanceof ExpressionError) return { error: cause.message }
+    if (cause instanceof ExpressionSyntaxError) return { error: cause.message }
     throw cause
   }
 }
 
 /** A syntax error. `parseExpression` catches it. */
-class ExpressionError extends Error {}
+class ExpressionSyntaxError extends Error {}
 
 interface Token {
   /** `word` is an identifier or keyword, and `sign` is an operator or bracket. */
   readonly kind: 'string' | 'number' | 'word' | 'sign' | 'end'
   readonly text: string
   /** The offset in the source. Errors print it as `(LINE:COLUMN)`, treating the whole source as line 1. */
-  readonly at: number
+  readonly offset: number
 }
 
 /** Matches one token. White space and `//` comments match too, but have no named group and are skipped. */
@@ -64,16 +64,16 @@ function lex(text: string): Token[] {
   const tokens: Token[] = []
   tokenPattern.lastIndex = 0
   while (tokenPattern.lastIndex < text.length) {
-    const at = tokenPattern.lastIndex
+    const offset = tokenPattern.lastIndex
     const groups = tokenPattern.exec(text)?.groups
     if (groups === undefined)
-      throw new ExpressionError(`unrecognized character: ${JSON.stringify(text[at])} (1:${at + 1})`)
+      throw new ExpressionSyntaxError(`unrecognized character: ${JSON.stringify(text[offset])} (1:${offset + 1})`)
     for (const kind of ['string', 'number', 'word', 'sign'] as const) {
-      const found = groups[kind]
-      if (found !== undefined) tokens.push({ kind, text: found, at })
+      const tokenText = groups[kind]
+      if (tokenText !== undefined) tokens.push({ kind, text: tokenText, offset })
     }
   }
-  return [...tokens, { kind: 'end', text: '', at: text.length }]
+  return [...tokens, { kind: 'end', text: '', offset: text.length }]
 }
 
 class TokenReader {
@@ -85,7 +85,7 @@ class TokenReader {
   }
 
   peek(): Token {
-    return this.tokens[Math.min(this.index, this.tokens.length - 1)] ?? { kind: 'end', text: '', at: 0 }
+    return this.tokens[Math.min(this.index, this.tokens.length - 1)] ?? { kind: 'end', text: '', offset: 0 }
   }
 
   take(): Token {
@@ -104,17 +104,17 @@ class TokenReader {
   }
 
   expect(text: string): void {
-    if (this.takeIf(text) === undefined) throw unexpected(this.peek())
+    if (this.takeIf(text) === undefined) throw unexpectedTokenError(this.peek())
   }
 }
 
 /** The names that expr-lang gives to the token kinds in its error messages. */
 const kindNames = { string: 'String', number: 'Number', word: 'Identifier', sign: 'Operator', end: 'EOF' } as const
 
-function unexpected({ kind, text, at }: Token): ExpressionError {
-  if (kind === 'end') return new ExpressionError('unexpected token EOF')
+function unexpectedTokenError({ kind, text, offset }: Token): ExpressionSyntaxError {
+  if (kind === 'end') return new ExpressionSyntaxError('unexpected token EOF')
   const name = /^[(){}[\]]$/.test(text) ? 'Bracket' : kindNames[kind]
-  return new ExpressionError(`unexpected token ${name}(${JSON.stringify(text)}) (1:${at + 1})`)
+  return new ExpressionSyntaxError(`unexpected token ${name}(${JSON.stringify(text)}) (1:${offset + 1})`)
 }
 
 /** Reads a pipeline. `a | f(b)` becomes `f(a, b)`. */
@@ -122,7 +122,7 @@ function readPipe(reader: TokenReader): Expression {
   let left = readConditional(reader)
   while (reader.takeIf('|') !== undefined) {
     const token = reader.take()
-    if (token.kind !== 'word') throw unexpected(token)
+    if (token.kind !== 'word') throw unexpectedTokenError(token)
     const args = reader.takeIf('(') === undefined ? [] : readList(reader, ')')
     left = { kind: 'call', name: token.text, args: [left, ...args] }
   }
@@ -171,7 +171,7 @@ function readBinary(reader: TokenReader, level: number): Expression {
 /** Reads what follows `left not`. For example, `a not in b` becomes `not (a in b)`. */
 function readNegatedOperation(reader: TokenReader, left: Expression, level: number): Expression {
   const operator = reader.takeIf('in', 'matches', 'contains', 'startsWith', 'endsWith')
-  if (operator === undefined) throw unexpected(reader.peek())
+  if (operator === undefined) throw unexpectedTokenError(reader.peek())
   const operand: Expression = { kind: 'binary', operator, left, right: readBinary(reader, level + 1) }
   return { kind: 'unary', operator: 'not', operand }
 }
@@ -195,7 +195,7 @@ function readPostfix(reader: TokenReader, start: Expression): Expression {
 
 function readFieldName(reader: TokenReader): Expression {
   const token = reader.take()
-  if (token.kind !== 'word') throw unexpected(token)
+  if (token.kind !== 'word') throw unexpectedTokenError(token)
   return { kind: 'value', value: token.text }
 }
 
@@ -221,14 +221,14 @@ function readPrimary(reader: TokenReader): Expression {
     case 'word':
       return readIdentifier(reader, token)
     case 'end':
-      throw unexpected(token)
+      throw unexpectedTokenError(token)
     case 'sign':
-      return readAfterSign(reader, token)
+      return readPunctuationPrimary(reader, token)
   }
 }
 
 /** Reads a primary expression that starts with a bracket, `#` or `.`, which is the already consumed `token`. */
-function readAfterSign(reader: TokenReader, token: Token): Expression {
+function readPunctuationPrimary(reader: TokenReader, token: Token): Expression {
   switch (token.text) {
     case '(': {
       const inner = readPipe(reader)
@@ -245,7 +245,7 @@ function readAfterSign(reader: TokenReader, token: Token): Expression {
       // A leading `.field` is short for `#.field`.
       return { kind: 'member', object: { kind: 'element' }, key: readFieldName(reader), isOptional: false }
     default:
-      throw unexpected(token)
+      throw unexpectedTokenError(token)
   }
 }
 
@@ -261,12 +261,12 @@ function readIdentifier(reader: TokenReader, { text }: Token): Expression {
  * Reads call arguments or list items up to the closing bracket `end`. A call argument that starts with `{` is read as a
  * closure, not a map, so `any(list, {# > 1})` gives the same tree as `any(list, # > 1)`.
  */
-function readList(reader: TokenReader, end: string): Expression[] {
+function readList(reader: TokenReader, closingBracket: string): Expression[] {
   const items: Expression[] = []
-  while (reader.takeIf(end) === undefined) {
-    const isClosureArgument = end === ')' && reader.peek().text === '{'
+  while (reader.takeIf(closingBracket) === undefined) {
+    const isClosureArgument = closingBracket === ')' && reader.peek().text === '{'
     items.push(isClosureArgument ? readClosure(reader) : readPipe(reader))
-    if (reader.peek().text !== end) reader.expect(',')
+    if (reader.peek().text !== closingBracket) reader.expect(',')
   }
   return items
 }
@@ -283,8 +283,8 @@ function readMap(reader: TokenReader): Expression {
   while (reader.takeIf('}') === undefined) {
     const token = reader.take()
     if (token.kind !== 'string' && token.kind !== 'number' && token.kind !== 'word') {
-      throw new ExpressionError(
-        `a map key must be a quoted string, a number, a identifier, or an expression enclosed in parentheses (${unexpected(token).message})`,
+      throw new ExpressionSyntaxError(
+        `a map key must be a quoted string, a number, a identifier, or an expression enclosed in parentheses (${unexpectedTokenError(token).message})`,
       )
     }
     const key = token.kind === 'string' ? unquote(token.text) : token.text

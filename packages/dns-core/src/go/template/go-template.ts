@@ -6,10 +6,10 @@
 // `read…` functions consume segments or tokens, and return closures that are run for each query.
 
 import { type TemplateFunction, templateFunctions } from './go-template-functions.ts'
-import { isTrue, printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
+import { isTruthy, printTemplateValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
 /** A compiled template, which renders data as text. It throws where Go would return an execution error. */
-export type Template = (data: TemplateObject) => string
+export type CompiledGoTemplate = (data: TemplateObject) => string
 
 /** The evaluation scope of an action: the current value (`.`), and the variables, including the root data (`$`). */
 interface Scope {
@@ -26,14 +26,14 @@ interface Variable {
 }
 
 /** A compiled pipeline or operand. `piped` is the result of the previous command in the pipeline. */
-type Expression = (currentScope: Scope, piped?: TemplateValue) => TemplateValue
+type Evaluator = (currentScope: Scope, piped?: TemplateValue) => TemplateValue
 /** A compiled piece of the template, which returns its output. */
 type Renderer = (currentScope: Scope) => string
 
 /** Compiles a template, or returns its syntax error. */
-export function compileTemplate(text: string): Template | { readonly error: string } {
+export function compileTemplate(text: string): CompiledGoTemplate | { readonly error: string } {
   try {
-    const reader: SegmentReader = { segments: splitActions(text), at: 0, variables: new Set(['$']) }
+    const reader: SegmentReader = { segments: splitIntoSegments(text), at: 0, declaredVariables: new Set(['$']) }
     const renderers = readRenderers(reader)
     // Any segment that remains is an `end` or `else` outside a control structure.
     const rest = reader.segments[reader.at]
@@ -58,13 +58,13 @@ interface SegmentReader {
   readonly segments: readonly SourceSegment[]
   at: number
   /** The variables declared so far. Using any other is a compile error. */
-  variables: Set<string>
+  declaredVariables: Set<string>
 }
 
 /**
  * Splits a template into literal text and actions. It drops comments, and applies the trim markers `{{- ` and ` -}}`.
  */
-function splitActions(text: string): SourceSegment[] {
+function splitIntoSegments(text: string): SourceSegment[] {
   const segments: SourceSegment[] = []
   let rest = text
   let trimsAfter = false
@@ -110,26 +110,30 @@ function readRenderers(reader: SegmentReader): Renderer[] {
 function readAction(text: string, reader: SegmentReader): Renderer {
   const assignment = readAssignment(text, reader)
   return (currentScope) => {
-    const value = assignment.expression(currentScope)
-    if (assignment.names.length === 0) return printValue(value)
+    const value = assignment.evaluate(currentScope)
+    if (assignment.variableNames.length === 0) return printTemplateValue(value)
     assign(assignment, [value], currentScope)
     return ''
   }
 }
 
-/** A pipeline, and the variables that receive its value. `declares` is true for `:=` and false for `=`. */
+/** A pipeline, and the variables that receive its value. `isDeclaration` is true for `:=` and false for `=`. */
 interface Assignment {
-  readonly names: readonly string[]
-  readonly declares: boolean
-  readonly expression: Expression
+  readonly variableNames: readonly string[]
+  readonly isDeclaration: boolean
+  readonly evaluate: Evaluator
 }
 
 /** Stores each value in the variable at the same position. A declaration shadows a variable of the same name. */
-function assign({ names, declares }: Assignment, values: readonly TemplateValue[], { variables }: Scope): void {
-  for (const [index, name] of names.entries()) {
+function assign(
+  { variableNames, isDeclaration }: Assignment,
+  values: readonly TemplateValue[],
+  { variables }: Scope,
+): void {
+  for (const [index, name] of variableNames.entries()) {
     const value = values[index]
     const variable = variables.get(name)
-    if (declares) variables.set(name, { value })
+    if (isDeclaration) variables.set(name, { value })
     else if (variable === undefined) throw new Error(`undefined variable: ${name}`)
     else variable.value = value
   }
@@ -138,38 +142,38 @@ function assign({ names, declares }: Assignment, values: readonly TemplateValue[
 /** Parses `$a := pipeline`, `$i, $a := pipeline`, `$a = pipeline` or a bare pipeline. */
 function readAssignment(text: string, reader: SegmentReader): Assignment {
   const match = /^(\$\w+)(?:\s*,\s*(\$\w+))?\s*(:?=)\s*/.exec(text)
-  const names = match === null ? [] : [match[1], match[2]].filter((name) => name !== undefined)
-  const declares = match?.[3] === ':='
-  const expression = compilePipeline(match === null ? text : text.slice(match[0].length), reader)
-  for (const name of names) {
-    if (declares) reader.variables.add(name)
-    else if (!reader.variables.has(name)) throw new Error(`undefined variable ${JSON.stringify(name)}`)
+  const variableNames = match === null ? [] : [match[1], match[2]].filter((name) => name !== undefined)
+  const isDeclaration = match?.[3] === ':='
+  const evaluate = compilePipeline(match === null ? text : text.slice(match[0].length), reader)
+  for (const name of variableNames) {
+    if (isDeclaration) reader.declaredVariables.add(name)
+    else if (!reader.declaredVariables.has(name)) throw new Error(`undefined variable ${JSON.stringify(name)}`)
   }
-  return { names, declares, expression }
+  return { variableNames, isDeclaration, evaluate }
 }
 
-type Keyword = 'if' | 'range' | 'with'
+type ControlKeyword = 'if' | 'range' | 'with'
 
 /** Compiles an `if`, `range` or `with` structure, and leaves the reader at its `end`. */
-function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
+function readControl(reader: SegmentReader, keyword: ControlKeyword): Renderer {
   // `readElse` also calls this function, for `else if` and `else with`.
   const text = (reader.segments[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
   if (text === '') throw new Error(`missing value for ${keyword}`)
   // Variables that are declared inside the structure go out of scope at its `end`.
-  const enclosingVariables = reader.variables
-  reader.variables = new Set(enclosingVariables)
+  const enclosingVariables = reader.declaredVariables
+  reader.declaredVariables = new Set(enclosingVariables)
   const head = readAssignment(text, reader)
   reader.at++
   const body = readRenderers(reader)
   const elseBody = readElse(reader, keyword)
-  reader.variables = enclosingVariables
+  reader.declaredVariables = enclosingVariables
   if (reader.segments[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
   return (currentScope) => {
     const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }
-    const value = head.expression(scope)
+    const value = head.evaluate(scope)
     if (keyword === 'range') return renderRange(value, head, body, elseBody, scope)
     assign(head, [value], scope)
-    if (!isTrue(value)) return render(elseBody, scope)
+    if (!isTruthy(value)) return render(elseBody, scope)
     return render(body, keyword === 'with' ? { ...scope, dot: value } : scope)
   }
 }
@@ -177,9 +181,9 @@ function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
 /**
  * Compiles the `else` branch. `else if` and `else with` become a nested control structure that shares the outer `end`.
  */
-function readElse(reader: SegmentReader, keyword: Keyword): Renderer[] {
+function readElse(reader: SegmentReader, keyword: ControlKeyword): Renderer[] {
   const text = reader.segments[reader.at]?.text ?? ''
-  const chained = /^else\s+(if|with)\b/.exec(text)?.[1] as Keyword | undefined
+  const chained = /^else\s+(if|with)\b/.exec(text)?.[1] as ControlKeyword | undefined
   if (chained !== undefined && keyword !== 'range') return [readControl(reader, chained)]
   if (text !== 'else') return []
   reader.at++
@@ -193,20 +197,20 @@ function renderRange(
   elseBody: readonly Renderer[],
   scope: Scope,
 ): string {
-  const entries = entriesOf(value)
+  const entries = rangeEntriesOf(value)
   if (entries.length === 0) return render(elseBody, scope)
   return entries
     .map(([key, item]) => {
       const itemScope: Scope = { dot: item, variables: new Map(scope.variables) }
       // One variable receives the element. Two receive the key and the element.
-      assign(head, head.names.length === 2 ? [key, item] : [item], itemScope)
+      assign(head, head.variableNames.length === 2 ? [key, item] : [item], itemScope)
       return render(body, itemScope)
     })
     .join('')
 }
 
 /** Returns the keys and elements for `range`. As in Go, a number n yields 0 to n-1, and a map is sorted by key. */
-function entriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
+function rangeEntriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
   if (Array.isArray(value)) return value.map((item: TemplateValue, i) => [i, item])
   if (typeof value === 'number') return Array.from({ length: Math.max(0, value) }, (_, i) => [i, i])
   if (typeof value === 'object' && value !== null) {
@@ -214,41 +218,41 @@ function entriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
     return entries.map(([key, item]) => [key, typeof item === 'function' ? item() : item])
   }
   if (value === undefined) return []
-  throw new Error(`range can't iterate over ${printValue(value)}`)
+  throw new Error(`range can't iterate over ${printTemplateValue(value)}`)
 }
 
 interface TokenReader {
   readonly tokens: readonly string[]
-  readonly variables: ReadonlySet<string>
+  readonly declaredVariables: ReadonlySet<string>
   at: number
 }
 
-function compilePipeline(text: string, { variables }: SegmentReader): Expression {
+function compilePipeline(text: string, { declaredVariables }: SegmentReader): Evaluator {
   // A token is a quoted string, a raw string, a character constant, `(`, `)`, `|`, or a run of other characters.
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
-  const reader: TokenReader = { tokens, variables, at: 0 }
+  const reader: TokenReader = { tokens, declaredVariables, at: 0 }
   const expression = readPipeline(reader)
   if (reader.at < tokens.length) throw new Error(`unexpected ${JSON.stringify(tokens[reader.at])} in action`)
   return expression
 }
 
-function readPipeline(reader: TokenReader): Expression {
-  let expression = readCall(reader)
+function readPipeline(reader: TokenReader): Evaluator {
+  let expression = readCommand(reader)
   while (reader.tokens[reader.at] === '|') {
     reader.at++
     const left = expression
-    const right = readCall(reader)
+    const right = readCommand(reader)
     expression = (currentScope, piped) => right(currentScope, left(currentScope, piped))
   }
   return expression
 }
 
 /** Compiles one command of a pipeline: a function with its arguments, a field with arguments, or a single operand. */
-function readCall(reader: TokenReader): Expression {
-  const head = reader.tokens[reader.at]
-  if (head === undefined) throw new Error('missing value for command')
-  const builtin: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
-    ? templateFunctions[head]
+function readCommand(reader: TokenReader): Evaluator {
+  const firstToken = reader.tokens[reader.at]
+  if (firstToken === undefined) throw new Error('missing value for command')
+  const builtin: TemplateFunction | undefined = Object.hasOwn(templateFunctions, firstToken)
+    ? templateFunctions[firstToken]
     : undefined
   if (builtin !== undefined) {
     reader.at++
@@ -258,51 +262,51 @@ function readCall(reader: TokenReader): Expression {
   const [first, ...args] = readOperands(reader)
   if (first === undefined) throw new Error('missing value for command')
   // Without arguments, the command's value is its first operand. With arguments, it is a method call such as
-  // `.Meta "kubernetes/client-namespace"`. Evaluating `first` would call the method without them, so `callField` looks
+  // `.Meta "kubernetes/client-namespace"`. Evaluating `first` would call the method without them, so `callMethod` looks
   // the method up by `head`, the operand's source text.
   return (currentScope, piped) => {
     const argValues = evaluateArguments(args, currentScope, piped)
-    return argValues.length === 0 ? first(currentScope) : callField(head, currentScope, argValues)
+    return argValues.length === 0 ? first(currentScope) : callMethod(firstToken, currentScope, argValues)
   }
 }
 
-function readOperands(reader: TokenReader): Expression[] {
-  const operands: Expression[] = []
-  while (!isAtEndOfCall(reader)) operands.push(readOperand(reader))
+function readOperands(reader: TokenReader): Evaluator[] {
+  const operands: Evaluator[] = []
+  while (!isAtEndOfCommand(reader)) operands.push(readOperand(reader))
   return operands
 }
 
-function isAtEndOfCall({ tokens, at }: TokenReader): boolean {
+function isAtEndOfCommand({ tokens, at }: TokenReader): boolean {
   return at >= tokens.length || tokens[at] === '|' || tokens[at] === ')'
 }
 
 /** Evaluates a command's arguments. A piped value becomes the last one: `x | f a` calls `f a x`. */
-function evaluateArguments(args: readonly Expression[], currentScope: Scope, piped: TemplateValue): TemplateValue[] {
+function evaluateArguments(args: readonly Evaluator[], currentScope: Scope, piped: TemplateValue): TemplateValue[] {
   const values = args.map((arg) => arg(currentScope))
   if (piped !== undefined) values.push(piped)
   return values
 }
 
-function readOperand(reader: TokenReader): Expression {
+function readOperand(reader: TokenReader): Evaluator {
   const token = reader.tokens[reader.at++] ?? ''
   if (token === '(') return readParenthesized(reader)
-  const operand = compileConstant(token) ?? compileReference(token, reader.variables)
+  const operand = compileConstant(token) ?? compileReference(token, reader.declaredVariables)
   if (operand === undefined) throw new Error(`function ${JSON.stringify(token)} not defined`)
   return operand
 }
 
 /** Compiles what follows a `(`: a pipeline, its `)`, and an optional field path, as in `(index .List 0).Field`. */
-function readParenthesized(reader: TokenReader): Expression {
+function readParenthesized(reader: TokenReader): Evaluator {
   const inner = readPipeline(reader)
   if (reader.tokens[reader.at++] !== ')') throw new Error('unclosed left paren')
   const next = reader.tokens[reader.at] ?? ''
   const isFieldPath = /^\.\w/.test(next)
   if (!isFieldPath) return (currentScope) => inner(currentScope)
   reader.at++
-  return (currentScope) => followPath(inner(currentScope), pathOf(next))
+  return (currentScope) => followPath(inner(currentScope), splitFieldPath(next))
 }
 
-function compileConstant(token: string): Expression | undefined {
+function compileConstant(token: string): Evaluator | undefined {
   if (token.startsWith('"')) {
     const value = JSON.parse(token) as string
     return () => value
@@ -316,14 +320,14 @@ function compileConstant(token: string): Expression | undefined {
 }
 
 /** Compiles a variable, a field path, or both: `$x`, `.Name`, `$x.Name`. Returns `undefined` for any other token. */
-function compileReference(token: string, declared: ReadonlySet<string>): Expression | undefined {
+function compileReference(token: string, declaredVariables: ReadonlySet<string>): Evaluator | undefined {
   const reference = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
   if (token === '' || reference === null) return undefined
   const [, variable, fields = ''] = reference
-  if (variable !== undefined && !declared.has(variable)) {
+  if (variable !== undefined && !declaredVariables.has(variable)) {
     throw new Error(`undefined variable ${JSON.stringify(variable)}`)
   }
-  const path = pathOf(fields)
+  const path = splitFieldPath(fields)
   return (currentScope) => followPath(variableOrDot(variable, currentScope), path)
 }
 
@@ -331,7 +335,7 @@ function variableOrDot(variable: string | undefined, { dot, variables }: Scope):
   return variable === undefined ? dot : variables.get(variable)?.value
 }
 
-function pathOf(text: string): string[] {
+function splitFieldPath(text: string): string[] {
   return text.split('.').filter((part) => part !== '')
 }
 
@@ -339,8 +343,8 @@ function pathOf(text: string): string[] {
 function followPath(start: TemplateValue, path: readonly string[]): TemplateValue {
   let value = start
   for (const name of path) {
-    const found = memberOf(value, name)
-    value = typeof found === 'function' ? found() : found
+    const member = memberOf(value, name)
+    value = typeof member === 'function' ? member() : member
   }
   return value
 }
@@ -358,8 +362,8 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
 }
 
 /** Calls the function at a field path such as `.Meta` or `$x.Meta`. */
-function callField(path: string, currentScope: Scope, args: readonly TemplateValue[]): TemplateValue {
-  const names = pathOf(path)
+function callMethod(path: string, currentScope: Scope, args: readonly TemplateValue[]): TemplateValue {
+  const names = splitFieldPath(path)
   const methodName = names.pop()
   const variable = path.startsWith('$') ? names.shift() : undefined
   const start = variableOrDot(variable, currentScope)

@@ -5,11 +5,11 @@ import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import type { Name } from '../../message/name.ts'
 import {
-  durationArgument,
-  integerArgument,
   parseDurationOrError,
   parseIntegerOrError,
-  zonesOrBlock,
+  readDurationArgument,
+  readIntegerArgument,
+  zonesOrBlockDefault,
 } from '../shared/zone-arguments.ts'
 
 /** The capacity and the TTL limits, in seconds, of the success cache or the denial cache (NXDOMAIN and NODATA). */
@@ -18,13 +18,13 @@ export interface CacheLimits {
   readonly maxTtl: number
   readonly minTtl: number
   /** The zones whose replies are not stored (`disable`). */
-  readonly except: readonly Name[]
+  readonly disabledZones: readonly Name[]
 }
 
 /** The settings of `serve_stale`. */
 export interface ServeStale {
   /** How long after its expiry an entry may still be served. */
-  readonly upToMs: number
+  readonly maxStaleMs: number
   /** Whether a stale entry is served at once (`immediate`), or only after a refresh has failed (`verify`). */
   readonly mode: 'immediate' | 'verify'
   /** How long `verify` waits for the refresh. 0 means no limit. */
@@ -41,12 +41,12 @@ export interface CacheConfig {
   readonly success: CacheLimits
   readonly denial: CacheLimits
   /** How long SERVFAIL is cached (`servfail`). */
-  readonly failSeconds: number
+  readonly servfailTtlSeconds: number
   /** Whether a cached reply keeps its full TTL instead of counting down (`keepttl`). */
   readonly keepsTtl: boolean
-  /** An entry with `hits` hits, at most `gapMs` apart, is refreshed when `percent` of its TTL remains. */
-  readonly prefetch?: { readonly hits: number; readonly gapMs: number; readonly percent: number }
-  readonly stale?: ServeStale
+  /** An entry with `minHits` hits, at most `maxHitGapMs` apart, is refreshed when `remainingTtlPercent` of its TTL remains. */
+  readonly prefetch?: { readonly minHits: number; readonly maxHitGapMs: number; readonly remainingTtlPercent: number }
+  readonly serveStale?: ServeStale
   /** `serve_stale_policy prefer_positive`: a stale success is served in preference to a denial. */
   readonly prefersPositive: boolean
 }
@@ -103,7 +103,7 @@ export function configureCache(input: ConfigureInput): CacheConfig {
   const prefetch = linesNamed('prefetch').pop()
   const stale = linesNamed('serve_stale').pop()
   const policy = linesNamed('serve_stale_policy').pop()
-  const hasPreferPositive = prefersPositive(input, policy)
+  const hasPreferPositive = parsePreferPositive(input, policy)
   if (stale === undefined && policy !== undefined) {
     input.fail('serve_stale_policy requires serve_stale', directive.end)
   }
@@ -112,56 +112,56 @@ export function configureCache(input: ConfigureInput): CacheConfig {
     input.fail('cache type for disable must be "success" or "denial"', line.end)
   }
   return {
-    zones: zonesOrBlock(input, hasTtl ? otherArgs : directive.args),
-    success: cacheLimitsOf(input, linesNamed, 'success', ttl ?? 3600),
-    denial: cacheLimitsOf(input, linesNamed, 'denial', ttl ?? 1800),
-    failSeconds: failSeconds(input, linesNamed('servfail').pop()),
+    zones: zonesOrBlockDefault(input, hasTtl ? otherArgs : directive.args),
+    success: parseCacheLimits(input, linesNamed, 'success', ttl ?? 3600),
+    denial: parseCacheLimits(input, linesNamed, 'denial', ttl ?? 1800),
+    servfailTtlSeconds: parseServfailTtl(input, linesNamed('servfail').pop()),
     keepsTtl: linesNamed('keepttl').length > 0,
     prefersPositive: hasPreferPositive,
-    ...(prefetch === undefined ? {} : { prefetch: prefetchOf(input, prefetch) }),
-    ...(stale === undefined ? {} : { stale: staleOf(input, stale) }),
+    ...(prefetch === undefined ? {} : { prefetch: parsePrefetch(input, prefetch) }),
+    ...(stale === undefined ? {} : { serveStale: parseServeStale(input, stale) }),
   }
 }
 
 function parsePositiveTtl(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
-  const value = integerArgument(input, token)
+  const value = readIntegerArgument(input, token)
   if (value !== undefined && value <= 0 && token !== undefined) {
     input.fail(`cache TTL can not be zero or negative: ${value}`, token)
   }
   return value
 }
 
-function cacheLimitsOf(
+function parseCacheLimits(
   input: ConfigureInput,
   linesNamed: (property: string) => readonly Directive[],
   cacheType: 'success' | 'denial',
   defaultMaxTtl: number,
 ): CacheLimits {
-  const except = linesNamed('disable')
+  const disabledZones = linesNamed('disable')
     .filter((line) => line.args[0]?.text === cacheType)
-    .flatMap((line) => zonesOrBlock(input, line.args.slice(1)))
+    .flatMap((line) => zonesOrBlockDefault(input, line.args.slice(1)))
   const [capacity, max, min] = linesNamed(cacheType).at(-1)?.args ?? []
-  const minTtl = integerArgument(input, min) ?? 5
+  const minTtl = readIntegerArgument(input, min) ?? 5
   if (min !== undefined && minTtl < 0) input.fail(`cache min TTL can not be negative: ${minTtl}`, min)
   return {
     // COMPAT: the minimum is 1024, because CoreDNS has 256 shards of at least four entries each (plugin/pkg/cache).
-    capacity: Math.max(1024, integerArgument(input, capacity) ?? defaultCapacity),
+    capacity: Math.max(1024, readIntegerArgument(input, capacity) ?? defaultCapacity),
     maxTtl: parsePositiveTtl(input, max) ?? defaultMaxTtl,
     minTtl,
-    except,
+    disabledZones,
   }
 }
 
 /** Parses the `servfail` line into seconds. The default is 5. */
-function failSeconds(input: ConfigureInput, line: Directive | undefined): number {
-  const ms = durationArgument(input, line?.args[0])
+function parseServfailTtl(input: ConfigureInput, line: Directive | undefined): number {
+  const ms = readDurationArgument(input, line?.args[0])
   if (ms === undefined || line === undefined) return 5
   if (ms < 0) input.fail('invalid negative ttl for servfail', line.end)
   if (ms > 300_000) input.fail('caching SERVFAIL responses over 5 minutes is not permitted', line.end)
   return ms / 1000
 }
 
-function prefersPositive(input: ConfigureInput, line: Directive | undefined): boolean {
+function parsePreferPositive(input: ConfigureInput, line: Directive | undefined): boolean {
   const token = line?.args[0]
   if (token !== undefined && token.text !== 'prefer_positive') {
     input.fail(`invalid serve_stale_policy: ${token.text}`, token)
@@ -169,21 +169,21 @@ function prefersPositive(input: ConfigureInput, line: Directive | undefined): bo
   return token !== undefined
 }
 
-function prefetchOf(input: ConfigureInput, line: Directive): NonNullable<CacheConfig['prefetch']> {
+function parsePrefetch(input: ConfigureInput, line: Directive): NonNullable<CacheConfig['prefetch']> {
   const [amount, duration, percentage] = line.args
-  const hits = integerArgument(input, amount) ?? 0
-  if (hits < 0) input.fail(`prefetch amount should be positive: ${hits}`, line.end)
-  const percent = percentage === undefined ? 10 : percentOf(input, percentage)
+  const minHits = readIntegerArgument(input, amount) ?? 0
+  if (minHits < 0) input.fail(`prefetch amount should be positive: ${minHits}`, line.end)
+  const remainingTtlPercent = percentage === undefined ? 10 : parsePercentage(input, percentage)
   if (percentage !== undefined && !percentage.text.endsWith('%')) {
     input.fail(`last character of percentage should be \`%\`, but is: '${percentage.text.slice(-1)}'`, percentage)
-  } else if (percent < 10 || percent > 90) {
-    input.fail(`percentage should fall in range [10, 90]: ${percent}`, line.end)
+  } else if (remainingTtlPercent < 10 || remainingTtlPercent > 90) {
+    input.fail(`percentage should fall in range [10, 90]: ${remainingTtlPercent}`, line.end)
   }
-  return { hits, gapMs: durationArgument(input, duration) ?? 60_000, percent }
+  return { minHits, maxHitGapMs: readDurationArgument(input, duration) ?? 60_000, remainingTtlPercent }
 }
 
 /** Parses `N%`, or returns NaN. A missing `%` is left for the caller to report. */
-function percentOf(input: ConfigureInput, token: DirectiveToken): number {
+function parsePercentage(input: ConfigureInput, token: DirectiveToken): number {
   // The result is the number, or else the error message of Go's `strconv.Atoi`.
   const parsed = parseIntegerOrError(token.text.replace(/%$/, ''), 'Atoi')
   if (typeof parsed === 'string' && token.text.endsWith('%')) input.fail(parsed, token)
@@ -194,7 +194,7 @@ function percentOf(input: ConfigureInput, token: DirectiveToken): number {
  * Parses a non-negative duration of `serve_stale` into milliseconds, or returns 0 if the argument is absent. The labels
  * name the argument in the two possible error messages.
  */
-function staleDuration(
+function parseStaleDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   syntaxErrorLabel: string,
@@ -207,10 +207,10 @@ function staleDuration(
   return Number(parsed)
 }
 
-function staleOf(input: ConfigureInput, line: Directive): ServeStale {
+function parseServeStale(input: ConfigureInput, line: Directive): ServeStale {
   const [duration, mode, ...rest] = line.args
-  const upToMs = durationArgument(input, duration) ?? 3_600_000
-  if (upToMs < 0) input.fail('invalid negative duration for serve_stale', line.end)
+  const maxStaleMs = readDurationArgument(input, duration) ?? 3_600_000
+  if (maxStaleMs < 0) input.fail('invalid negative duration for serve_stale', line.end)
   const modeName = mode?.text.toLowerCase() ?? 'immediate'
   if (mode !== undefined && !['immediate', 'verify'].includes(modeName)) {
     input.fail(`invalid value for serve_stale refresh mode: ${mode.text}`, mode)
@@ -221,10 +221,10 @@ function staleOf(input: ConfigureInput, line: Directive): ServeStale {
   // Only `verify` takes a timeout, which comes before the TTL and the recheck interval.
   const [timeout, ttl, recheck] = isVerify ? rest : [undefined, ...rest]
   return {
-    upToMs,
+    maxStaleMs,
     mode: isVerify ? 'verify' : 'immediate',
-    verifyTimeoutMs: staleDuration(input, timeout, 'verify timeout', 'timeout for serve_stale verify'),
-    ttlSeconds: Math.floor(staleDuration(input, ttl, 'response TTL', 'response TTL for serve_stale') / 1000),
-    recheckMs: staleDuration(input, recheck, 'failure recheck', 'failure recheck for serve_stale'),
+    verifyTimeoutMs: parseStaleDuration(input, timeout, 'verify timeout', 'timeout for serve_stale verify'),
+    ttlSeconds: Math.floor(parseStaleDuration(input, ttl, 'response TTL', 'response TTL for serve_stale') / 1000),
+    recheckMs: parseStaleDuration(input, recheck, 'failure recheck', 'failure recheck for serve_stale'),
   }
 }

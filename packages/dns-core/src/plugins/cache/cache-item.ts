@@ -13,26 +13,26 @@ import { hasAnswers, mapRecords, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
 
 /** The kind of a reply (unrelated to the DNS class). `failure` is SERVFAIL or NOTIMP. `other` is never stored. */
-export type ReplyClass = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
+export type ReplyKind = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
 
-/** A cached reply. It expires `ttlSeconds` after `storedMs`. */
+/** A cached reply. It expires `ttlSeconds` after `storedAtMs`. */
 export interface CacheItem {
   readonly key: string
   /** The reply in wire format, as a string with one character for each byte. */
-  readonly packed: string
+  readonly packedReply: string
   readonly rcode: number
   /** The item's neighbours in the linked list that decides the order of eviction. */
   older: CacheItem | undefined
   newer: CacheItem | undefined
-  readonly replyClass: ReplyClass
+  readonly replyKind: ReplyKind
   readonly ttlSeconds: number
-  readonly storedMs: number
+  readonly storedAtMs: number
   /** The number of recent hits, which decides whether the item is prefetched. */
-  hits: number
-  lastHitMs: number
+  recentHitCount: number
+  lastHitAtMs: number
   isRefreshing: boolean
   /** After a failed refresh, the time before which no other is started. */
-  retryAfterMs: number
+  nextRefreshAtMs: number
   /** Set once the item is evicted, or a newer item is stored under its key. */
   isSuperseded: boolean
   /**
@@ -48,12 +48,12 @@ export interface CacheItem {
 }
 
 /** Classifies a reply for caching. */
-export function classifyReply(query: Query, reply: Reply): ReplyClass {
+export function classifyReply(query: Query, reply: Reply): ReplyKind {
   if (query.opcode !== opcode.QUERY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'other'
   const hasSoaRecord = hasSoa(reply)
   if (reply.rcode === rcode.NOERROR && hasAnswers(reply)) {
     // A CNAME chain that ends in a SOA instead of the queried type is a negative response.
-    return hasSoaRecord && !answersType(query, reply) ? 'nodata' : 'success'
+    return hasSoaRecord && !hasQueriedType(query, reply) ? 'nodata' : 'success'
   }
   if (reply.rcode === rcode.NXDOMAIN) return reply.answer.length > 0 ? 'other' : 'nxdomain'
   if (reply.rcode === rcode.SERVFAIL || reply.rcode === rcode.NOTIMP) return 'failure'
@@ -66,19 +66,19 @@ export function classifyReply(query: Query, reply: Reply): ReplyClass {
  * Returns the TTL that the cache gives a reply, even one that it does not store. A failure gets a fixed TTL. Any other
  * reply gets the smallest TTL of its records, clamped to the limits of the `denial` or `success` setting.
  */
-export function lifetimeSeconds(config: CacheConfig, replyClass: ReplyClass, reply: Reply): number {
-  if (replyClass === 'failure') return config.failSeconds
-  const { minTtl, maxTtl } = replyClass === 'nodata' || replyClass === 'nxdomain' ? config.denial : config.success
-  return Math.min(maxTtl, Math.max(minTtl, smallestTtl(replyClass, reply)))
+export function computeCacheTtl(config: CacheConfig, replyKind: ReplyKind, reply: Reply): number {
+  if (replyKind === 'failure') return config.servfailTtlSeconds
+  const { minTtl, maxTtl } = replyKind === 'nodata' || replyKind === 'nxdomain' ? config.denial : config.success
+  return Math.min(maxTtl, Math.max(minTtl, smallestTtl(replyKind, reply)))
 }
 
 /** Reports whether a reply may be cached. An incomplete one, which is truncated or has no question section, may not. */
-export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): boolean {
-  if (reply.truncated || reply.hasQuestion === false || replyClass === 'other') return false
+export function isStorable(query: Query, replyKind: ReplyKind, reply: Reply): boolean {
+  if (reply.truncated || reply.hasQuestion === false || replyKind === 'other') return false
   // A negative response without a SOA has no TTL, and must not be cached (RFC 2308 §5).
-  if (replyClass === 'nxdomain') return hasSoa(reply)
+  if (replyKind === 'nxdomain') return hasSoa(reply)
   // Do not store a partial answer, such as a CNAME with neither the queried type nor a SOA.
-  if (replyClass === 'success' && reply.answer.length > 0) return hasSoa(reply) || answersType(query, reply)
+  if (replyKind === 'success' && reply.answer.length > 0) return hasSoa(reply) || hasQueriedType(query, reply)
   return true
 }
 
@@ -93,7 +93,7 @@ export function replacesStale(query: Query, reply: Reply, prefersPositive: boole
 /** Reports whether a reply is a complete NOERROR response that contains the queried type. */
 export function isPositiveAnswer(query: Query, reply: Reply): boolean {
   if (reply.truncated || reply.hasQuestion === false) return false
-  return reply.rcode === rcode.NOERROR && hasAnswers(reply) && answersType(query, reply)
+  return reply.rcode === rcode.NOERROR && hasAnswers(reply) && hasQueriedType(query, reply)
 }
 
 /** Reports whether a reply is a complete NOERROR or NXDOMAIN response, of a class that the cache stores. */
@@ -124,30 +124,30 @@ export function withoutOpt(reply: Reply): Reply {
 }
 
 /** Returns an item's remaining TTL. It is zero or negative if the item is stale. */
-export function remainingSeconds(item: CacheItem, nowMs: number): number {
-  return item.ttlSeconds - Math.floor((nowMs - item.storedMs) / 1000)
+export function remainingTtlSeconds(item: CacheItem, nowMs: number): number {
+  return item.ttlSeconds - Math.floor((nowMs - item.storedAtMs) / 1000)
 }
 
 /** Creates an item with no hits, stored at `nowMs`. */
-export function createItem(
+export function createCacheItem(
   key: string,
-  packed: string,
-  { reply, replyClass, seconds }: ClassifiedReply,
+  packedReply: string,
+  { reply, replyKind, cacheTtlSeconds }: ClassifiedReply,
   nowMs: number,
 ): CacheItem {
   return {
     key,
-    packed,
+    packedReply,
     rcode: reply.rcode,
     older: undefined,
     newer: undefined,
-    replyClass,
-    ttlSeconds: seconds,
-    storedMs: nowMs,
-    hits: 0,
-    lastHitMs: 0,
+    replyKind,
+    ttlSeconds: cacheTtlSeconds,
+    storedAtMs: nowMs,
+    recentHitCount: 0,
+    lastHitAtMs: 0,
     isRefreshing: false,
-    retryAfterMs: 0,
+    nextRefreshAtMs: 0,
     isSuperseded: false,
     evictionKeys: noEvictionKeys,
     resendPermit: undefined,
@@ -157,15 +157,15 @@ export function createItem(
 /** A reply with its class and its TTL in the cache. */
 export interface ClassifiedReply {
   readonly reply: Reply
-  readonly replyClass: ReplyClass
-  /** The TTL, as `lifetimeSeconds` computes it. */
-  readonly seconds: number
+  readonly replyKind: ReplyKind
+  /** The TTL, as `computeCacheTtl` computes it. */
+  readonly cacheTtlSeconds: number
 }
 
 const noEvictionKeys: readonly string[] = []
 
 /** Marks an item as replaced or evicted, which evicts the pre-encoded responses that were made from it. */
-export function supersede(item: CacheItem): void {
+export function markSuperseded(item: CacheItem): void {
   item.isSuperseded = true
   item.resendPermit?.end()
   item.resendPermit = undefined
@@ -173,11 +173,11 @@ export function supersede(item: CacheItem): void {
 
 const maxTtlSeconds = 2 ** 31 - 1
 
-function smallestTtl(replyClass: ReplyClass, { answer, authority, additional, encoded }: Reply): number {
+function smallestTtl(replyKind: ReplyKind, { answer, authority, additional, encoded }: Reply): number {
   if (encoded !== undefined) return encoded.leastTtlSeconds
   // As in CoreDNS, delegations, replies without records and replies of class `other` get a fixed TTL of 5 seconds.
   const isEmpty = answer.length + authority.length + additional.length === 0
-  if (isEmpty || replyClass === 'other' || replyClass === 'delegation') return 5
+  if (isEmpty || replyKind === 'other' || replyKind === 'delegation') return 5
   const lowestInAnswer = answer.reduce(lowerTtl, maxTtlSeconds)
   const lowestInAnswerAndAuthority = authority.reduce(lowerTtl, lowestInAnswer)
   return additional.reduce(lowerTtl, lowestInAnswerAndAuthority)
@@ -194,7 +194,7 @@ function hasSoa(reply: Reply): boolean {
 }
 
 /** Reports whether the answer section has a record of the queried type, directly or at the end of a CNAME chain. */
-function answersType(query: Query, reply: Reply): boolean {
+function hasQueriedType(query: Query, reply: Reply): boolean {
   if (query.type === rrType.ANY) return true
   if (reply.encoded !== undefined) return reply.encoded.addressCount > 0
   let name = foldName(query.name)

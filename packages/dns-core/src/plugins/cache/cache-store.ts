@@ -7,19 +7,19 @@
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
-import { foldName, longestZone, type Name } from '../../message/name.ts'
+import { foldName, longestMatchingZone, type Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import type { KubernetesPlugin } from '../kubernetes/kubernetes.ts'
 import type { CacheConfig } from './cache-config.ts'
-import { type CacheItem, remainingSeconds, supersede } from './cache-item.ts'
+import { type CacheItem, markSuperseded, remainingTtlSeconds } from './cache-item.ts'
 import { ItemQueue } from './item-queue.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 type CacheType = 'success' | 'denial'
 
 /** Returns which of the two caches stores a class of replies. */
-export function cacheTypeOf(replyClass: CacheItem['replyClass']): CacheType {
-  return replyClass === 'success' || replyClass === 'delegation' ? 'success' : 'denial'
+export function cacheTypeOf(replyKind: CacheItem['replyKind']): CacheType {
+  return replyKind === 'success' || replyKind === 'delegation' ? 'success' : 'denial'
 }
 
 /** The cached replies by key. As in CoreDNS, successes and denials are stored separately. */
@@ -30,10 +30,10 @@ export class CacheStore {
   }
   private readonly config: CacheConfig
   private readonly cacheKeysByEvictionKey = new Map<string, Set<string>>()
-  /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
+  /** The zones of the kubernetes and k8s_external plugins. `evictOnClusterChanges` sets them. */
   private clusterZones: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
   /** The recent cluster changes, so that a reply that became outdated while it was in flight is not stored. */
-  readonly changes: RecentChanges = new RecentChanges()
+  readonly recentChanges: RecentChanges = new RecentChanges()
 
   /** The memory limit of each of the two caches. */
   private readonly maxQueueBytes: number
@@ -47,9 +47,9 @@ export class CacheStore {
     return this.queues[cacheType].size
   }
 
-  /** Reports whether a reply may be stored. `except` has the zones of the Corefile's `disable` property. */
-  accepts(replyClass: CacheItem['replyClass'], name: Name): boolean {
-    return longestZone(this.config[cacheTypeOf(replyClass)].except, foldName(name)) === undefined
+  /** Reports whether a reply may be stored. `disabledZones` has the zones of the Corefile's `disable` property. */
+  isCachingEnabled(replyKind: CacheItem['replyKind'], name: Name): boolean {
+    return longestMatchingZone(this.config[cacheTypeOf(replyKind)].disabledZones, foldName(name)) === undefined
   }
 
   /** Returns the item of a key even if it has expired, preferring a denial. */
@@ -58,22 +58,22 @@ export class CacheStore {
   }
 
   /**
-   * Returns the item to serve: one that is fresh, or that expired less than `staleMs` ago (`serve_stale`). If both
+   * Returns the item to serve: one that is fresh, or that expired less than `maxStaleMs` ago (`serve_stale`). If both
    * caches have such an item, the denial wins, except in two cases: it is a SERVFAIL, or stale items are allowed
    * and `prefersPositive` is set (`serve_stale_policy prefer_positive`).
    */
-  get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
-    const usable = (item: CacheItem | undefined): CacheItem | undefined => {
+  get(key: string, nowMs: number, maxStaleMs: number, prefersPositive: boolean): CacheItem | undefined {
+    const unlessTooStale = (item: CacheItem | undefined): CacheItem | undefined => {
       if (item === undefined) return undefined
-      const secondsLeft = remainingSeconds(item, nowMs)
+      const secondsLeft = remainingTtlSeconds(item, nowMs)
       if (secondsLeft > 0) return item
       const staleSeconds = -secondsLeft
-      return staleSeconds < staleMs / 1000 ? item : undefined
+      return staleSeconds < maxStaleMs / 1000 ? item : undefined
     }
-    const success = usable(this.queues.success.get(key))
-    const denial = usable(this.queues.denial.get(key))
+    const success = unlessTooStale(this.queues.success.get(key))
+    const denial = unlessTooStale(this.queues.denial.get(key))
     if (success === undefined || denial === undefined) return success ?? denial
-    if (prefersPositive && staleMs > 0) return success
+    if (prefersPositive && maxStaleMs > 0) return success
     return denial.rcode === rcode.SERVFAIL ? success : denial
   }
 
@@ -98,13 +98,13 @@ export class CacheStore {
    */
   set(item: CacheItem, evictionKeys: readonly string[], replacesDenial: boolean): number {
     const { key } = item
-    const cacheType = cacheTypeOf(item.replyClass)
+    const cacheType = cacheTypeOf(item.replyKind)
     const queue = this.queues[cacheType]
     this.remove(cacheType, key)
     // The other cache may have an item for this key, which `get` might no longer choose. The server can keep a reply's
-    // encoded bytes and resend them without calling `get`, so `supersede` tells it to discard those bytes.
+    // encoded bytes and resend them without calling `get`, so `markSuperseded` tells it to discard those bytes.
     const itemInOtherCache = this.peek(key)
-    if (itemInOtherCache !== undefined) supersede(itemInOtherCache)
+    if (itemInOtherCache !== undefined) markSuperseded(itemInOtherCache)
     if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
     for (const evictionKey of evictionKeys) this.addEvictionKey(item, evictionKey)
     queue.add(item)
@@ -117,27 +117,31 @@ export class CacheStore {
   }
 
   /**
-   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `report` receives the
+   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `onEvicted` receives the
    * number of cache keys removed, if there are any.
    */
-  follow(plugin: KubernetesPlugin, externalZones: readonly Name[], report: (dropped: number) => void): void {
+  evictOnClusterChanges(
+    plugin: KubernetesPlugin,
+    externalZones: readonly Name[],
+    onEvicted: (evictedKeyCount: number) => void,
+  ): void {
     this.clusterZones = { options: plugin.config.options, externalZones }
     plugin.index.onChange((changed) => {
-      const dropped = this.dropChanged(changed)
-      if (dropped > 0) report(dropped)
+      const evictedKeyCount = this.evictChangedNames(changed)
+      if (evictedKeyCount > 0) onEvicted(evictedKeyCount)
     })
   }
 
   private isOverLimit(cacheType: CacheType): boolean {
-    const { size, bytes } = this.queues[cacheType]
-    return size > this.config[cacheType].capacity || bytes > this.maxQueueBytes
+    const { size, estimatedBytes } = this.queues[cacheType]
+    return size > this.config[cacheType].capacity || estimatedBytes > this.maxQueueBytes
   }
 
   /** Removes an item from one cache, and reports whether it was there. */
   private remove(cacheType: CacheType, key: string): boolean {
     const item = this.queues[cacheType].get(key)
     if (item === undefined) return false
-    supersede(item)
+    markSuperseded(item)
     this.queues[cacheType].delete(item)
     for (const evictionKey of item.evictionKeys) {
       // Keep the key in the index if the item in the other cache has the same eviction key.
@@ -156,27 +160,27 @@ export class CacheStore {
     this.cacheKeysByEvictionKey.set(evictionKey, cacheKeys.add(item.key))
   }
 
-  private dropChanged(changed: ChangedNames): number {
+  private evictChangedNames(changed: ChangedNames): number {
     const hasClusterItems = this.cacheKeysByEvictionKey.size > 0
-    if (hasClusterItems && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
+    if (hasClusterItems && !changed.isEverything) return this.evictDependents(evictionKeysOfChange(changed))
     // Either everything changed, or no item depends on the cluster yet, as at startup. In both cases, skip computing
     // the change's eviction keys: mark all replies in flight as outdated, and drop all cluster-dependent items.
-    this.changes.addAll()
-    return this.drop([...this.cacheKeysByEvictionKey.keys()])
+    this.recentChanges.recordAllChanged()
+    return this.evictDependents([...this.cacheKeysByEvictionKey.keys()])
   }
 
   /** Records these eviction keys as changed, and removes their items. Returns the number of cache keys removed. */
-  drop(changedKeys: Iterable<string>): number {
-    let dropped = 0
+  evictDependents(changedKeys: Iterable<string>): number {
+    let evictedKeyCount = 0
     for (const evictionKey of changedKeys) {
-      this.changes.add(evictionKey)
+      this.recentChanges.recordChange(evictionKey)
       for (const key of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
         const removedSuccess = this.remove('success', key)
         const removedDenial = this.remove('denial', key)
-        if (removedSuccess || removedDenial) dropped++
+        if (removedSuccess || removedDenial) evictedKeyCount++
       }
       this.cacheKeysByEvictionKey.delete(evictionKey)
     }
-    return dropped
+    return evictedKeyCount
   }
 }

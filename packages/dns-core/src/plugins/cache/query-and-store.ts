@@ -3,7 +3,7 @@
 
 import type { Context } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'
-import { type Eventually, failed, type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { type Eventually, failOutcome, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { targetOf } from '../../message/record.ts'
 import { rcode } from '../../message/record-types.ts'
@@ -12,15 +12,15 @@ import type { CacheConfig } from './cache-config.ts'
 import {
   type ClassifiedReply,
   classifyReply,
-  createItem,
+  computeCacheTtl,
+  createCacheItem,
   isDefinitiveAnswer,
   isPositiveAnswer,
   isStorable,
-  lifetimeSeconds,
   withoutOpt,
   withUniformTtl,
 } from './cache-item.ts'
-import { type CacheState, cacheTypeLabels } from './cache-state.ts'
+import { type CacheState, metricLabelsWithType } from './cache-state.ts'
 import { cacheTypeOf } from './cache-store.ts'
 import { packReply } from './packed-reply.ts'
 
@@ -29,7 +29,7 @@ import { packReply } from './packed-reply.ts'
  * - `bypass`: the reply will not be stored.
  * - `miss`: the cache has no entry.
  * - `verify`: a stale entry is verified before it is served.
- * - `prefetch`, `stale`: an entry is refreshed in the background.
+ * - `prefetch`, `serveStale`: an entry is refreshed in the background.
  */
 type QueryReason = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
@@ -41,34 +41,37 @@ export function queryAndStore(
   context: Context,
   reason: QueryReason,
 ): Eventually<Outcome> {
-  const changeCountAtQuery = state.store.changes.count
+  const changeCountAtQuery = state.store.recentChanges.changeCount
   // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
   // authenticatedRefreshState).
-  return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
+  return whenResolved(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = state
     switch (outcome.kind) {
       case 'reply': {
         const { reply } = outcome
-        const { reply: clientReply, seconds, replyClass } = withCacheTtl(state, query, reply)
-        if (seconds > 0 && shouldStore(config, reason, query, reply) && isStorable(query, replyClass, reply)) {
-          storeReply(state, key, query, { reply, replyClass, seconds }, reason, context, changeCountAtQuery)
+        const { reply: clientReply, cacheTtlSeconds, replyKind } = classifyAndApplyTtl(state, query, reply)
+        if (cacheTtlSeconds > 0 && shouldStore(config, reason, query, reply) && isStorable(query, replyKind, reply)) {
+          storeReply(state, key, query, { reply, replyKind, cacheTtlSeconds }, reason, context, changeCountAtQuery)
         }
-        return replied(clientReply)
+        return replyOutcome(clientReply)
       }
       // A `fail` outcome is an rcode without a reply.
       case 'fail': {
         if (outcome.error === undefined || outcome.rcode !== rcode.SERVFAIL) return withoutRdOverride(outcome)
         // After a miss, a SERVFAIL with an error, such as an upstream's timeout, is cached for the `servfail` duration.
-        if (config.failSeconds > 0 && reason === 'miss') {
+        if (config.servfailTtlSeconds > 0 && reason === 'miss') {
           const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-          const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
+          const failure: ClassifiedReply = { reply, replyKind: 'failure', cacheTtlSeconds: config.servfailTtlSeconds }
           storeReply(state, key, query, failure, reason, context, changeCountAtQuery)
         }
-        return failed(outcome.rcode, outcome.error)
+        return failOutcome(outcome.rcode, outcome.error)
       }
       // The messages of a zone transfer get the cache's TTL, but are not stored.
       case 'stream':
-        return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
+        return {
+          kind: 'stream',
+          replies: outcome.replies.map((reply) => classifyAndApplyTtl(state, query, reply).reply),
+        }
       default:
         return outcome
     }
@@ -98,7 +101,7 @@ function shouldStore({ prefersPositive }: CacheConfig, reason: QueryReason, quer
 /**
  * Stores a reply, unless cluster data that it depends on changed while it was in flight.
  *
- * @param changeCountAtQuery - the value of `store.changes.count` when the later plugins were queried
+ * @param changeCountAtQuery - the value of `store.recentChanges.changeCount` when the later plugins were queried
  */
 function storeReply(
   state: CacheState,
@@ -110,24 +113,24 @@ function storeReply(
   changeCountAtQuery: number,
 ): void {
   const { config, store, ports } = state
-  const { reply, replyClass } = classified
-  if (!store.accepts(replyClass, query.name)) return
+  const { reply, replyKind } = classified
+  if (!store.isCachingEnabled(replyKind, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
   const evictionKeys = evictionKeysOf(state, query, reply, aliases)
-  if (evictionKeys.some((evictionKey) => store.changes.hasChanged(evictionKey, changeCountAtQuery))) return
+  if (evictionKeys.some((evictionKey) => store.recentChanges.hasChangedSince(evictionKey, changeCountAtQuery))) return
   // If no plugin has changed the upstream's reply, its original bytes can be stored without encoding it again.
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
-  const item = createItem(key, packed, classified, ports.nowMs())
+  const item = createCacheItem(key, packed, classified, ports.nowMs())
   const evicted = store.set(item, evictionKeys, replacesDenial(config, reason, query, reply))
   if (evicted > 0)
     ports.metrics.add(
       'coredns_cache_evictions_total',
-      cacheTypeLabels(state, context, cacheTypeOf(replyClass)),
+      metricLabelsWithType(state, context, cacheTypeOf(replyKind)),
       evicted,
     )
-  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'success'), store.size('success'))
-  ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'denial'), store.size('denial'))
+  ports.metrics.set('coredns_cache_entries', metricLabelsWithType(state, context, 'success'), store.size('success'))
+  ports.metrics.set('coredns_cache_entries', metricLabelsWithType(state, context, 'denial'), store.size('denial'))
 }
 
 /** Returns the eviction keys of a reply. `aliases` are the names that later plugins looked up to build it. */
@@ -145,15 +148,15 @@ function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: 
 function replacesDenial(config: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
   if (config.prefersPositive) return isPositiveAnswer(query, reply)
   // A verification with a timeout may finish after the client has been answered, so it counts as background too.
-  if (reason === 'verify') return (config.stale?.verifyTimeoutMs ?? 0) > 0
+  if (reason === 'verify') return (config.serveStale?.verifyTimeoutMs ?? 0) > 0
   return reason !== 'miss'
 }
 
 /**
  * Prepares a fresh reply for the client: removes its OPT record, and gives every record the TTL that it is cached with.
  */
-function withCacheTtl(state: CacheState, query: Query, reply: Reply): ClassifiedReply {
-  const replyClass = classifyReply(query, reply)
-  const seconds = lifetimeSeconds(state.config, replyClass, reply)
-  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(seconds)), seconds, replyClass }
+function classifyAndApplyTtl(state: CacheState, query: Query, reply: Reply): ClassifiedReply {
+  const replyKind = classifyReply(query, reply)
+  const cacheTtlSeconds = computeCacheTtl(state.config, replyKind, reply)
+  return { reply: withUniformTtl(query, withoutOpt(reply), Math.floor(cacheTtlSeconds)), cacheTtlSeconds, replyKind }
 }

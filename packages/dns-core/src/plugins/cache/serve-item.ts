@@ -2,12 +2,12 @@
 // server may resend a hit as a pre-encoded response.
 
 import type { Context, ResendPermit } from '../../chain/plugin.ts'
-import { type Eventually, type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { type Eventually, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import type { Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
-import { type CacheItem, remainingSeconds, replacesStale, withUniformTtl } from './cache-item.ts'
-import { type CacheState, cacheTypeLabels, metricLabels } from './cache-state.ts'
+import { type CacheItem, remainingTtlSeconds, replacesStale, withUniformTtl } from './cache-item.ts'
+import { type CacheState, cacheMetricLabels, metricLabelsWithType } from './cache-state.ts'
 import { cacheTypeOf } from './cache-store.ts'
 import { queryAndStore } from './query-and-store.ts'
 
@@ -21,28 +21,29 @@ export function serveItem(
 ): Eventually<Outcome> {
   const { config, ports } = state
   const nowMs = ports.nowMs()
-  const secondsLeft = remainingSeconds(item, nowMs)
+  const secondsLeft = remainingTtlSeconds(item, nowMs)
   const serveStored = (): Outcome => {
     const isStale = secondsLeft <= 0
-    if (isStale) ports.metrics.add('coredns_cache_served_stale_total', metricLabels(state, context))
-    const remainingTtl = isStale ? (config.stale?.ttlSeconds ?? 0) : secondsLeft
-    return replied(withUniformTtl(query, reply, config.keepsTtl ? item.ttlSeconds : remainingTtl))
+    if (isStale) ports.metrics.add('coredns_cache_served_stale_total', cacheMetricLabels(state, context))
+    const remainingTtl = isStale ? (config.serveStale?.ttlSeconds ?? 0) : secondsLeft
+    return replyOutcome(withUniformTtl(query, reply, config.keepsTtl ? item.ttlSeconds : remainingTtl))
   }
   if (secondsLeft > 0) {
     countHit(config, item, nowMs)
     // Near its expiry, an item's hits must pass through this function, so that one can start the prefetch.
     if (!isNearExpiry(config, item, secondsLeft)) allowResend(state, item, context)
-    else if (item.hits >= (config.prefetch?.hits ?? 0)) refreshInBackground(state, item, query, context, 'prefetch')
+    else if (item.recentHitCount >= (config.prefetch?.minHits ?? 0))
+      refreshInBackground(state, item, query, context, 'prefetch')
     return serveStored()
   }
-  if (config.stale?.mode === 'verify') return verifyFirst(state, item, query, context, serveStored)
+  if (config.serveStale?.mode === 'verify') return verifyThenServe(state, item, query, context, serveStored)
   refreshInBackground(state, item, query, context, 'stale')
   return serveStored()
 }
 
 // Implements `serve_stale verify`: queries the later plugins first, and serves the stale entry if that fails. With a
 // timeout or recheck interval, only one verification runs at a time (CoreDNS 1.15).
-function verifyFirst(
+function verifyThenServe(
   state: CacheState,
   item: CacheItem,
   query: Query,
@@ -50,12 +51,12 @@ function verifyFirst(
   serveStored: () => Outcome,
 ): Eventually<Outcome> {
   const { config, ports } = state
-  const { verifyTimeoutMs = 0, recheckMs = 0 } = config.stale ?? {}
+  const { verifyTimeoutMs = 0, recheckMs = 0 } = config.serveStale ?? {}
   if (verifyTimeoutMs > 0 || recheckMs > 0) {
-    if (item.isRefreshing || ports.nowMs() < item.retryAfterMs) return serveStored()
+    if (item.isRefreshing || ports.nowMs() < item.nextRefreshAtMs) return serveStored()
     item.isRefreshing = true
   }
-  const verifiedOutcome = whenReady(queryAndStore(state, query, item.key, context, 'verify'), (outcome) => {
+  const verifiedOutcome = whenResolved(queryAndStore(state, query, item.key, context, 'verify'), (outcome) => {
     const isReplaced = endRefresh(state, item, query, outcome, recheckMs)
     return isReplaced ? outcome : serveStored()
   })
@@ -75,19 +76,19 @@ function refreshInBackground(
   reason: 'prefetch' | 'stale',
 ): void {
   const { config, ports } = state
-  const recheckMs = reason === 'stale' ? (config.stale?.recheckMs ?? 0) : 0
+  const recheckMs = reason === 'stale' ? (config.serveStale?.recheckMs ?? 0) : 0
   if (item.isRefreshing) return
-  if (recheckMs > 0 && ports.nowMs() < item.retryAfterMs) return
+  if (recheckMs > 0 && ports.nowMs() < item.nextRefreshAtMs) return
   item.isRefreshing = true
   // COMPAT: a background refresh uses TCP, so that its reply is not truncated (CoreDNS newPrefetchResponseWriter).
   const refreshQuery: Query = { ...query, transport: 'tcp' }
-  ports.metrics.add('coredns_cache_prefetch_total', metricLabels(state, context))
+  ports.metrics.add('coredns_cache_prefetch_total', cacheMetricLabels(state, context))
   ports.schedule(0, () => {
-    void whenReady(queryAndStore(state, refreshQuery, item.key, context, reason), (outcome) => {
+    void whenResolved(queryAndStore(state, refreshQuery, item.key, context, reason), (outcome) => {
       endRefresh(state, item, query, outcome, recheckMs)
       const renewed = state.store.peek(item.key)
       // The new item inherits the hit count, so that a popular name keeps being prefetched.
-      if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
+      if (renewed !== undefined && renewed !== item) renewed.recentHitCount = item.recentHitCount
     })
   })
 }
@@ -96,7 +97,7 @@ function refreshInBackground(
 function endRefresh(state: CacheState, item: CacheItem, query: Query, outcome: Outcome, recheckMs: number): boolean {
   item.isRefreshing = false
   const isReplaced = outcome.kind === 'reply' && replacesStale(query, outcome.reply, state.config.prefersPositive)
-  if (!isReplaced && recheckMs > 0) item.retryAfterMs = state.ports.nowMs() + recheckMs
+  if (!isReplaced && recheckMs > 0) item.nextRefreshAtMs = state.ports.nowMs() + recheckMs
   return isReplaced
 }
 
@@ -111,18 +112,18 @@ function allowResend(state: CacheState, item: CacheItem, context: Context): void
 class ItemResendPermit implements ResendPermit {
   private readonly state: CacheState
   private readonly item: CacheItem
-  private readonly requests: { value: number }
-  private readonly hits: { value: number }
-  private listeners: readonly ((permit: ResendPermit) => void)[] = []
+  private readonly requestCounter: { value: number }
+  private readonly hitCounter: { value: number }
+  private endListeners: readonly ((permit: ResendPermit) => void)[] = []
 
   constructor(state: CacheState, item: CacheItem, context: Context) {
     const { metrics } = state.ports
     this.state = state
     this.item = item
-    this.requests = metrics.counter('coredns_cache_requests_total', metricLabels(state, context))
-    this.hits = metrics.counter(
+    this.requestCounter = metrics.counter('coredns_cache_requests_total', cacheMetricLabels(state, context))
+    this.hitCounter = metrics.counter(
       'coredns_cache_hits_total',
-      cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)),
+      metricLabelsWithType(state, context, cacheTypeOf(item.replyKind)),
     )
   }
 
@@ -131,33 +132,33 @@ class ItemResendPermit implements ResendPermit {
     const { item } = this
     const { config, ports } = this.state
     const nowMs = ports.nowMs()
-    const secondsLeft = remainingSeconds(item, nowMs)
+    const secondsLeft = remainingTtlSeconds(item, nowMs)
     if (secondsLeft <= 0 || item.isSuperseded || isNearExpiry(config, item, secondsLeft)) return undefined
     countHit(config, item, nowMs)
-    this.requests.value++
-    this.hits.value++
+    this.requestCounter.value++
+    this.hitCounter.value++
     return config.keepsTtl ? item.ttlSeconds : secondsLeft
   }
 
   /** Registers a listener for `end`, which is called when the item is replaced or evicted. */
   onEnd(listener: (permit: ResendPermit) => void): void {
-    if (!this.listeners.includes(listener)) this.listeners = this.listeners.concat(listener)
+    if (!this.endListeners.includes(listener)) this.endListeners = this.endListeners.concat(listener)
   }
 
   end(): void {
-    for (const listener of this.listeners) listener(this)
+    for (const listener of this.endListeners) listener(this)
   }
 }
 
-/** Counts a hit toward the `prefetch` threshold. The count restarts after more than `gapMs` without a hit. */
+/** Counts a hit toward the `prefetch` threshold. The count restarts after more than `maxHitGapMs` without a hit. */
 function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): void {
-  if (prefetch === undefined || prefetch.hits <= 0) return
-  item.hits = nowMs - item.lastHitMs > prefetch.gapMs ? 1 : item.hits + 1
-  item.lastHitMs = nowMs
+  if (prefetch === undefined || prefetch.minHits <= 0) return
+  item.recentHitCount = nowMs - item.lastHitAtMs > prefetch.maxHitGapMs ? 1 : item.recentHitCount + 1
+  item.lastHitAtMs = nowMs
 }
 
 /** Reports whether an item's remaining TTL is within the prefetch percentage. */
 function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, secondsLeft: number): boolean {
-  if (prefetch === undefined || prefetch.hits <= 0) return false
-  return secondsLeft <= Math.ceil((prefetch.percent / 100) * item.ttlSeconds)
+  if (prefetch === undefined || prefetch.minHits <= 0) return false
+  return secondsLeft <= Math.ceil((prefetch.remainingTtlPercent / 100) * item.ttlSeconds)
 }

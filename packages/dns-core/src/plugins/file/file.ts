@@ -7,14 +7,14 @@ import type { Name } from '../../message/name.ts'
 import { drop } from '../../message/outcome.ts'
 import { opcode } from '../../message/record-types.ts'
 import { pollEvery } from '../shared/poll-every.ts'
-import { fallthroughZones, pathAtRoot, zonesOrBlock } from '../shared/zone-arguments.ts'
+import { fallthroughZones, pathAtRoot, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 import {
+  createServedZone,
+  createZonesPlugin,
   defaultReloadMs,
-  loadZone,
-  reloadInterval,
+  loadZoneIfChanged,
+  parseReloadInterval,
   type ServedZone,
-  servedZone,
-  serveZones,
   type ZoneSource,
   zoneFileProperties,
 } from './served-zones.ts'
@@ -47,7 +47,7 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
     },
   },
   configure: configureFile,
-  create: (config, ports) => createFile(config, ports),
+  create: (config, ports) => createFilePlugin(config, ports),
 })
 
 function configureFile(input: ConfigureInput): FileConfig {
@@ -58,35 +58,36 @@ function configureFile(input: ConfigureInput): FileConfig {
   let fallthrough: readonly Name[] = []
   const sources = input.directives.map(({ args, block = [] }) => {
     const [path, ...zones] = args
-    reloadMs = reloadInterval(input, block, reloadMs)
+    reloadMs = parseReloadInterval(input, block, reloadMs)
     reloadsByMtime ||= block.some(({ name }) => name.text === 'reload_by_mtime')
     for (const line of block) if (line.name.text === 'fallthrough') fallthrough = fallthroughZones(line)
     const source = { path: pathAtRoot(input.block.root, path?.text ?? ''), reloadMs, reloadsByMtime }
-    return { ...source, zones: zonesOrBlock(input, zones) }
+    return { ...source, zones: zonesOrBlockDefault(input, zones) }
   })
   return { sources, fallthrough }
 }
 
-function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin {
+function createFilePlugin({ sources, fallthrough }: FileConfig, ports: Ports): Plugin {
   const zones = new Map<Name, ServedZone>()
   for (const source of sources) {
-    for (const zone of source.zones) zones.set(zone, servedZone(source))
+    for (const zone of source.zones) zones.set(zone, createServedZone(source))
   }
   // Loads each zone whose file is new or has changed. The result has an error message or `undefined` for each zone.
-  const load = (): (string | undefined)[] => [...zones].map(([name, zone]) => loadZone(name, zone, ports))
-  const startError = load().find((error) => error !== undefined)
+  const loadChangedZones = (): (string | undefined)[] =>
+    [...zones].map(([name, zone]) => loadZoneIfChanged(name, zone, ports))
+  const startError = loadChangedZones().find((error) => error !== undefined)
   // One timer polls all zones, even those with `reload 0`, at the shortest interval above 0. If there is no such
   // interval, `Math.min` returns infinity, for which `pollEvery` starts no timer.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))
   const poll = (): void => {
-    for (const error of load()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
+    for (const error of loadChangedZones()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
   }
-  const served = serveZones(zones, { fallthrough })
+  const zonesPlugin = createZonesPlugin(zones, { fallthrough })
   return {
-    ...served,
+    ...zonesPlugin,
     handle(query, context) {
-      const outcome = served.handle?.(query, context)
-      // `handle` is optional in the `Plugin` type, but `serveZones` always defines it.
+      const outcome = zonesPlugin.handle?.(query, context)
+      // `handle` is optional in the `Plugin` type, but `createZonesPlugin` always defines it.
       if (outcome === undefined) return drop
       const isReply = !(outcome instanceof Promise) && outcome.kind === 'reply'
       // Discard the reply to a NOTIFY, as CoreDNS's file plugin does: NOTIFY is for secondary zones, which are not

@@ -1,4 +1,4 @@
-// The code that the `file` and `auto` plugins share: loading and reloading zone files, and answering queries and
+// The code that the `trackedFile` and `auto` plugins share: loading and reloading zone files, and answering queries and
 // zone transfers from them. `Ports` is the plugins' interface for files, logs and metrics. COMPAT marks behaviour that
 // exists only to match CoreDNS.
 
@@ -6,9 +6,9 @@ import type { Plugin } from '../../chain/plugin.ts'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import { foldName, longestZone, type Name } from '../../message/name.ts'
-import { failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
-import { followingAlias, hasTooManyAliases } from '../../message/query.ts'
+import { foldName, longestMatchingZone, type Name } from '../../message/name.ts'
+import { failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
+import { exceedsCnameLimit, queryForCnameTarget } from '../../message/query.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply } from '../../message/reply.ts'
 import { decodeZoneText } from '../../zone/split-zone-text.ts'
@@ -45,16 +45,16 @@ export interface ServedZone {
   readonly source: ZoneSource
   data: ZoneData | undefined
   /** Reads the zone file and those that it includes, and detects when one of them has changed. */
-  readonly file: FollowedFile
+  readonly trackedFile: FollowedFile
 }
 
 /** Creates a zone that has not been loaded yet. */
-export function servedZone(source: ZoneSource): ServedZone {
-  return { source, data: undefined, file: new FollowedFile() }
+export function createServedZone(source: ZoneSource): ServedZone {
+  return { source, data: undefined, trackedFile: new FollowedFile() }
 }
 
 /** Returns the interval of the last `reload` line, or `defaultMs` if there is none. */
-export function reloadInterval(input: ConfigureInput, lines: readonly Directive[], defaultMs: number): number {
+export function parseReloadInterval(input: ConfigureInput, lines: readonly Directive[], defaultMs: number): number {
   const line = lines.filter(({ name }) => name.text === 'reload').pop()
   if (line === undefined) return defaultMs
   const [token] = line.args
@@ -75,23 +75,23 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
  * and reloading is disabled. The previous data is kept after a failure, and also if the serial is unchanged and
  * `reloadsByMtime` is off.
  */
-export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | undefined {
+export function loadZoneIfChanged(name: Name, zone: ServedZone, ports: Ports): string | undefined {
   const { path, reloadMs, reloadsByMtime } = zone.source
-  const { file } = zone
+  const { trackedFile } = zone
   // Skip the load if neither the zone file nor a file that it includes has changed.
-  if (!file.beginLoad(ports)) return undefined
-  const read = (filePath: string): string | undefined => file.read(ports, filePath, decodeZoneText)
+  if (!trackedFile.beginLoad(ports)) return undefined
+  const read = (filePath: string): string | undefined => trackedFile.read(ports, filePath, decodeZoneText)
   const text = read(path)
   if (text === undefined) {
     // COMPAT: an unreadable file prevents startup only if reloading is disabled (CoreDNS plugin/file).
-    if (reloadMs === 0) return `plugin/file: ${file.error}`
-    ports.log('warning', `plugin/file: Failed to open "${file.error}": trying again in ${reloadMs / 1000}s`)
+    if (reloadMs === 0) return `plugin/file: ${trackedFile.error}`
+    ports.log('warning', `plugin/file: Failed to open "${trackedFile.error}": trying again in ${reloadMs / 1000}s`)
     return undefined
   }
   const parsed = parseZoneFile(text, path, name, read)
   if ('error' in parsed) {
     // Count a failed reload in the metrics.
-    if (zone.data !== undefined) file.fail(ports)
+    if (zone.data !== undefined) trackedFile.markLoadFailed(ports)
     return parsed.error
   }
   const hasNewSerial = zone.data === undefined || zoneSerial(zone.data) !== zoneSerial(parsed.zone)
@@ -104,8 +104,8 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
   return undefined
 }
 
-/** Options of `serveZones`. */
-export interface ServeZonesOptions {
+/** Options of `createZonesPlugin`. */
+export interface ZonesPluginOptions {
   /** The zones in which a query for a nonexistent name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
   /** If set, queries outside these zones go to the next plugin. */
@@ -115,35 +115,35 @@ export interface ServeZonesOptions {
 /**
  * Returns a plugin that answers queries and transfers from `zones`. The caller may add and remove zones at any time.
  */
-export function serveZones(
+export function createZonesPlugin(
   zones: ReadonlyMap<Name, ServedZone>,
-  { fallthrough, allowedZones }: ServeZonesOptions,
+  { fallthrough, allowedZones }: ZonesPluginOptions,
 ): Plugin {
   return {
     handle(query, context) {
       const name = foldName(query.name)
-      if (allowedZones !== undefined && longestZone(allowedZones, name) === undefined) return next
-      const zoneName = longestZone([...zones.keys()], name)
+      if (allowedZones !== undefined && longestMatchingZone(allowedZones, name) === undefined) return next
+      const zoneName = longestMatchingZone([...zones.keys()], name)
       const zone = zoneName === undefined ? undefined : zones.get(zoneName)
       // COMPAT: the last plugin of a chain answers REFUSED for names outside its zones (CoreDNS plugin/file and
       // plugin/auto).
-      if (zone === undefined) return context.hasNext ? next : failed(rcode.REFUSED)
-      if (zone.data === undefined) return failed(rcode.SERVFAIL)
+      if (zone === undefined) return context.hasNext ? next : failOutcome(rcode.REFUSED)
+      if (zone.data === undefined) return failOutcome(rcode.SERVFAIL)
       // Transfers are served by the `transfer` plugin, which calls the `transfer` method below.
-      if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
+      if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failOutcome(rcode.REFUSED)
       // A query that arose from following too many CNAMEs fails, unless it asks for the zone's own SOA or NS records.
       const asksForApexSoaOrNs = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
-      if (!asksForApexSoaOrNs && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
-      const lookupExternal = (target: Name) => context.lookup(followingAlias(query, target))
+      if (!asksForApexSoaOrNs && exceedsCnameLimit(query)) return failOutcome(rcode.SERVFAIL)
+      const lookupExternal = (target: Name) => context.lookup(queryForCnameTarget(query, target))
       const dnssecOk = query.edns?.dnssecOk ?? false
-      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, external: lookupExternal }
-      return whenReady(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
+      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, lookupViaServer: lookupExternal }
+      return whenResolved(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
     },
     transfer(zoneName) {
       const data = zones.get(zoneName)?.data
       if (data === undefined) return undefined
       const apex = [data.soa, ...data.soaSignatures, ...data.apexNs, ...data.apexNsSignatures]
-      return [...apex, ...data.sortedOwners.flatMap((owner) => data.records.get(owner) ?? [])]
+      return [...apex, ...data.sortedOwners.flatMap((owner) => data.recordsByOwner.get(owner) ?? [])]
     },
   }
 }
@@ -154,10 +154,17 @@ function outcomeOf(result: ZoneResult, fallthrough: readonly Name[], name: Name)
   // that only has names below it. It does not apply to a `nodata` result.
   const mayFallThrough = isEmpty && (result.kind === 'nxdomain' || result.kind === 'success')
   if (mayFallThrough && fallsThrough(fallthrough, name)) return next
-  if (result.kind === 'servfail' && isEmpty) return failed(rcode.SERVFAIL)
+  if (result.kind === 'servfail' && isEmpty) return failOutcome(rcode.SERVFAIL)
   const { answer, authority, additional } = result
   const isReferral = result.kind === 'delegation' && isEmpty
-  return replied({ ...emptyReply, rcode: rcodeOf(result), authoritative: !isReferral, answer, authority, additional })
+  return replyOutcome({
+    ...emptyReply,
+    rcode: rcodeOf(result),
+    authoritative: !isReferral,
+    answer,
+    authority,
+    additional,
+  })
 }
 
 function rcodeOf({ kind }: ZoneResult): number {

@@ -12,7 +12,7 @@ import { parseGoIp } from '../../kube/go-ip.ts'
 import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { parseRcodeMnemonic } from '../shared/mnemonics.ts'
-import { durationArgument, integerArgument, parseIntegerOrError, pathAtRoot } from '../shared/zone-arguments.ts'
+import { parseIntegerOrError, pathAtRoot, readDurationArgument, readIntegerArgument } from '../shared/zone-arguments.ts'
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
@@ -169,50 +169,51 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
   const zones = parseZones(from?.text ?? '')
   if (zones === undefined || zones[0] === undefined) input.fail(`unable to normalize '${from?.text}'`, directive.end)
   if (to.length > maxUpstreams) input.fail(`more than ${maxUpstreams} TOs configured: ${to.length}`, directive.end)
-  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   // The first argument of a property. If the property is repeated, the last line wins.
-  const arg = (name: string): DirectiveToken | undefined => lines(name).pop()?.args[0]
-  const tlsPaths = lines('tls')
+  const firstArgumentOf = (name: string): DirectiveToken | undefined => linesNamed(name).pop()?.args[0]
+  const tlsPaths = linesNamed('tls')
     .pop()
     ?.args.map(({ text }) => pathAtRoot(input.block.root, text))
-  const attempts = unsignedInteger(input, arg('max_connect_attempts'))
-  const tlsServerName = arg('tls_servername')?.text
-  const sourceAddress = arg('source_address')?.text
+  const attempts = parseUint32(input, firstArgumentOf('max_connect_attempts'))
+  const tlsServerName = firstArgumentOf('tls_servername')?.text
+  const sourceAddress = firstArgumentOf('source_address')?.text
   if (sourceAddress !== undefined && parseGoIp(sourceAddress) === undefined) {
-    inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, arg('source_address') ?? directive.end)
+    inputWithPosition.fail(`invalid IP address: ${sourceAddress}`, firstArgumentOf('source_address') ?? directive.end)
   }
-  const expireMs = nonNegativeDuration(input, arg('expire'), 'expire') ?? 10_000
-  const maxAgeMs = nonNegativeDuration(input, arg('max_age'), 'max_age') ?? 0
+  const expireMs = parseNonNegativeDuration(input, firstArgumentOf('expire'), 'expire') ?? 10_000
+  const maxAgeMs = parseNonNegativeDuration(input, firstArgumentOf('max_age'), 'max_age') ?? 0
   if (maxAgeMs > 0 && maxAgeMs < expireMs) {
     const [age, expire] = [maxAgeMs, expireMs].map(printGoDuration)
     input.fail(`max_age (${age}) must not be less than expire (${expire})`, directive.end)
   }
-  const rcodes = (name: string): number[] => lines(name).flatMap((line) => line.args.flatMap((a) => rcodeOf(input, a)))
+  const rcodes = (name: string): number[] =>
+    linesNamed(name).flatMap((line) => line.args.flatMap((a) => parseRcode(input, a)))
   return {
     from: zones?.[0] ?? '.',
-    except: lines('except').flatMap((line) => line.args.flatMap((a) => parseZones(a.text) ?? [])),
+    except: linesNamed('except').flatMap((line) => line.args.flatMap((a) => parseZones(a.text) ?? [])),
     to: to.map((token) => token.text),
     root: input.block.root,
-    forceTcp: lines('force_tcp').length > 0,
-    preferUdp: lines('prefer_udp').length > 0,
+    forceTcp: linesNamed('force_tcp').length > 0,
+    preferUdp: linesNamed('prefer_udp').length > 0,
     expireMs,
     maxAgeMs,
-    maxFails: unsignedInteger(input, arg('max_fails')) ?? 2,
+    maxFails: parseUint32(input, firstArgumentOf('max_fails')) ?? 2,
     ...(attempts === undefined ? {} : { maxConnectAttempts: attempts }),
-    maxIdle: nonNegativeInteger(input, arg('max_idle_conns'), 'max_idle_conns') ?? 0,
-    readTimeoutMs: readTimeoutOf(input, arg('read_timeout')),
+    maxIdle: parseNonNegativeInteger(input, firstArgumentOf('max_idle_conns'), 'max_idle_conns') ?? 0,
+    readTimeoutMs: parseReadTimeout(input, firstArgumentOf('read_timeout')),
     ...(tlsPaths === undefined ? {} : { tls: tlsFiles(tlsPaths) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
-    policy: policyOf(inputWithPosition, arg('policy')),
-    healthCheck: healthCheckOf(inputWithPosition, lines('health_check').pop()),
-    maxConcurrent: nonNegativeInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
+    policy: parsePolicy(inputWithPosition, firstArgumentOf('policy')),
+    healthCheck: parseHealthCheck(inputWithPosition, linesNamed('health_check').pop()),
+    maxConcurrent: parseNonNegativeInteger(input, firstArgumentOf('max_concurrent'), 'max_concurrent') ?? 0,
     nextRcodes: rcodes('next'),
-    nextOnNodata: lines('next_on_nodata').length > 0,
-    failsFast: lines('failfast_all_unhealthy_upstreams').length > 0,
-    failoverRcodes: failoverOf(input, rcodes('failover')),
-    resolvers: lines('resolver').flatMap((line) => line.args.map((a) => resolverOf(input, a))),
+    nextOnNodata: linesNamed('next_on_nodata').length > 0,
+    failsFast: linesNamed('failfast_all_unhealthy_upstreams').length > 0,
+    failoverRcodes: checkFailoverRcodes(input, rcodes('failover')),
+    resolvers: linesNamed('resolver').flatMap((line) => line.args.map((a) => parseResolver(input, a))),
     ...(sourceAddress === undefined ? {} : { sourceAddress }),
-    method: methodOf(input, arg('doh_method')),
+    method: parseDohMethod(input, firstArgumentOf('doh_method')),
   }
 }
 
@@ -242,7 +243,7 @@ function splitHostAndPort(text: string): { host: string; portText: string | unde
 }
 
 /** Returns the host name in a TO argument, or `undefined` for an IP address or other text, such as an absolute path. */
-export function upstreamHost(to: string): string | undefined {
+export function upstreamHostNameOf(to: string): string | undefined {
   const host = /^(?:[a-z0-9]+:\/\/)?([A-Za-z0-9_.-]+)(?::[0-9]+)?(?:%[^%]+)?$/.exec(to)?.[1]
   return host === undefined || parseUpstream(to) !== undefined ? undefined : host
 }
@@ -251,7 +252,12 @@ export function upstreamHost(to: string): string | undefined {
  * Returns the upstream for a TO argument whose `host` resolved to `address`. For TLS and HTTPS, `serverName` is the
  * name to verify in the certificate, unless the argument has its own `%SERVER_NAME`.
  */
-export function upstreamAt(to: string, host: string, address: string, serverName: string): Upstream | undefined {
+export function buildResolvedUpstream(
+  to: string,
+  host: string,
+  address: string,
+  serverName: string,
+): Upstream | undefined {
   const literal = address.includes(':') ? `[${address}]` : address
   const upstream = parseUpstream(to.replace(host, literal))
   return upstream === undefined || upstream.transport === 'dns' ? upstream : { serverName, ...upstream }
@@ -262,7 +268,7 @@ export function upstreamAt(to: string, host: string, address: string, serverName
  * use.
  */
 export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; resolvers: readonly string[] }[] {
-  const hosts = to.map(upstreamHost).filter((host) => host !== undefined)
+  const hosts = to.map(upstreamHostNameOf).filter((host) => host !== undefined)
   return hosts.map((host) => ({ host, resolvers }))
 }
 
@@ -273,26 +279,26 @@ function tlsFiles([first, second, third]: readonly string[]): NonNullable<Forwar
   return third === undefined ? { cert: first, key: second } : { cert: first, key: second, ca: third }
 }
 
-function failoverOf(input: ConfigureInput, codes: readonly number[]): readonly number[] {
+function checkFailoverRcodes(input: ConfigureInput, codes: readonly number[]): readonly number[] {
   if (codes.includes(rcode.NOERROR)) input.failPlain('NoError cannot be used in failover')
   return codes
 }
 
-function resolverOf(input: ConfigureInput, token: DirectiveToken): string {
+function parseResolver(input: ConfigureInput, token: DirectiveToken): string {
   if (parseUpstream(token.text) === undefined) {
     input.fail(`resolver must be an IP address or IP:port: ${JSON.stringify(token.text)}`, token)
   }
   return token.text
 }
 
-function methodOf(input: ConfigureInput, token: DirectiveToken | undefined): 'GET' | 'POST' {
+function parseDohMethod(input: ConfigureInput, token: DirectiveToken | undefined): 'GET' | 'POST' {
   if (token !== undefined && token.text !== 'GET' && token.text !== 'POST') {
     input.fail('doh_method must be either POST or GET', token)
   }
   return token?.text === 'GET' ? 'GET' : 'POST'
 }
 
-function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
+function parsePolicy(input: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
   const text = token?.text ?? 'random'
   if (text === 'random' || text === 'round_robin' || text === 'sequential') return text
   if (token !== undefined) input.fail(`unknown policy '${text}'`, token)
@@ -300,21 +306,28 @@ function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): For
 }
 
 /** Parses `health_check DURATION [no_rec] [domain NAME]`. */
-function healthCheckOf(inputWithPosition: ConfigureInput, line: Directive | undefined): ForwardConfig['healthCheck'] {
+function parseHealthCheck(
+  inputWithPosition: ConfigureInput,
+  line: Directive | undefined,
+): ForwardConfig['healthCheck'] {
   const input = withoutPositions(inputWithPosition)
   const [interval, ...options] = line?.args ?? []
   let recursionDesired = true
   let domain: Name = '.'
   for (let option = options.shift(); option !== undefined; option = options.shift()) {
     if (option.text === 'no_rec') recursionDesired = false
-    else if (option.text === 'domain') domain = domainOf(inputWithPosition, option, options.shift())
+    else if (option.text === 'domain') domain = parseHealthCheckDomain(inputWithPosition, option, options.shift())
     else input.failPlain(`health_check: unknown option ${option.text}`)
   }
-  const intervalMs = nonNegativeDuration(input, interval, 'health_check') ?? 500
+  const intervalMs = parseNonNegativeDuration(input, interval, 'health_check') ?? 500
   return { intervalMs, recursionDesired, domain }
 }
 
-function domainOf(input: ConfigureInput, keyword: DirectiveToken, name: DirectiveToken | undefined): Name {
+function parseHealthCheckDomain(
+  input: ConfigureInput,
+  keyword: DirectiveToken,
+  name: DirectiveToken | undefined,
+): Name {
   if (name === undefined) {
     input.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
     return '.'
@@ -324,40 +337,40 @@ function domainOf(input: ConfigureInput, keyword: DirectiveToken, name: Directiv
   return zone ?? '.'
 }
 
-function readTimeoutOf(input: ConfigureInput, token: DirectiveToken | undefined): number {
-  const ms = durationArgument(input, token) ?? 2000
+function parseReadTimeout(input: ConfigureInput, token: DirectiveToken | undefined): number {
+  const ms = readDurationArgument(input, token) ?? 2000
   if (ms <= 0) input.failPlain(`read_timeout must be positive: ${printGoDuration(ms)}`)
   return ms
 }
 
-function rcodeOf(input: ConfigureInput, token: DirectiveToken): number[] {
+function parseRcode(input: ConfigureInput, token: DirectiveToken): number[] {
   const code = parseRcodeMnemonic(token.text.toUpperCase())
   if (code === undefined) input.fail(`${token.text} is not a valid rcode`, token)
   return code === undefined ? [] : [code]
 }
 
-function nonNegativeDuration(
+function parseNonNegativeDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   name: string,
 ): number | undefined {
-  const ms = durationArgument(input, token)
+  const ms = readDurationArgument(input, token)
   if (ms !== undefined && ms < 0 && token !== undefined) input.fail(`${name} can't be negative: ${token.text}`, token)
   return ms
 }
 
-function nonNegativeInteger(
+function parseNonNegativeInteger(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   name: string,
 ): number | undefined {
-  const value = integerArgument(input, token)
+  const value = readIntegerArgument(input, token)
   if (value !== undefined && value < 0 && token !== undefined) input.fail(`${name} can't be negative: ${value}`, token)
   return value
 }
 
-/** Parses a 32-bit unsigned integer. Unlike `nonNegativeInteger`, it fails with the message of Go's ParseUint. */
-function unsignedInteger(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+/** Parses a 32-bit unsigned integer. Unlike `parseNonNegativeInteger`, it fails with the message of Go's ParseUint. */
+function parseUint32(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseIntegerOrError(token.text, 'ParseUint', 32)
   if (typeof parsed === 'number') return parsed

@@ -12,18 +12,23 @@ import { rcodeName, rrType } from '../../message/record-types.ts'
 import type { ForwardConfig } from './forward-config.ts'
 
 /** An upstream and its health. The caller starts the health checks, or probes, with `startProbing`. */
-export interface UpstreamHealth {
+export interface MonitoredUpstream {
   /** The upstream as `ADDRESS:PORT`, for metrics and logs. */
-  readonly label: string
+  readonly hostPort: string
   /** The memory account of the queries that wait for this upstream. Absent if there is no memory limit. */
-  readonly memory: FairHolder | undefined
+  readonly memoryAccount: FairHolder | undefined
   /**
-   * Sends a query, and reserves `bytes` of memory while it waits. Resolves to `undefined` if the reservation fails or
+   * Sends a query, and reserves `reservedBytes` of memory while it waits. Resolves to `undefined` if the reservation fails or
    * is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
    */
-  exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean, bytes: number): Promise<ExchangeResult | undefined>
+  exchange(
+    query: Query,
+    useTcp: boolean,
+    acceptsEncoded: boolean,
+    reservedBytes: number,
+  ): Promise<ExchangeResult | undefined>
   /** Records how long a reply took. */
-  observe(rcode: number, durationMs: number): void
+  recordLatency(rcode: number, durationMs: number): void
   /** Reports whether more than `max_fails` health checks in a row have failed. Always false with `max_fails 0`. */
   isDown(): boolean
   /** Starts health checks that run until the upstream answers. Does nothing if they are already running. */
@@ -34,16 +39,16 @@ export interface UpstreamHealth {
 /** An outage is logged after this many health checks fail in a row. Fewer failures may just be packet loss. */
 const outageThreshold = 3
 
-export function createUpstreamHealth(
+export function createMonitoredUpstream(
   upstream: Upstream,
   config: ForwardConfig,
   ports: Ports,
   options: ExchangeOptions,
-): UpstreamHealth {
+): MonitoredUpstream {
   const { healthCheck, tlsServerName } = config
   // An upstream's own server name takes precedence over `tls_servername`.
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
-  const label = joinHostPort(upstream.address, upstream.port)
+  const hostPort = joinHostPort(upstream.address, upstream.port)
   const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
   const variantsFor = ({ useTcp }: { useTcp: boolean }) => ({
@@ -52,7 +57,7 @@ export function createUpstreamHealth(
   })
   const udpOptions = variantsFor({ useTcp: false })
   const tcpOptions = variantsFor({ useTcp: true })
-  const memory = ports.pendingQueries?.holder()
+  const memoryAccount = ports.pendingQueries?.holder()
   let replyCount = 0
   let failedProbes = 0
   let isProbing = false
@@ -67,9 +72,9 @@ export function createUpstreamHealth(
     cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
   const stopProbing = (): void => {
-    if (memory !== undefined) memory.isFailing = false
+    if (memoryAccount !== undefined) memoryAccount.isFailing = false
     const wasOutageLogged = failedProbes >= outageThreshold
-    if (wasOutageLogged && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
+    if (wasOutageLogged && !isClosed) ports.log('info', `plugin/forward: upstream ${hostPort} answers again`)
     failedProbes = 0
     isProbing = false
   }
@@ -78,14 +83,19 @@ export function createUpstreamHealth(
     if (failedProbes === outageThreshold)
       ports.log(
         'warning',
-        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
+        `plugin/forward: upstream ${hostPort} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
       )
-    ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
+    ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', hostPort])
   }
-  // Runs an exchange while holding a reservation of `bytes` in the upstream's account.
-  const exchangeWithinBudget = (account: FairHolder, bytes: number, query: Query, exchangeOptions: ExchangeOptions) =>
+  // Runs an exchange while holding a reservation of `reservedBytes` in the upstream's account.
+  const exchangeWithinBudget = (
+    account: FairHolder,
+    reservedBytes: number,
+    query: Query,
+    exchangeOptions: ExchangeOptions,
+  ) =>
     new Promise<ExchangeResult | undefined>((resolve, reject) => {
-      const reservation = account.claim(bytes)
+      const reservation = account.claim(reservedBytes)
       if (reservation === undefined) return resolve(undefined)
       reservation.onEvicted = () => {
         ports.abandonExchange?.(target, query)
@@ -114,18 +124,18 @@ export function createUpstreamHealth(
       }
     })
   return {
-    label,
-    memory,
-    exchange(query, useTcp, acceptsEncoded, bytes) {
+    hostPort,
+    memoryAccount,
+    exchange(query, useTcp, acceptsEncoded, reservedBytes) {
       const variants = useTcp ? tcpOptions : udpOptions
       const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
-      if (memory === undefined) return ports.exchange(target, query, exchangeOptions)
-      return exchangeWithinBudget(memory, bytes, query, exchangeOptions)
+      if (memoryAccount === undefined) return ports.exchange(target, query, exchangeOptions)
+      return exchangeWithinBudget(memoryAccount, reservedBytes, query, exchangeOptions)
     },
-    observe(rcode, durationMs) {
+    recordLatency(rcode, durationMs) {
       ports.metrics.observe(
         'coredns_proxy_request_duration_seconds',
-        ['forward', label, rcodeName(rcode)],
+        ['forward', hostPort, rcodeName(rcode)],
         durationMs / 1000,
       )
     },

@@ -5,8 +5,8 @@ import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
-import { failed, next, type Outcome, replied } from '../../message/outcome.ts'
+import { foldName, isAnyZoneAtOrBelow, longestMatchingZone, type Name } from '../../message/name.ts'
+import { failOutcome, next, type Outcome, replyOutcome } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { addressRecord, nameRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
@@ -19,18 +19,18 @@ import {
   parseDurationOrError,
   parseIntegerOrError,
   pathAtRoot,
-  zonesOrBlock,
+  zonesOrBlockDefault,
 } from '../shared/zone-arguments.ts'
-import { addressesOf, countEntries, type HostsTable, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
+import { countEntries, type HostsTable, lookUpAddresses, mayHaveNamesUnder, parseHosts } from './hosts-table.ts'
 
 interface HostsConfig {
   readonly path: string
   readonly zones: readonly Name[]
   /** The lines of the directive's block that are hosts entries, as the text of a hosts file. */
-  readonly inline: string
+  readonly inlineHostsText: string
   readonly ttlSeconds: number
   /** Whether entries also get PTR records. `no_reverse` turns this off. */
-  readonly hasReverse: boolean
+  readonly createsPtrRecords: boolean
   readonly reloadMs: number
   /** The zones in which a query for an unknown name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
@@ -47,7 +47,7 @@ export const hosts: PluginDefinition<HostsConfig> = definePlugin({
   properties: undefined,
   isOnce: true,
   configure: configureHosts,
-  create: createHosts,
+  create: createHostsPlugin,
 })
 
 function configureHosts(input: ConfigureInput): HostsConfig {
@@ -58,10 +58,10 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   const inline: string[] = []
   let config: HostsConfig = {
     path: pathAtRoot(input.block.root, path),
-    zones: zonesOrBlock(input, zoneArgs),
-    inline: '',
+    zones: zonesOrBlockDefault(input, zoneArgs),
+    inlineHostsText: '',
     ttlSeconds: 3600,
-    hasReverse: true,
+    createsPtrRecords: true,
     reloadMs: 5000,
     fallthrough: [],
     fallsThroughUnsupported: false,
@@ -79,13 +79,13 @@ function configureHosts(input: ConfigureInput): HostsConfig {
         }
         continue
       case 'no_reverse':
-        config = { ...config, hasReverse: false }
+        config = { ...config, createsPtrRecords: false }
         continue
       case 'ttl':
-        config = { ...config, ttlSeconds: ttlOf(input, line) }
+        config = { ...config, ttlSeconds: parseTtl(input, line) }
         continue
       case 'reload':
-        config = { ...config, reloadMs: reloadIntervalOf(input, line) }
+        config = { ...config, reloadMs: parseReloadInterval(input, line) }
         continue
     }
     // COMPAT: any other line is a hosts entry, but is rejected if it comes after `fallthrough`.
@@ -95,10 +95,10 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   if (config.fallsThroughUnsupported && config.fallthrough.length === 0) {
     input.fail('fallthrough_unsupported requires fallthrough', directive.end)
   }
-  return { ...config, inline: inline.join('\n') }
+  return { ...config, inlineHostsText: inline.join('\n') }
 }
 
-function ttlOf(input: ConfigureInput, line: Directive): number {
+function parseTtl(input: ConfigureInput, line: Directive): number {
   const [token] = line.args
   // The parser accepts what Go's strconv.Atoi does. Otherwise it returns a message, which `Number` turns into NaN.
   const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
@@ -108,7 +108,7 @@ function ttlOf(input: ConfigureInput, line: Directive): number {
   return ttl
 }
 
-function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
+function parseReloadInterval(input: ConfigureInput, line: Directive): number {
   const [token, ...others] = line.args
   // For an invalid duration, the parser returns a message, which `Number` turns into NaN.
   const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
@@ -119,7 +119,7 @@ function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
   return ms
 }
 
-function createHosts(config: HostsConfig, ports: Ports): Plugin {
+function createHostsPlugin(config: HostsConfig, ports: Ports): Plugin {
   // `file` tracks changes to the hosts file, and its `beginLoad` returns true if the file must be read again. After a
   // failed read, `file.error` is set. So is `file.isFailing`, unless the file is missing and has never been read.
   const file = new FollowedFile()
@@ -130,25 +130,25 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
       ports.log('warning', `plugin/hosts: Failed to read the hosts file, keeping its last contents: ${file.error}`)
     return text
   }
-  let tables = parseTables(readChanged() ?? '', config, ports)
+  let tables = parseTablesAndSetMetrics(readChanged() ?? '', config, ports)
   if (file.error !== undefined && !file.isFailing)
     ports.log('warning', `plugin/hosts: File does not exist: ${config.path}`)
   const listeners: (() => void)[] = []
   const poll = (): void => {
     const text = readChanged()
     if (text === undefined) return
-    tables = parseTables(text, config, ports)
+    tables = parseTablesAndSetMetrics(text, config, ports)
     for (const listener of listeners) listener()
   }
   return {
-    handle: (query) => answerFrom(tables, config, query),
+    handle: (query) => answerFromTables(tables, config, query),
     // The next three members serve the server's fast path, which resends stored responses without running any plugin.
     // A later plugin's stored response may be resent only for a query that this plugin would pass on.
-    ignores: (query) => answerFrom(tables, config, query).kind === 'next',
+    ignores: (query) => answerFromTables(tables, config, query).kind === 'next',
     // One stored NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
     treatsAlike(suffix) {
-      if (hasZoneUnder(suffix, config.zones)) return false
-      const isOutsideZones = longestZone(config.zones, suffix) === undefined
+      if (isAnyZoneAtOrBelow(suffix, config.zones)) return false
+      const isOutsideZones = longestMatchingZone(config.zones, suffix) === undefined
       if (isOutsideZones) return true
       return fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix))
     },
@@ -162,35 +162,35 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
  * Parses the file and the inline lines, and updates the metrics. The file's table comes first, as its records do in
  * answers.
  */
-function parseTables(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
-  const inFile = parseHosts(fileText, config.zones, config.hasReverse)
-  const inline = parseHosts(config.inline, config.zones, config.hasReverse)
+function parseTablesAndSetMetrics(fileText: string, config: HostsConfig, ports: Ports): readonly HostsTable[] {
+  const inFile = parseHosts(fileText, config.zones, config.createsPtrRecords)
+  const inline = parseHosts(config.inlineHostsText, config.zones, config.createsPtrRecords)
   ports.metrics.set('coredns_hosts_entries', [config.path], countEntries(inline) + countEntries(inFile))
   ports.log('debug', `plugin/hosts: Parsed hosts file into ${countEntries(inFile)} entries`)
   ports.metrics.set('coredns_hosts_reload_timestamp_seconds', [], (ports.wallMs?.() ?? ports.nowMs()) / 1000)
   return [inFile, inline]
 }
 
-function answerFrom(tables: readonly HostsTable[], config: HostsConfig, query: Query): Outcome {
+function answerFromTables(tables: readonly HostsTable[], config: HostsConfig, query: Query): Outcome {
   const name = foldName(query.name)
   const { ttlSeconds } = config
   if (query.type === rrType.PTR) {
-    const targets = tables.flatMap(({ names }) => names.get(name) ?? [])
+    const targets = tables.flatMap(({ namesByReverseName }) => namesByReverseName.get(name) ?? [])
     // COMPAT: PTR queries are answered regardless of the plugin's zones, and unknown ones always fall through (CoreDNS
     // plugin/hosts).
     if (targets.length === 0) return next
-    return replied(authoritativeReply(targets.map((target) => nameRecord(name, rrType.PTR, ttlSeconds, target))))
+    return replyOutcome(authoritativeReply(targets.map((target) => nameRecord(name, rrType.PTR, ttlSeconds, target))))
   }
-  if (longestZone(config.zones, name) === undefined) return next
-  const addresses = { v4: addressesOf(tables, 'v4', name), v6: addressesOf(tables, 'v6', name) }
+  if (longestMatchingZone(config.zones, name) === undefined) return next
+  const addresses = { v4: lookUpAddresses(tables, 'v4', name), v6: lookUpAddresses(tables, 'v6', name) }
   if (addresses.v4.length === 0 && addresses.v6.length === 0) {
     // Without `fallthrough`, an unknown name gets SERVFAIL, because the plugin has no SOA for an NXDOMAIN.
-    return fallsThrough(config.fallthrough, name) ? next : failed(rcode.SERVFAIL)
+    return fallsThrough(config.fallthrough, name) ? next : failOutcome(rcode.SERVFAIL)
   }
   const isAddressType = query.type === rrType.A || query.type === rrType.AAAA
   if (!isAddressType && config.fallsThroughUnsupported && fallsThrough(config.fallthrough, name)) return next
   // COMPAT: a query for another type of a known name gets an empty NOERROR without a SOA.
-  if (!isAddressType) return replied(authoritativeReply([]))
+  if (!isAddressType) return replyOutcome(authoritativeReply([]))
   const wanted = query.type === rrType.A ? addresses.v4 : addresses.v6
-  return replied(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
+  return replyOutcome(authoritativeReply(wanted.map((address) => addressRecord(name, ttlSeconds, address))))
 }

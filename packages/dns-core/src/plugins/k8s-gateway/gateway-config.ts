@@ -8,19 +8,19 @@ import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
 import { isValidName, type Name } from '../../message/name.ts'
-import { fallthroughZones, integerArgument, zonesOrBlock } from '../shared/zone-arguments.ts'
+import { fallthroughZones, readIntegerArgument, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
 
-export interface GatewayConfig {
+export interface GatewayDirectiveConfig {
   readonly zones: readonly Name[]
   /** The kinds to answer for, in order of precedence. */
-  readonly resources: readonly string[]
+  readonly resourceKinds: readonly string[]
   /** In this and the next two filters, an empty list matches everything. */
   readonly ingressClasses: readonly string[]
   readonly gatewayClasses: readonly string[]
   readonly serviceSelectors: readonly Selector[]
   readonly nodeAddressType: string
   /** Whether to use the IP address of a load balancer status entry that also has a hostname. */
-  readonly prefersIp: boolean
+  readonly prefersLoadBalancerIp: boolean
   readonly ttlSeconds: number
   /** The names of the primary and the optional secondary name server, relative to each zone. */
   readonly nameServers: readonly [string, ...string[]]
@@ -31,7 +31,7 @@ export interface GatewayConfig {
    * The `controllerService` setting: hostnames of these `kinds` resolve to the cluster IPs of the Service `key`
    * (`namespace/name`).
    */
-  readonly controller: { readonly key: string; readonly kinds: readonly string[] } | undefined
+  readonly controllerService: { readonly key: string; readonly kinds: readonly string[] } | undefined
 }
 
 export const routeKinds: readonly string[] = ['HTTPRoute', 'TLSRoute', 'GRPCRoute']
@@ -55,18 +55,18 @@ export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
 }
 
 /** The settings of all `k8s_gateway` directives in a server block, with all their zones and their common kubeconfig. */
-export interface GatewayBlock extends Pick<GatewayConfig, 'zones' | 'kubeconfig'> {
-  readonly directives: readonly GatewayConfig[]
+export interface GatewayBlockConfig extends Pick<GatewayDirectiveConfig, 'zones' | 'kubeconfig'> {
+  readonly directives: readonly GatewayDirectiveConfig[]
 }
 
 /**
  * Parses a block's directives. Each has its own zones and properties, and directives with the same zones are merged.
  */
-export function configureGateway(input: ConfigureInput): GatewayBlock {
-  // A directive without arguments takes the zones of its server block (`zonesOrBlock`).
+export function configureGateway(input: ConfigureInput): GatewayBlockConfig {
+  // A directive without arguments takes the zones of its server block (`zonesOrBlockDefault`).
   const byZones = new Map<string, readonly Directive[]>()
   for (const directive of input.directives) {
-    const zones = zonesOrBlock(input, directive.args).join(' ')
+    const zones = zonesOrBlockDefault(input, directive.args).join(' ')
     byZones.set(zones, [...(byZones.get(zones) ?? []), directive])
   }
   const directives = [...byZones.values()].map((sameZones) => configureDirective({ ...input, directives: sameZones }))
@@ -77,32 +77,32 @@ export function configureGateway(input: ConfigureInput): GatewayBlock {
 }
 
 /** Parses `input.directives`, which all have the same zones, as one directive. */
-function configureDirective(input: ConfigureInput): GatewayConfig {
-  const ttlSeconds = integerArgument(input, linesOf(input, 'ttl').at(-1)?.args[0]) ?? 60
-  if (ttlSeconds < 0 || ttlSeconds > 3600) reject(input, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
-  const nodeAddressType = choiceOf(input, 'nodeAddressType', 'InternalIP', 'ExternalIP')
-  const preference = choiceOf(input, 'loadBalancerAddressPreference', 'hostname', 'ip')
-  const primary = nameServerOf(input, 'apex') ?? 'dns1.kube-system'
-  const controller = controllerOf(input)
-  const zones = zonesOrBlock(input, input.directives.at(-1)?.args ?? [])
-  const serviceSelectors = linesOf(input, 'serviceLabelSelectors').flatMap((line) => selectorsOf(input, line))
-  const secondary = nameServerOf(input, 'secondary')
+function configureDirective(input: ConfigureInput): GatewayDirectiveConfig {
+  const ttlSeconds = readIntegerArgument(input, linesOf(input, 'ttl').at(-1)?.args[0]) ?? 60
+  if (ttlSeconds < 0 || ttlSeconds > 3600) failAtProperty(input, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
+  const nodeAddressType = parseChoice(input, 'nodeAddressType', 'InternalIP', 'ExternalIP')
+  const preference = parseChoice(input, 'loadBalancerAddressPreference', 'hostname', 'ip')
+  const primary = parseNameServer(input, 'apex') ?? 'dns1.kube-system'
+  const controllerService = parseControllerService(input)
+  const zones = zonesOrBlockDefault(input, input.directives.at(-1)?.args ?? [])
+  const serviceSelectors = linesOf(input, 'serviceLabelSelectors').flatMap((line) => parseServiceSelectors(input, line))
+  const secondary = parseNameServer(input, 'secondary')
   const hasResources = linesOf(input, 'resources').length > 0
   const [file, context] = argumentsOf(input, 'kubeconfig')
   const fallthrough = linesOf(input, 'fallthrough').at(-1)
   return {
     zones,
-    resources: hasResources ? [...new Set(argumentsOf(input, 'resources'))] : ['Ingress', 'Service'],
+    resourceKinds: hasResources ? [...new Set(argumentsOf(input, 'resources'))] : ['Ingress', 'Service'],
     ingressClasses: argumentsOf(input, 'ingressClasses'),
     gatewayClasses: argumentsOf(input, 'gatewayClasses'),
     serviceSelectors,
     nodeAddressType,
-    prefersIp: preference === 'ip',
+    prefersLoadBalancerIp: preference === 'ip',
     ttlSeconds,
     nameServers: secondary === undefined ? [primary] : [primary, secondary],
     fallthrough: fallthrough === undefined ? [] : fallthroughZones(fallthrough),
     kubeconfig: file === undefined ? undefined : { file, ...(context && { context }) },
-    controller,
+    controllerService,
   }
 }
 
@@ -117,38 +117,39 @@ function argumentsOf(input: ConfigureInput, property: string): readonly string[]
 }
 
 /** Reports an error at a property's last line. This rejects the Corefile but does not throw. */
-function reject(input: ConfigureInput, property: string, message: string): void {
+function failAtProperty(input: ConfigureInput, property: string, message: string): void {
   const line = linesOf(input, property).at(-1)
   if (line !== undefined) input.fail(message, line.name)
 }
 
 /** Parses a property that has two possible values. */
-function choiceOf(input: ConfigureInput, property: string, defaultValue: string, otherValue: string): string {
+function parseChoice(input: ConfigureInput, property: string, defaultValue: string, otherValue: string): string {
   const [value = defaultValue] = argumentsOf(input, property)
   if (value !== defaultValue && value !== otherValue)
-    reject(input, property, `${property} must be '${defaultValue}' or '${otherValue}', got: ${value}`)
+    failAtProperty(input, property, `${property} must be '${defaultValue}' or '${otherValue}', got: ${value}`)
   return value
 }
 
-function nameServerOf(input: ConfigureInput, property: 'apex' | 'secondary'): string | undefined {
+function parseNameServer(input: ConfigureInput, property: 'apex' | 'secondary'): string | undefined {
   const [name] = argumentsOf(input, property)
   if (name === undefined) return undefined
-  if (!isValidName(name)) reject(input, property, `expected NAME.NAMESPACE, got '${name}'`)
+  if (!isValidName(name)) failAtProperty(input, property, `expected NAME.NAMESPACE, got '${name}'`)
   return name.toLowerCase().replace(/\.$/, '')
 }
 
 /** Parses `controllerService NAMESPACE/NAME [KIND...]`. */
-function controllerOf(input: ConfigureInput): GatewayConfig['controller'] {
+function parseControllerService(input: ConfigureInput): GatewayDirectiveConfig['controllerService'] {
   const [key, ...kinds] = argumentsOf(input, 'controllerService')
   if (key === undefined) return undefined
-  if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key)) reject(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
+  if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key))
+    failAtProperty(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
   const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
   if (invalidKind !== undefined)
-    reject(input, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
+    failAtProperty(input, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
   return { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds }
 }
 
-function selectorsOf(input: ConfigureInput, { args }: Directive): readonly Selector[] {
+function parseServiceSelectors(input: ConfigureInput, { args }: Directive): readonly Selector[] {
   return args.map((arg) => {
     const selector = arg.text === '' ? undefined : parseSelector(arg.text)
     if (selector === undefined) input.fail(`invalid serviceLabelSelectors ${JSON.stringify(arg.text)}`, arg)

@@ -5,55 +5,63 @@
 // A *source* finds the objects of one resource kind by hostname, and returns their *targets*: the IP addresses, load
 // balancer hostnames and TXT values that the hostname resolves to. For example, an Ingress with the host
 // `shop.example.org` gives that name the addresses in its status. `dns` has the helpers that build replies and records,
-// and `whenReady` is `then` for a value that may not be a promise.
+// and `whenResolved` is `then` for a value that may not be a promise.
 
 import type { PluginDefinition } from '../../chain/plugin-definition.ts'
 import { definePlugin } from '../../extension/define-plugin.ts'
 import { pluginKit as dns } from '../../extension/plugin-kit.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
-import { foldName, isUnder, joinName, labelsOf, longestZone, type Name } from '../../message/name.ts'
-import { type Eventually, type Outcome, whenReady } from '../../message/outcome.ts'
+import { foldName, isUnder, joinName, labelsOf, longestMatchingZone, type Name } from '../../message/name.ts'
+import { type Eventually, type Outcome, whenResolved } from '../../message/outcome.ts'
 import { type Query, withQuestion } from '../../message/query.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrClass, rrType } from '../../message/record-types.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
-import { configureGateway, type GatewayBlock, type GatewayConfig, gatewayProperties } from './gateway-config.ts'
-import { gatewayWatches } from './gateway-objects.ts'
-import { type HostnameSource, type HostnameTarget, sourceKinds } from './gateway-sources.ts'
-import { allReady, type DnsTargetContext, resolveTargets } from './resolve-targets.ts'
+import {
+  configureGateway,
+  type GatewayBlockConfig,
+  type GatewayDirectiveConfig,
+  gatewayProperties,
+} from './gateway-config.ts'
+import { buildGatewayWatches } from './gateway-objects.ts'
+import { type HostnameSource, type HostnameTarget, sourceFactoriesByKind } from './gateway-sources.ts'
+import { allReady, resolveTargets, type TargetResolutionContext } from './resolve-targets.ts'
 
-export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBlock>({
+export const k8sGateway: PluginDefinition<GatewayBlockConfig> = definePlugin<GatewayBlockConfig>({
   name: 'k8s_gateway',
   before: 'file',
   summary: 'Answers [the hostnames of Ingresses, routes and LoadBalancer Services](../dns-ingress-hostnames.md).',
   syntax: '[ZONES...]',
   properties: gatewayProperties,
   configure: configureGateway,
-  watch: ({ directives }) => gatewayWatches(directives),
+  watch: ({ directives }) => buildGatewayWatches(directives),
   kubeconfig: ({ kubeconfig }) => kubeconfig,
   create({ directives, zones }, { cluster, log, resolveHost }) {
-    const servedZones = new Map<Name, ServedZone>()
+    const servedZones = new Map<Name, GatewayZone>()
     for (const config of directives) {
-      const sources = config.resources.flatMap((kind) => {
-        if (!sourceKinds.has(kind)) log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
-        return sourceKinds.get(kind)?.(cluster, config, kind) ?? []
+      const sources = config.resourceKinds.flatMap((kind) => {
+        if (!sourceFactoriesByKind.has(kind))
+          log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
+        return sourceFactoriesByKind.get(kind)?.(cluster, config, kind) ?? []
       })
       for (const zone of config.zones) servedZones.set(zone, { config, sources, zone })
     }
-    const zoneOf = (name: Name): ServedZone | undefined => {
-      const zone = longestZone(zones, foldName(name))
+    const zoneOf = (name: Name): GatewayZone | undefined => {
+      const zone = longestMatchingZone(zones, foldName(name))
       return zone === undefined ? undefined : servedZones.get(zone)
     }
     // Returns the targets of a name, or `undefined` outside the plugin's zones. `resolveTargets` uses it to avoid a
     // loop when a load balancer's hostname is itself in one of those zones.
-    const ownTargets = (name: Name): readonly HostnameTarget[] | undefined => {
-      const served = zoneOf(name)
-      return served && targetsOf(served, name)
+    const targetsInPluginZones = (name: Name): readonly HostnameTarget[] | undefined => {
+      const gatewayZone = zoneOf(name)
+      return gatewayZone && findTargets(gatewayZone, name)
     }
     return {
       handle(query, context) {
-        const served = zoneOf(query.name)
-        return served === undefined ? dns.next : answerInZone({ ...served, query, context, ownTargets, resolveHost })
+        const gatewayZone = zoneOf(query.name)
+        return gatewayZone === undefined
+          ? dns.next
+          : answerInZone({ ...gatewayZone, query, context, targetsInPluginZones, resolveHost })
       },
       // For names outside the zones, the server may resend a stored response without calling this plugin.
       ignores: (query) => zoneOf(query.name) === undefined,
@@ -62,14 +70,14 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
 })
 
 /** A zone with the settings of its directive, and the hostname lookups for the resource kinds that it serves. */
-interface ServedZone {
-  readonly config: GatewayConfig
+interface GatewayZone {
+  readonly config: GatewayDirectiveConfig
   readonly sources: readonly HostnameSource[]
   readonly zone: Name
 }
 
 /** A query, the zone that contains its name, and the functions with which load balancer hostnames are resolved. */
-type GatewayQuery = ServedZone & DnsTargetContext
+type GatewayQuery = GatewayZone & TargetResolutionContext
 
 /** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
 const apexTtlSeconds = 60
@@ -82,32 +90,34 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   // A name server is configured as the `NAME.NAMESPACE` of its Service. The primary one's DNS name, by default
   // `dns1.kube-system.ZONE`, resolves to that Service, and no name exists below it.
   if (name === joinName(primary, zone)) {
-    if (!addressTypes.includes(query.type)) return denial(zoneQuery)
-    return whenReady(nameServerAddresses(zoneQuery, primary, query), (records) => recordsOrDenial(zoneQuery, records))
+    if (!addressTypes.includes(query.type)) return negativeResponse(zoneQuery)
+    return whenResolved(resolveNameServerRecords(zoneQuery, primary, query), (records) =>
+      answerOrNodata(zoneQuery, records),
+    )
   }
-  if (isUnder(joinName(primary, zone), name)) return denial(zoneQuery, rcode.NXDOMAIN)
-  const targets = targetsOf(zoneQuery, name)
+  if (isUnder(joinName(primary, zone), name)) return negativeResponse(zoneQuery, rcode.NXDOMAIN)
+  const targets = findTargets(zoneQuery, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
   // COMPAT: a SOA query gets the zone's SOA even if the name does not exist. From here on, only A, AAAA and TXT queries
   // can get NXDOMAIN; other types get NODATA.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
   if (query.type === rrType.NS && name === zone) return answerNameServers(zoneQuery)
   const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT
-  if (!isServedType) return denial(zoneQuery)
-  if (targets.length === 0 && name !== zone) return denial(zoneQuery, rcode.NXDOMAIN)
+  if (!isServedType) return negativeResponse(zoneQuery)
+  if (targets.length === 0 && name !== zone) return negativeResponse(zoneQuery, rcode.NXDOMAIN)
   if (query.type !== rrType.TXT) return answerAddresses(zoneQuery, targets)
-  return recordsOrDenial(
+  return answerOrNodata(
     zoneQuery,
-    valuesOf(targets, 'text').map((text) => dns.textRecord(query.name, config.ttlSeconds, [text])),
+    distinctTargetValues(targets, 'text').map((text) => dns.textRecord(query.name, config.ttlSeconds, [text])),
   )
 }
 
 /**
  * Returns the targets of a name: its addresses, load balancer hostnames and TXT values. The exact name is tried first,
- * and then a wildcard. For each, the resource kinds (Ingress, Service, …) are searched in the order of the `resources`
+ * and then a wildcard. For each, the resource kinds (Ingress, Service, …) are searched in the order of the `resourceKinds`
  * setting, and the first kind with a target wins. An object's hostname may omit the zone: `shop` matches `shop.ZONE`.
  */
-function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
+function findTargets({ sources, zone }: GatewayZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)
   const nameLabels = labelsOf(name)
   const labels = nameLabels.slice(0, nameLabels.length - zoneLabels.length)
@@ -122,13 +132,13 @@ function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Hostname
   return []
 }
 
-/** Answers an A or AAAA query. If no target resolves, it may return a CNAME to a load balancer's hostname (`alias`). */
+/** Answers an A or AAAA query. If no target resolves, it may return a CNAME to a load balancer's hostname (`fallbackCname`). */
 function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
   const { config, query } = zoneQuery
-  return whenReady(resolveTargets(zoneQuery, targets), ({ addresses, alias }) =>
-    alias === undefined
-      ? recordsOrDenial(zoneQuery, addressRecords(query, config.ttlSeconds, addresses))
-      : dns.reply({ answer: [dns.nameRecord(query.name, rrType.CNAME, config.ttlSeconds, alias)] }),
+  return whenResolved(resolveTargets(zoneQuery, targets), ({ addresses, fallbackCname }) =>
+    fallbackCname === undefined
+      ? answerOrNodata(zoneQuery, addressRecords(query, config.ttlSeconds, addresses))
+      : dns.reply({ answer: [dns.nameRecord(query.name, rrType.CNAME, config.ttlSeconds, fallbackCname)] }),
   )
 }
 
@@ -139,23 +149,23 @@ function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
   )
   const glue = config.nameServers.flatMap((relativeName) =>
     addressTypes.map((type) =>
-      nameServerAddresses(zoneQuery, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
+      resolveNameServerRecords(zoneQuery, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
     ),
   )
-  return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
+  return whenResolved(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
 /**
  * Returns a name server's address records of `query`'s type. `hostname` is the configured `NAME.NAMESPACE`, which finds
  * the server's Service because that is the default hostname of a Service.
  */
-function nameServerAddresses(
+function resolveNameServerRecords(
   zoneQuery: GatewayQuery,
   hostname: string,
   query: Query,
 ): Eventually<readonly DnsRecord[]> {
   const targets = zoneQuery.sources.flatMap((source) => source(hostname))
-  return whenReady(resolveTargets({ ...zoneQuery, query }, targets), ({ addresses }) =>
+  return whenResolved(resolveTargets({ ...zoneQuery, query }, targets), ({ addresses }) =>
     addressRecords(query, apexTtlSeconds, addresses),
   )
 }
@@ -168,16 +178,16 @@ function addressRecords({ name, type }: Query, ttlSeconds: number, texts: readon
     .filter((record) => record.type === type)
 }
 
-function valuesOf(targets: readonly HostnameTarget[], kind: HostnameTarget['kind']): readonly string[] {
+function distinctTargetValues(targets: readonly HostnameTarget[], kind: HostnameTarget['kind']): readonly string[] {
   return [...new Set(targets.filter((target) => target.kind === kind).map(({ value }) => value))]
 }
 
-function recordsOrDenial(zoneQuery: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
-  return answer.length > 0 ? dns.reply({ answer }) : denial(zoneQuery)
+function answerOrNodata(zoneQuery: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
+  return answer.length > 0 ? dns.reply({ answer }) : negativeResponse(zoneQuery)
 }
 
 /** Returns a negative response with the zone's SOA: NODATA by default, or NXDOMAIN. */
-function denial(zoneQuery: GatewayQuery, code: number = rcode.NOERROR): Outcome {
+function negativeResponse(zoneQuery: GatewayQuery, code: number = rcode.NOERROR): Outcome {
   return dns.reply({ rcode: code, authority: [soaRecord(zoneQuery)] })
 }
 

@@ -14,9 +14,9 @@ import {
   goSyntaxError,
   parseDurationOrError,
   parseIntegerOrError,
-  plainInteger,
-  zoneList,
-  zonesOrBlock,
+  parseZoneArguments,
+  readIntegerWithoutPosition,
+  zonesOrBlockDefault,
 } from '../shared/zone-arguments.ts'
 
 /** The settings of the `kubernetes` directive. */
@@ -92,26 +92,26 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
 export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
-  const zones = zonesOrBlock(input, directive.args)
+  const zones = zonesOrBlockDefault(input, directive.args)
   if (zones.every(isReverseName)) input.failPlain('non-reverse zone name must be used')
-  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
-  const last = (name: string): Directive | undefined => lines(name).pop()
-  const has = (name: string): boolean => lines(name).length > 0
-  const podMode = podModeOf(input, last('pods'))
-  const multiclusterZones = lines('multicluster').flatMap((line) => zoneList(line.args))
+  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  const lastLineNamed = (name: string): Directive | undefined => linesNamed(name).pop()
+  const has = (name: string): boolean => linesNamed(name).length > 0
+  const podMode = parsePodMode(input, lastLineNamed('pods'))
+  const multiclusterZones = linesNamed('multicluster').flatMap((line) => parseZoneArguments(line.args))
   checkCombinations(input, directive, zones, multiclusterZones)
   const options: ZoneOptions = {
     zones,
-    namespaces: new Set(lines('namespaces').flatMap((line) => line.args.map((arg) => arg.text))),
+    namespaces: new Set(linesNamed('namespaces').flatMap((line) => line.args.map((arg) => arg.text))),
     podMode,
     usesPodNames: has('endpoint_pod_names'),
-    ttlSeconds: ttlOf(input, last('ttl')),
-    ignoresEmptyServices: ignoresEmpty(input, lines('ignore')),
+    ttlSeconds: parseTtl(input, lastLineNamed('ttl')),
+    ignoresEmptyServices: parseIgnoreEmptyService(input, linesNamed('ignore')),
     multiclusterZones,
     hasZonalNames: has('zonal'),
   }
-  const labels = selectorOf(input, last('labels'), 'label')
-  const namespaceLabels = selectorOf(input, last('namespace_labels'), 'namespace_label')
+  const labels = parseLabelSelector(input, lastLineNamed('labels'), 'label')
+  const namespaceLabels = parseLabelSelector(input, lastLineNamed('namespace_labels'), 'namespace_label')
   const hasEndpoints = !has('noendpoints')
   const kinds = watchedKinds({
     labels,
@@ -120,11 +120,11 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
     hasEndpoints,
     isMulticluster: multiclusterZones.length > 0,
   })
-  const startupTimeoutMs = startupTimeout(input, last('startup_timeout'))
+  const startupTimeoutMs = parseStartupTimeout(input, lastLineNamed('startup_timeout'))
   return {
     options,
-    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
-    watch: { access: apiServerAccessOf(input, lines), kinds, startupTimeoutMs },
+    fallthrough: linesNamed('fallthrough').flatMap((line) => fallthroughZones(line)),
+    watch: { access: parseApiServerAccess(input, linesNamed), kinds, startupTimeoutMs },
     hasEndpoints,
   }
 }
@@ -176,7 +176,7 @@ function checkCombinations(
   }
 }
 
-function podModeOf(input: ConfigureInput, line: Directive | undefined): PodMode {
+function parsePodMode(input: ConfigureInput, line: Directive | undefined): PodMode {
   const text = line?.args[0]?.text
   if (text === undefined) return 'disabled'
   if (text === 'disabled' || text === 'insecure' || text === 'verified') return text
@@ -184,23 +184,23 @@ function podModeOf(input: ConfigureInput, line: Directive | undefined): PodMode 
   return 'disabled'
 }
 
-function ttlOf(input: ConfigureInput, line: Directive | undefined): number {
+function parseTtl(input: ConfigureInput, line: Directive | undefined): number {
   const token = line?.args[0]
   if (token === undefined) return 5
-  // `plainInteger` reports a malformed number through `failPlain`, and then returns `undefined`.
-  const ttl = plainInteger(input, token) ?? 5
+  // `readIntegerWithoutPosition` reports a malformed number through `failPlain`, and then returns `undefined`.
+  const ttl = readIntegerWithoutPosition(input, token) ?? 5
   if (ttl < 0 || ttl > 3600) input.fail(`ttl must be in range [0, 3600]: ${ttl}`, token)
   return ttl
 }
 
-function ignoresEmpty(input: ConfigureInput, lines: readonly Directive[]): boolean {
+function parseIgnoreEmptyService(input: ConfigureInput, lines: readonly Directive[]): boolean {
   for (const { text } of lines.flatMap((line) => line.args.slice(0, 1))) {
     if (text !== 'empty_service') input.failPlain(`unable to parse ignore value: '${text}'`)
   }
   return lines.some((line) => line.args[0]?.text === 'empty_service')
 }
 
-function startupTimeout(input: ConfigureInput, line: Directive | undefined): number {
+function parseStartupTimeout(input: ConfigureInput, line: Directive | undefined): number {
   const text = line?.args[0]?.text
   if (text === undefined) return 5000
   const parsed = parseDurationOrError(text)
@@ -209,7 +209,7 @@ function startupTimeout(input: ConfigureInput, line: Directive | undefined): num
 }
 
 /** Validates a label selector and returns its text, which is empty if the property is absent. */
-function selectorOf(input: ConfigureInput, line: Directive | undefined, name: string): string {
+function parseLabelSelector(input: ConfigureInput, line: Directive | undefined, name: string): string {
   if (line === undefined) return ''
   const text = line.args.map((arg) => arg.text).join(' ')
   const prefix = `unable to parse ${name} selector value: '${text}': `
@@ -223,9 +223,9 @@ function selectorOf(input: ConfigureInput, line: Directive | undefined, name: st
   return text
 }
 
-function apiServerAccessOf(input: ConfigureInput, lines: (name: string) => Directive[]): ClusterAccess {
+function parseApiServerAccess(input: ConfigureInput, linesNamed: (name: string) => Directive[]): ClusterAccess {
   const argumentsOf = (name: string): string[] =>
-    lines(name)
+    linesNamed(name)
       .pop()
       ?.args.map((arg) => arg.text) ?? []
   const [file, context] = argumentsOf('kubeconfig')
@@ -236,9 +236,9 @@ function apiServerAccessOf(input: ConfigureInput, lines: (name: string) => Direc
     ...(file === undefined ? {} : { kubeconfig: kubeconfigOf(file, context) }),
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(hasTls ? { tls: { cert, key, ca } } : {}),
-    qps: nonNegativeNumber(input, lines('apiserver_qps').pop(), 'apiserver_qps'),
-    burst: nonNegativeInteger(input, lines('apiserver_burst').pop(), 'apiserver_burst'),
-    maxInflight: nonNegativeInteger(input, lines('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
+    qps: parseNonNegativeNumber(input, linesNamed('apiserver_qps').pop(), 'apiserver_qps'),
+    burst: parseNonNegativeInteger(input, linesNamed('apiserver_burst').pop(), 'apiserver_burst'),
+    maxInflight: parseNonNegativeInteger(input, linesNamed('apiserver_max_inflight').pop(), 'apiserver_max_inflight'),
   }
 }
 
@@ -247,7 +247,7 @@ function kubeconfigOf(file: string, context: string | undefined): NonNullable<Cl
 }
 
 /** Returns a property's integer, or 0 if the property is absent. Errors are worded like those of Go's strconv.Atoi. */
-function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function parseNonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
   if (line === undefined) return 0
   const text = line.args[0]?.text ?? ''
   const value = parseIntegerOrError(text, 'Atoi')
@@ -256,7 +256,7 @@ function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, 
   return Number(value)
 }
 
-function nonNegativeNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
+function parseNonNegativeNumber(input: ConfigureInput, line: Directive | undefined, name: string): number {
   const token = line?.args[0]
   if (line === undefined || token === undefined) return 0
   const value = Number(token.text)

@@ -8,13 +8,13 @@ import { editReply } from '../../message/outcome.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { shuffle } from '../shared/shuffle.ts'
-import { createWeights, type WeightedSource, weightedSource } from './loadbalance-weights.ts'
+import { createWeightedPolicy, parseWeightFileConfig, type WeightFileConfig } from './loadbalance-weights.ts'
 
 interface LoadbalanceConfig {
-  /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weighted` is set. */
-  readonly preferred: readonly Cidr[]
-  /** The settings of the weight file. Set only if the policy is `weighted`. */
-  readonly weighted?: WeightedSource
+  /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weightFile` is set. */
+  readonly preferredCidrs: readonly Cidr[]
+  /** The settings of the weight file. Set only if the policy is `weightFile`. */
+  readonly weightFile?: WeightFileConfig
 }
 
 export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
@@ -32,17 +32,17 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     prefer: { min: 0, max: Number.POSITIVE_INFINITY, syntax: 'CIDR...', summary: 'These addresses come first.' },
   },
   configure: configureLoadbalance,
-  create({ preferred, weighted }, ports) {
-    const weights = weighted === undefined ? undefined : createWeights(weighted, ports)
+  create({ preferredCidrs, weightFile }, ports) {
+    const weightedPolicy = weightFile === undefined ? undefined : createWeightedPolicy(weightFile, ports)
     const arrange = (records: readonly DnsRecord[]): readonly DnsRecord[] => {
       if (records.length < 2) return records
-      if (weights !== undefined) return weights.arrange(records)
-      return arrangeRecords(records, preferred, ports.random)
+      if (weightedPolicy !== undefined) return weightedPolicy.arrange(records)
+      return arrangeRecords(records, preferredCidrs, ports.random)
     }
-    const isRoundRobin = weighted === undefined && preferred.length === 0
+    const isRoundRobin = weightFile === undefined && preferredCidrs.length === 0
     return {
       // Two optimizations keep records in wire format ("encoded"), where addresses can be rotated but not sorted. That
-      // is enough for round robin, but not for `weighted` or `prefer`:
+      // is enough for round robin, but not for `weightFile` or `prefer`:
       // - `isTransparent` lets the server answer a repeated query from a stored response, without calling this plugin.
       // - `acceptsEncoded` lets later plugins return encoded records to this one.
       isTransparent: isRoundRobin,
@@ -50,8 +50,8 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
       isWrapper: true, // `handle` always calls the later plugins.
       // This plugin handles all names in the same way, so the server may reuse one stored NXDOMAIN for a whole subtree.
       treatsAlike: () => true,
-      startError: weights?.startError,
-      close: () => weights?.close(),
+      startError: weightedPolicy?.startError,
+      close: () => weightedPolicy?.close(),
       handle(query, context) {
         return editReply(context.next(query), (reply) => {
           // Errors and zone transfers are left as they are.
@@ -77,15 +77,15 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
 })
 
 function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
-  const preferred: Cidr[] = []
-  let weighted: WeightedSource | undefined
+  const preferredCidrs: Cidr[] = []
+  let weightFile: WeightFileConfig | undefined
   for (const directive of input.directives) {
     const [policy, file] = directive.args
     const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
     const argumentsOf = (name: string): DirectiveToken[] => lines(name).flatMap((line) => line.args)
     if (policy?.text === 'weighted') {
       if (file === undefined) input.fail('missing weight file argument', policy)
-      else weighted = weightedSource(input, file.text, argumentsOf('reload')[0])
+      else weightFile = parseWeightFileConfig(input, file.text, argumentsOf('reload')[0])
     } else {
       if (policy !== undefined && policy.text !== 'round_robin') input.failPlain(`unknown policy: ${policy.text}`)
       else if (file !== undefined) input.fail('unknown property for round_robin', file)
@@ -95,40 +95,41 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
       const cidr = parseCidr(arg.text)
       if (cidr === undefined)
         input.fail(`invalid CIDR ${JSON.stringify(arg.text)}: invalid CIDR address: ${arg.text}`, arg)
-      else preferred.push(cidr)
+      else preferredCidrs.push(cidr)
     }
   }
-  return { preferred, ...(weighted === undefined ? {} : { weighted }) }
+  return { preferredCidrs, ...(weightFile === undefined ? {} : { weightFile }) }
 }
 
 /**
  * Orders records as CNAMEs, other types, addresses and MX, and shuffles the last two groups (CoreDNS
- * plugin/loadbalance/loadbalance.go). Addresses inside the `preferred` prefixes then move ahead of the other addresses.
+ * plugin/loadbalance/loadbalance.go). Addresses inside the `preferredCidrs` prefixes then move ahead of the other addresses.
  */
 function arrangeRecords(
   records: readonly DnsRecord[],
-  preferred: readonly Cidr[],
+  preferredCidrs: readonly Cidr[],
   random: () => number,
 ): readonly DnsRecord[] {
-  const aliases: DnsRecord[] = []
+  const cnameRecords: DnsRecord[] = []
   const others: DnsRecord[] = []
   const addresses: DnsRecord[] = []
-  const exchangers: DnsRecord[] = []
+  const mxRecords: DnsRecord[] = []
   for (const record of records) {
-    if (record.type === rrType.CNAME) aliases.push(record)
+    if (record.type === rrType.CNAME) cnameRecords.push(record)
     else if (record.type === rrType.A || record.type === rrType.AAAA) addresses.push(record)
-    else if (record.type === rrType.MX) exchangers.push(record)
+    else if (record.type === rrType.MX) mxRecords.push(record)
     else others.push(record)
   }
   shuffle(addresses, random)
-  shuffle(exchangers, random)
-  if (preferred.length > 0) addresses.sort((a, b) => rank(a, preferred) - rank(b, preferred))
-  return addresses.length === records.length ? addresses : [...aliases, ...others, ...addresses, ...exchangers]
+  shuffle(mxRecords, random)
+  if (preferredCidrs.length > 0)
+    addresses.sort((a, b) => preferenceRank(a, preferredCidrs) - preferenceRank(b, preferredCidrs))
+  return addresses.length === records.length ? addresses : [...cnameRecords, ...others, ...addresses, ...mxRecords]
 }
 
 /** Returns the index of the first prefix that contains the record's address. Other addresses rank last. */
-function rank(record: DnsRecord, preferred: readonly Cidr[]): number {
+function preferenceRank(record: DnsRecord, preferredCidrs: readonly Cidr[]): number {
   const ip = record.data.kind === 'address' ? parseIp(record.data.address) : undefined
-  const index = ip === undefined ? -1 : preferred.findIndex((cidr) => contains(cidr, ip))
-  return index < 0 ? preferred.length : index
+  const index = ip === undefined ? -1 : preferredCidrs.findIndex((cidr) => contains(cidr, ip))
+  return index < 0 ? preferredCidrs.length : index
 }

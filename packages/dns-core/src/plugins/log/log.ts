@@ -8,21 +8,28 @@ import type { Context, QueryLogger } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive } from '../../corefile/directive.ts'
-import { absoluteName, foldName, hasZoneUnder, longestZone, type Name, nameBytes } from '../../message/name.ts'
-import { type Outcome, replied, whenReady } from '../../message/outcome.ts'
-import { type Query, questionBytes } from '../../message/query.ts'
+import {
+  absoluteName,
+  foldName,
+  isAnyZoneAtOrBelow,
+  longestMatchingZone,
+  type Name,
+  nameSizeBytes,
+} from '../../message/name.ts'
+import { type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
+import { estimateQuerySizeBytes, type Query } from '../../message/query.ts'
 import { opcode, rcode, rrType } from '../../message/record-types.ts'
 import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { encodeReply, truncateReply } from '../../wire/writer.ts'
-import { combinedFormat, commonFormat, compileLogFormat, type LogEntry, logFields } from './log-format.ts'
+import { combinedFormat, commonFormat, compileLogFormat, jsonLogFields, type LogEntry } from './log-format.ts'
 
 type LogClass = 'success' | 'denial' | 'error' | 'all'
 
 interface LogRule {
   readonly zones: readonly Name[]
   readonly format: string
-  print(entry: LogEntry): string
+  printLine(entry: LogEntry): string
   readonly classes: readonly LogClass[]
 }
 
@@ -40,8 +47,8 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       const rule = ruleFor(rules, query)
       if (rule === undefined) return context.next(query)
       const startMs = ports.nowMs()
-      return whenReady(context.next(query), (outcome) => {
-        writeLine(rule, query, outcome, context, ports, startMs)
+      return whenResolved(context.next(query), (outcome) => {
+        classifyAndLog(rule, query, outcome, context, ports, startMs)
         return outcome
       })
     },
@@ -53,7 +60,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     acceptsEncoded: true,
     // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a rule's zone is at
     // or below `suffix`, because that rule might apply to only some of those names.
-    treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
+    treatsAlike: (suffix) => !rules.some(({ zones }) => isAnyZoneAtOrBelow(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
       if (rule === undefined || !logsClass(rule, classByReplyType[replyType(query, reply)])) return undefined
@@ -63,11 +70,11 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
         authority: emptyReply.authority,
         additional: emptyReply.additional,
       }
-      const bytesWithoutName = untruncatedLength(query, reply) - nameBytes(query.name)
-      return preEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
+      const bytesWithoutName = untruncatedLength(query, reply) - nameSizeBytes(query.name)
+      return createPreEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
     },
     metadata(_query, labels) {
-      // The `metadata` plugin calls this before the query is answered. `writeLine` sets the real values afterwards.
+      // The `metadata` plugin calls this before the query is answered. `classifyAndLog` sets the real values afterwards.
       for (const label of ['log/type', 'log/class']) labels.set(label, () => '')
     },
   }),
@@ -95,14 +102,14 @@ function parseRule(input: ConfigureInput, directive: Directive): LogRule {
   return {
     zones: names.length === 0 ? ['.'] : names.map((name) => foldName(absoluteName(name))),
     format,
-    print: compileLogFormat(format),
+    printLine: compileLogFormat(format),
     classes: classes.length === 0 ? ['all'] : classes,
   }
 }
 
 function ruleFor(rules: readonly LogRule[], query: Query): LogRule | undefined {
   const name = foldName(query.name)
-  return rules.find(({ zones }) => longestZone(zones, name) !== undefined)
+  return rules.find(({ zones }) => longestMatchingZone(zones, name) !== undefined)
 }
 
 function logsClass(rule: LogRule, logClass: LogClass): boolean {
@@ -115,22 +122,22 @@ const noLabels: Context['metadata'] = new Map()
  * Returns the logger of a pre-encoded response. It retains only the reply's header, and its size without the query
  * name, which varies because one NXDOMAIN may answer many names.
  */
-function preEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
+function createPreEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
   return (query) => {
-    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedQueryBytes(query, query, replied(reply))
-    const replyBytes = bytesWithoutName + nameBytes(query.name)
-    emit(rule, { query, queryBytes, reply, replyBytes, durationMs: 0, metadata: noLabels }, ports)
+    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedQueryBytes(query, query, replyOutcome(reply))
+    const replyBytes = bytesWithoutName + nameSizeBytes(query.name)
+    emitLogLine(rule, { query, queryBytes, reply, replyBytes, durationMs: 0, metadata: noLabels }, ports)
   }
 }
 
 /** Outputs a log line. If the host program supplies `ports.logQuery`, it also gets the fields, for a JSON log. */
-function emit(rule: LogRule, entry: LogEntry, ports: Ports): void {
-  if (ports.logQuery === undefined) ports.log('info', rule.print(entry))
-  else ports.logQuery(rule.print(entry), logFields(entry))
+function emitLogLine(rule: LogRule, entry: LogEntry, ports: Ports): void {
+  if (ports.logQuery === undefined) ports.log('info', rule.printLine(entry))
+  else ports.logQuery(rule.printLine(entry), jsonLogFields(entry))
 }
 
 /** Classifies the later plugins' outcome, and logs the query if the rule selects that class. */
-function writeLine(
+function classifyAndLog(
   rule: LogRule,
   query: Query,
   outcome: Outcome,
@@ -160,7 +167,7 @@ function writeLine(
     durationMs: ports.nowMs() - startMs,
     metadata: context.metadata,
   }
-  emit(rule, entry, ports)
+  emitLogLine(rule, entry, ports)
 }
 
 function repliesOf(outcome: Outcome): readonly Reply[] {
@@ -184,15 +191,15 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
  */
 function loggedQueryBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
   // The bytes of the query apart from its header, question and OPT record.
-  const otherRecordBytes = query.sizeBytes - questionBytes(query)
+  const otherRecordBytes = query.sizeBytes - estimateQuerySizeBytes(query)
   const { edns } = rewrittenQuery
   if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
-    return otherRecordBytes + questionBytes(rewrittenQuery)
+    return otherRecordBytes + estimateQuerySizeBytes(rewrittenQuery)
   const reply = outcome.kind === 'reply' ? outcome.reply : undefined
   const replyHasOpt = reply?.ednsOptions !== undefined
   const echoedOptions = reply?.repeatedOptions ?? []
   const options = replyHasOpt ? edns.options : echoedOptions
-  return otherRecordBytes + questionBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
+  return otherRecordBytes + estimateQuerySizeBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
 }
 
 /** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */

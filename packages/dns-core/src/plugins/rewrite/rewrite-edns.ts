@@ -13,7 +13,7 @@ import { writeUint16 } from '../../wire/write-record.ts'
 import { type RewriteRule, RuleError } from './rewrite-rules.ts'
 
 /** Computes an option's data for a query. `undefined` means that the rule does not apply. */
-type OptionData = (query: Query, metadata: MetadataLabels) => Uint8Array | undefined
+type OptionDataEncoder = (query: Query, metadata: MetadataLabels) => Uint8Array | undefined
 
 /** EDNS option codes (IANA). */
 const nsidCode = 3
@@ -22,7 +22,7 @@ const subnetCode = 8
 /** The EDNS option that a rule sets or removes. */
 interface RuleOption {
   readonly code: number
-  readonly data: OptionData
+  readonly encodeData: OptionDataEncoder
   /** Whether `append` adds the option even if the query already has one with this code. */
   readonly allowsDuplicates: boolean
   /** Whether this is a `local` option. If a query has such an option, the server copies it into the reply. */
@@ -33,7 +33,7 @@ interface RuleOption {
  * Parses the arguments after `edns0`. Throws a `RuleError` if they are invalid. `mode` says whether later rules still
  * run after this one has matched. The rule's `apply` returns `undefined` for a query to which it does not apply.
  */
-export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): RewriteRule {
+export function parseEdnsRule(mode: RewriteRule['mode'], args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError('too few arguments for an EDNS0 rule')
   const [type = '', action = ''] = args.map((text) => text.toLowerCase())
   if (!['set', 'append', 'replace', 'unset'].includes(action))
@@ -41,8 +41,8 @@ export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): Re
   const reverts = args[args.length - 1] === 'revert'
   // `unset` does not support `revert`, so there the keyword is left in and treated like any other argument.
   const optionArgs = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
-  const { code, data, allowsDuplicates, isLocal } =
-    action === 'unset' ? optionToUnset(type, optionArgs) : optionToSet(type, optionArgs)
+  const { code, encodeData, allowsDuplicates, isLocal } =
+    action === 'unset' ? parseOptionToUnset(type, optionArgs) : parseOptionToSet(type, optionArgs)
   return {
     mode,
     ...(isLocal ? { echoedOptionCode: code } : {}),
@@ -50,13 +50,13 @@ export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): Re
       const options = query.edns?.options ?? []
       const existing = options.find((option) => option.code === code)
       const others = options.filter((option) => option.code !== code)
-      if (action === 'unset') return { query: withOptions(query, others), replyRules: [] }
-      const optionData = data(query, metadata)
+      if (action === 'unset') return { query: withOptions(query, others), replyEdits: [] }
+      const optionData = encodeData(query, metadata)
       if (optionData === undefined) return undefined
       // COMPAT: even if there is no option to replace, a query without EDNS gets an OPT record (`withOptions` adds it).
       if (action === 'replace' && existing === undefined) {
         // The rule does not count as a match, so later rules still run.
-        return { query: withOptions(query, options), replyRules: [], isNonMatch: true }
+        return { query: withOptions(query, options), replyEdits: [], isNonMatch: true }
       }
       if (action === 'append' && existing !== undefined && !allowsDuplicates) return undefined
       const option = { code, data: optionData }
@@ -66,20 +66,20 @@ export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): Re
         : [...options, option]
       // With `revert`, the reply gets the client's original option back, or none if the rule added it.
       const undo = reverts ? { revertedOption: { code, original: isReplaced ? existing : undefined } } : {}
-      return { query: withOptions(query, newOptions), replyRules: [], ...undo }
+      return { query: withOptions(query, newOptions), replyEdits: [], ...undo }
     },
   }
 }
 
 /** Reports whether a text has the form `PLUGIN/NAME` of a metadata label, a per-query value that a plugin provides. */
-export function isLabel(text: string): boolean {
+export function isMetadataLabel(text: string): boolean {
   const slash = text.indexOf('/')
   return slash > 0 && slash < text.length - 1
 }
 
 // The argument counts in the error messages below are those of CoreDNS, and differ from the length of `optionArgs`.
-function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption {
-  const noData = { data: () => undefined, allowsDuplicates: false }
+function parseOptionToUnset(type: string, optionArgs: readonly string[]): RuleOption {
+  const noData = { encodeData: () => undefined, allowsDuplicates: false }
   switch (type) {
     case 'local':
       if (optionArgs.length !== 1) throw new RuleError('local unset action requires exactly two arguments')
@@ -93,24 +93,24 @@ function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption 
   }
 }
 
-function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
+function parseOptionToSet(type: string, optionArgs: readonly string[]): RuleOption {
   switch (type) {
     case 'nsid':
       if (optionArgs.length !== 0) throw new RuleError('EDNS0 NSID rules can accept no more than one arg')
-      return { code: nsidCode, data: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
+      return { code: nsidCode, encodeData: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
     case 'local': {
       if (optionArgs.length !== 2) throw new RuleError('EDNS0 local rules require three or four args')
       const [codeText = '', dataText = ''] = optionArgs
       const code = parseUint16(codeText)
       // Only an option with constant data may be added twice, not one with a `{variable}`.
-      return { code, data: localData(dataText), allowsDuplicates: !isInBraces(dataText), isLocal: true }
+      return { code, encodeData: parseLocalData(dataText), allowsDuplicates: !isInBraces(dataText), isLocal: true }
     }
     case 'subnet': {
       if (optionArgs.length !== 2) throw new RuleError('EDNS0 subnet rules require three or four args')
       const ipv4Bits = parsePrefixLength(optionArgs[0] ?? '', 32)
       const ipv6Bits = parsePrefixLength(optionArgs[1] ?? '', 128)
-      const data: OptionData = (query) => subnetData(query.client.address, ipv4Bits, ipv6Bits)
-      return { code: subnetCode, data, allowsDuplicates: false, isLocal: false }
+      const encodeData: OptionDataEncoder = (query) => encodeClientSubnet(query.client.address, ipv4Bits, ipv6Bits)
+      return { code: subnetCode, encodeData, allowsDuplicates: false, isLocal: false }
     }
     default:
       throw new RuleError(`invalid rule type ${JSON.stringify(type)}`)
@@ -134,7 +134,7 @@ function parsePrefixLength(text: string, max: number): number {
  * Encodes a client subnet option (RFC 7871 §6): the family, the prefix length, scope 0, and the address truncated to
  * the prefix.
  */
-function subnetData(address: string, ipv4Bits: number, ipv6Bits: number): Uint8Array {
+function encodeClientSubnet(address: string, ipv4Bits: number, ipv6Bits: number): Uint8Array {
   const isIpv6 = address.includes(':')
   const bits = isIpv6 ? ipv6Bits : ipv4Bits
   const bytes = addressBytes(address).slice(0, Math.ceil(bits / 8))
@@ -144,7 +144,7 @@ function subnetData(address: string, ipv4Bits: number, ipv6Bits: number): Uint8A
   return Uint8Array.from([0, isIpv6 ? 2 : 1, bits, 0, ...bytes])
 }
 
-const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
+const encodersByVariable: { readonly [name: string]: (query: Query) => Uint8Array } = {
   '{qname}': (query) => utf8Bytes(query.name),
   '{qtype}': (query) => uint16Bytes(query.type),
   '{client_ip}': (query) => addressBytes(query.client.address),
@@ -155,20 +155,20 @@ const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
 }
 
 /** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
-function localData(text: string): OptionData {
+function parseLocalData(text: string): OptionDataEncoder {
   if (text.startsWith('0x')) {
     const bytes = parseHex(text.slice(2))
     return () => bytes
   }
   if (!isInBraces(text)) return () => utf8Bytes(text)
   const label = text.slice(1, -1)
-  if (isLabel(label)) {
+  if (isMetadataLabel(label)) {
     return (_query, metadata) => {
       const value = metadata.get(label)?.() ?? ''
       return value === '' ? undefined : utf8Bytes(value)
     }
   }
-  const variable = Object.hasOwn(variables, text) ? variables[text] : undefined
+  const variable = Object.hasOwn(encodersByVariable, text) ? encodersByVariable[text] : undefined
   if (variable === undefined) throw new RuleError(`unsupported variable name ${JSON.stringify(text)}`)
   return variable
 }

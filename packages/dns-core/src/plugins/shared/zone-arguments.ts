@@ -14,12 +14,12 @@ import { parseZones } from '../../corefile/zones.ts'
 import { foldName, isUnder, type Name } from '../../message/name.ts'
 
 /** Returns the zones in `args`, or the server block's zones if there are no arguments. */
-export function zonesOrBlock(input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
-  return args.length === 0 ? input.block.zones : zoneList(args)
+export function zonesOrBlockDefault(input: ConfigureInput, args: readonly DirectiveToken[]): readonly Name[] {
+  return args.length === 0 ? input.block.zones : parseZoneArguments(args)
 }
 
 /** Parses arguments as zones. COMPAT: an invalid zone is silently ignored (CoreDNS plugin/normalize.go). */
-export function zoneList(args: readonly DirectiveToken[]): readonly Name[] {
+export function parseZoneArguments(args: readonly DirectiveToken[]): readonly Name[] {
   return args.flatMap((arg) => parseZones(arg.text) ?? [])
 }
 
@@ -36,7 +36,7 @@ export function pathAtRoot(root: string, path: string): string {
  * to the next plugin.
  */
 export function fallthroughZones(line: Directive): readonly Name[] {
-  return line.args.length === 0 ? ['.'] : zoneList(line.args)
+  return line.args.length === 0 ? ['.'] : parseZoneArguments(line.args)
 }
 
 /** Reports whether a name is in one of the `fallthrough` zones. */
@@ -45,7 +45,7 @@ export function fallsThrough(zones: readonly Name[], name: Name): boolean {
 }
 
 /** Parses an optional integer argument. An invalid one is reported with Go's error message. */
-export function integerArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+export function readIntegerArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseIntegerOrError(token.text, 'Atoi')
   if (typeof parsed === 'number') return parsed
@@ -59,7 +59,7 @@ export function goSyntaxError(parser: string, text: string): string {
 }
 
 /** Parses an optional duration argument into milliseconds. An invalid one is reported with Go's error message. */
-export function durationArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+export function readDurationArgument(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseDurationOrError(token.text)
   if (typeof parsed === 'number') return parsed
@@ -67,8 +67,11 @@ export function durationArgument(input: ConfigureInput, token: DirectiveToken | 
   return undefined
 }
 
-/** Like `durationArgument`, but reports errors without a file position. COMPAT: some CoreDNS plugins omit it. */
-export function plainDuration(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
+/** Like `readDurationArgument`, but reports errors without a file position. COMPAT: some CoreDNS plugins omit it. */
+export function readDurationWithoutPosition(
+  input: ConfigureInput,
+  token: DirectiveToken | undefined,
+): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseDurationOrError(token.text)
   if (typeof parsed === 'number') return parsed
@@ -77,10 +80,10 @@ export function plainDuration(input: ConfigureInput, token: DirectiveToken | und
 }
 
 /**
- * Like `integerArgument`, but reports errors without a file position. `parser` is the Go function that the message
+ * Like `readIntegerArgument`, but reports errors without a file position. `parser` is the Go function that the message
  * names.
  */
-export function plainInteger(
+export function readIntegerWithoutPosition(
   input: ConfigureInput,
   token: DirectiveToken | undefined,
   parser: 'Atoi' | 'ParseInt' | 'ParseUint' = 'Atoi',

@@ -7,23 +7,27 @@ import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../
 import type { Ports } from '../../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { compileGoRegexp, type GoRegexp, mustCompile } from '../../go/regexp/go-regexp.ts'
-import { compileTemplate, type Template } from '../../go/template/go-template.ts'
+import { type CompiledGoTemplate, compileTemplate } from '../../go/template/go-template.ts'
 import type { TemplateObject } from '../../go/template/go-template-values.ts'
-import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
-import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
+import { foldName, isAnyZoneAtOrBelow, longestMatchingZone, type Name } from '../../message/name.ts'
+import { type Eventually, failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
 import { type Query, withQuestion } from '../../message/query.ts'
 import { type DnsRecord, targetOf } from '../../message/record.ts'
 import { className, rcode, rrClass, rrType, typeName } from '../../message/record-types.ts'
-import { emptyReply, extendedError, type Reply } from '../../message/reply.ts'
+import { emptyReply, extendedErrorFields, type Reply } from '../../message/reply.ts'
 import { parseRecord } from '../../zone/parse-record.ts'
 import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/mnemonics.ts'
-import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlock } from '../shared/zone-arguments.ts'
-import { conditionsOf, type TemplateConditions, variablesOf } from './template-expressions.ts'
+import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
+import {
+  compileTemplateExpressions,
+  evaluateTemplateExpressions,
+  type TemplateExpressions,
+} from './template-expressions.ts'
 
 /** The compiled template of one `answer`, `additional` or `authority` record, and its source text. */
-interface SectionTemplate {
+interface RecordTemplate {
   readonly text: string
-  readonly render: Template
+  readonly render: CompiledGoTemplate
 }
 
 /** A compiled `match` pattern and its source text. */
@@ -38,13 +42,13 @@ interface TemplateRule {
   readonly type: number
   readonly zones: readonly Name[]
   readonly patterns: readonly Pattern[]
-  readonly answer: readonly SectionTemplate[]
-  readonly additional: readonly SectionTemplate[]
-  readonly authority: readonly SectionTemplate[]
+  readonly answer: readonly RecordTemplate[]
+  readonly additional: readonly RecordTemplate[]
+  readonly authority: readonly RecordTemplate[]
   readonly rcode: number
   readonly extendedError?: { readonly code: number; readonly text: string }
   readonly fallthrough: readonly Name[]
-  readonly conditions: TemplateConditions
+  readonly expressions: TemplateExpressions
 }
 
 const unlimited = Number.POSITIVE_INFINITY
@@ -81,7 +85,7 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
     },
     upstream: { min: 0, max: unlimited, syntax: '', summary: 'Accepted and ignored.' },
   },
-  // `checkLine` validates the properties, so that the error messages are those of CoreDNS.
+  // `validateProperty` validates the properties, so that the error messages are those of CoreDNS.
   checksItself: true,
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
@@ -91,14 +95,16 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
     // True if no rule applies to any name at or below `suffix`, so that one stored NXDOMAIN may answer them all.
     treatsAlike: (suffix) =>
-      rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),
+      rules.every(
+        ({ zones }) => longestMatchingZone(zones, suffix) === undefined && !isAnyZoneAtOrBelow(suffix, zones),
+      ),
   }),
 })
 
 function configureRule(input: ConfigureInput, directive: Directive): TemplateRule {
   // `input.fail` reports a problem without throwing, so an invalid value is replaced with a default below.
   const [classText, typeText, ...zones] = directive.args
-  for (const line of directive.block ?? []) checkLine(input, line)
+  for (const line of directive.block ?? []) validateProperty(input, line)
   const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
   const argumentsOf = (name: string): DirectiveToken[] => linesNamed(name).flatMap((line) => line.args)
   const classValue = parseClassMnemonic(classText?.text ?? '')
@@ -109,7 +115,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   const typeValue = parseTypeMnemonic(typeText?.text ?? '')
   // CoreDNS's message says "class" although the type is invalid.
   if (typeValue === undefined && typeText !== undefined) input.fail(`invalid RR class ${typeText.text}`, typeText)
-  const patterns = argumentsOf('match').map((token) => patternOf(input, token))
+  const patterns = argumentsOf('match').map((token) => compilePattern(input, token))
   const code = argumentsOf('rcode').pop()
   const rcodeValue = code === undefined ? rcode.NOERROR : parseRcodeMnemonic(code.text)
   if (rcodeValue === undefined && code !== undefined) input.fail(`unknown rcode ${code.text}`, code)
@@ -117,20 +123,20 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   return {
     class: classValue ?? rrClass.IN,
     type: typeValue ?? rrType.ANY,
-    zones: zonesOrBlock(input, zones),
+    zones: zonesOrBlockDefault(input, zones),
     patterns: patterns.length === 0 ? [{ text: '.*', compiled: mustCompile('.*') }] : patterns,
-    answer: argumentsOf('answer').map((token) => sectionTemplate(input, token, 'answer')),
-    additional: argumentsOf('additional').map((token) => sectionTemplate(input, token, 'additional')),
-    authority: argumentsOf('authority').map((token) => sectionTemplate(input, token, 'authority')),
+    answer: argumentsOf('answer').map((token) => compileRecordTemplate(input, token, 'answer')),
+    additional: argumentsOf('additional').map((token) => compileRecordTemplate(input, token, 'additional')),
+    authority: argumentsOf('authority').map((token) => compileRecordTemplate(input, token, 'authority')),
     rcode: rcodeValue ?? rcode.NOERROR,
-    ...(ederrorLine === undefined ? {} : { extendedError: extendedErrorOf(input, ederrorLine) }),
+    ...(ederrorLine === undefined ? {} : { extendedError: readExtendedError(input, ederrorLine) }),
     fallthrough: linesNamed('fallthrough').flatMap((line) => fallthroughZones(line)),
-    conditions: conditionsOf(input, directive.block ?? []),
+    expressions: compileTemplateExpressions(input, directive.block ?? []),
   }
 }
 
 /** Validates a property. COMPAT: an unknown one is reported as a wrong argument count. */
-function checkLine(input: ConfigureInput, { name, args, end }: Directive): void {
+function validateProperty(input: ConfigureInput, { name, args, end }: Directive): void {
   const spec = Object.hasOwn(template.properties ?? {}, name.text) ? template.properties?.[name.text] : undefined
   if (spec !== undefined && args.length >= spec.min && args.length <= spec.max) return
   // Report the unknown name, the first surplus argument, or the end of a line that has too few.
@@ -138,7 +144,7 @@ function checkLine(input: ConfigureInput, { name, args, end }: Directive): void 
   input.fail(`Wrong argument count or unexpected line ending after '${at.text}'`, at)
 }
 
-function extendedErrorOf(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
+function readExtendedError(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
   const [code, text] = args
   // The code is an unsigned 16-bit integer. A string result is the error message of Go's `ParseUint`.
   const parsed = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
@@ -146,7 +152,7 @@ function extendedErrorOf(input: ConfigureInput, { args, end }: Directive): { cod
   return { code: Number(parsed), text: text?.text ?? '' }
 }
 
-function patternOf(input: ConfigureInput, token: DirectiveToken): Pattern {
+function compilePattern(input: ConfigureInput, token: DirectiveToken): Pattern {
   const { text } = token
   const compiled = compileGoRegexp(text)
   if (!('error' in compiled)) return { text, compiled }
@@ -155,7 +161,7 @@ function patternOf(input: ConfigureInput, token: DirectiveToken): Pattern {
   return { text, compiled: mustCompile('$^') }
 }
 
-function sectionTemplate(input: ConfigureInput, token: DirectiveToken, section: string): SectionTemplate {
+function compileRecordTemplate(input: ConfigureInput, token: DirectiveToken, section: string): RecordTemplate {
   const render = compileTemplate(token.text)
   if (typeof render === 'function') return { text: token.text, render }
   input.fail(`could not compile template: ${token.text}, template: ${section}:1: ${render.error}`, token)
@@ -170,33 +176,33 @@ function answerFromRules(
 ): Eventually<Outcome> {
   const name = foldName(query.name)
   for (const rule of rules) {
-    const zone = longestZone(rule.zones, name)
-    if (zone === undefined || !hasClassAndType(rule, query)) continue
+    const zone = longestMatchingZone(rule.zones, name)
+    if (zone === undefined || !matchesClassAndType(rule, query)) continue
     const match = firstMatch(rule.patterns, name)
     if (match === undefined) {
       // In a rule's zone, a name that does not match gets SERVFAIL unless it falls through.
-      if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
+      if (!fallsThrough(rule.fallthrough, name)) return failOutcome(rcode.SERVFAIL)
       continue
     }
-    const data = templateData(rule, query, zone, match, context)
-    const variables = variablesOf(rule.conditions, query, context.metadata, data)
-    // `failed` means that an expression threw, and `unmet` that a condition is false.
-    if (variables === 'failed') return failed(rcode.SERVFAIL)
+    const data = buildTemplateData(rule, query, zone, match, context)
+    const variables = evaluateTemplateExpressions(rule.expressions, query, context.metadata, data)
+    // `failOutcome` means that an expression threw, and `unmet` that a condition is false.
+    if (variables === 'failed') return failOutcome(rcode.SERVFAIL)
     if (variables === 'unmet') {
-      if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
+      if (!fallsThrough(rule.fallthrough, name)) return failOutcome(rcode.SERVFAIL)
       continue
     }
     const { server, view } = context.server
     const labels = [server, zone, view, String(data['Class']), String(data['Type'])]
     ports.metrics.add('coredns_template_matches_total', labels)
-    if (rule.rcode === rcode.SERVFAIL) return failed(rcode.SERVFAIL)
+    if (rule.rcode === rcode.SERVFAIL) return failOutcome(rcode.SERVFAIL)
     const countFailure: CountFailure = (metric, section, text) => ports.metrics.add(metric, [...labels, section, text])
-    return makeReply(rule, { ...data, Var: variables }, query, context, countFailure)
+    return renderReply(rule, { ...data, Var: variables }, query, context, countFailure)
   }
   return next
 }
 
-function hasClassAndType(rule: TemplateRule, query: Query): boolean {
+function matchesClassAndType(rule: TemplateRule, query: Query): boolean {
   const matchesClass = rule.class === rrClass.ANY || query.class === rrClass.ANY || rule.class === query.class
   const matchesType = rule.type === rrType.ANY || query.type === rrType.ANY || rule.type === query.type
   return matchesClass && matchesType
@@ -205,7 +211,7 @@ function hasClassAndType(rule: TemplateRule, query: Query): boolean {
 /** Reports whether a rule passes a query on based on its name, type and class alone, and so for every client. */
 function skipsQuery(rule: TemplateRule, query: Query): boolean {
   const name = foldName(query.name)
-  if (longestZone(rule.zones, name) === undefined || !hasClassAndType(rule, query)) return true
+  if (longestMatchingZone(rule.zones, name) === undefined || !matchesClassAndType(rule, query)) return true
   return fallsThrough(rule.fallthrough, name) && firstMatch(rule.patterns, name) === undefined
 }
 
@@ -223,7 +229,13 @@ function firstMatch(patterns: readonly Pattern[], name: Name): Match | undefined
 }
 
 /** Returns the value of `.` in templates. `isStructure` marks a Go struct, in which a missing field is an error. */
-function templateData(rule: TemplateRule, query: Query, zone: Name, match: Match, context: Context): TemplateObject {
+function buildTemplateData(
+  rule: TemplateRule,
+  query: Query,
+  zone: Name,
+  match: Match,
+  context: Context,
+): TemplateObject {
   const { groups, pattern } = match
   const numbered = Object.fromEntries(groups.map((text, i) => [String(i), text]))
   const named = Object.fromEntries(
@@ -275,7 +287,7 @@ function messageData(query: Query, question: TemplateObject): TemplateObject {
 type TemplateFailure = 'coredns_template_template_failures_total' | 'coredns_template_rr_failures_total'
 type CountFailure = (metric: TemplateFailure, section: string, text: string) => void
 
-function makeReply(
+function renderReply(
   rule: TemplateRule,
   data: TemplateObject,
   query: Query,
@@ -286,9 +298,9 @@ function makeReply(
   const answer = renderSection(rule, 'answer', data, countFailure)
   const additional = renderSection(rule, 'additional', data, countFailure)
   const authority = renderSection(rule, 'authority', data, countFailure)
-  if ('error' in answer) return failed(rcode.SERVFAIL, answer.error)
-  if ('error' in additional) return failed(rcode.SERVFAIL, additional.error)
-  if ('error' in authority) return failed(rcode.SERVFAIL, authority.error)
+  if ('error' in answer) return failOutcome(rcode.SERVFAIL, answer.error)
+  if ('error' in additional) return failOutcome(rcode.SERVFAIL, additional.error)
+  if ('error' in authority) return failOutcome(rcode.SERVFAIL, authority.error)
   const reply: Reply = {
     ...emptyReply,
     rcode: rule.rcode,
@@ -296,19 +308,21 @@ function makeReply(
     answer: [],
     additional: additional.records,
     authority: authority.records,
-    ...(rule.extendedError && extendedError(rule.extendedError.code, rule.extendedError.text)),
+    ...(rule.extendedError && extendedErrorFields(rule.extendedError.code, rule.extendedError.text)),
   }
-  return whenReady(resolveCnames(answer.records, query, context), (completed) => replied({ ...reply, ...completed }))
+  return whenResolved(resolveCnames(answer.records, query, context), (completed) =>
+    replyOutcome({ ...reply, ...completed }),
+  )
 }
 
-type Rendered = { readonly records: readonly DnsRecord[] } | { readonly error: string }
+type RenderedSection = { readonly records: readonly DnsRecord[] } | { readonly error: string }
 
 function renderSection(
   rule: TemplateRule,
   section: 'answer' | 'additional' | 'authority',
   data: TemplateObject,
   countFailure: CountFailure,
-): Rendered {
+): RenderedSection {
   const records: DnsRecord[] = []
   for (const { render, text } of rule[section]) {
     try {
@@ -331,15 +345,15 @@ type AnswerSection = Pick<Reply, 'answer' | 'truncated'>
 /** For an A or AAAA query, resolves each CNAME in the answer in turn, and inserts the target's records after it. */
 function resolveCnames(answer: readonly DnsRecord[], query: Query, context: Context): Eventually<AnswerSection> {
   const isAddress = query.type === rrType.A || query.type === rrType.AAAA
-  // `Eventually` is a value or a promise. `whenReady` chains like `then`, but stays synchronous for a value.
+  // `Eventually` is a value or a promise. `whenResolved` chains like `then`, but stays synchronous for a value.
   let pending: Eventually<AnswerSection> = { answer: [], truncated: false }
   for (const record of answer) {
-    pending = whenReady(pending, (done: AnswerSection): Eventually<AnswerSection> => {
+    pending = whenResolved(pending, (sectionSoFar: AnswerSection): Eventually<AnswerSection> => {
       const target = record.type === rrType.CNAME && isAddress ? targetOf(record) : undefined
-      if (target === undefined) return { ...done, answer: [...done.answer, record] }
-      return whenReady(context.lookup(withQuestion(query, target)), (reply) => ({
-        answer: [...done.answer, record, ...(reply?.answer ?? [])],
-        truncated: reply === undefined ? done.truncated : reply.truncated,
+      if (target === undefined) return { ...sectionSoFar, answer: [...sectionSoFar.answer, record] }
+      return whenResolved(context.lookup(withQuestion(query, target)), (reply) => ({
+        answer: [...sectionSoFar.answer, record, ...(reply?.answer ?? [])],
+        truncated: reply === undefined ? sectionSoFar.truncated : reply.truncated,
       }))
     })
   }

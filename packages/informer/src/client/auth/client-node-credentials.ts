@@ -5,10 +5,10 @@
 // that inherits from the `KubeConfig`, in which a context can be selected or a method replaced without changing it.
 
 import { WatchError } from '../../api/watch-error.ts'
-import type { Credentials, Login } from '../http/login.ts'
+import type { ApiServerAuth, Credentials } from '../http/login.ts'
 import type { TlsMaterial } from '../transport/tls-material.ts'
-import { execCredentials } from './exec-credentials.ts'
-import { serverUrl } from './kubeconfig.ts'
+import { createExecCredentialProvider } from './exec-credentials.ts'
+import { normalizeServerUrl } from './kubeconfig.ts'
 import type { ExecPlugin } from './kubeconfig-schema.ts'
 
 /**
@@ -34,13 +34,13 @@ interface LoadedUser {
  * does, selecting another context later has no effect on them. The HTTP client calls `credentials` for each request,
  * and `refresh` to discard cached credentials, for example after a 401.
  */
-export function clientNodeCredentials(config: LoadedKubeConfig): Login {
+export function clientNodeCredentials(config: LoadedKubeConfig): ApiServerAuth {
   const cluster = config.getCurrentCluster()
   if (!cluster?.server) {
     const message = 'expected a current cluster in the KubeConfig'
     throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
   }
-  const server = serverUrl(cluster.server)
+  const server = normalizeServerUrl(cluster.server)
   const { exec, impersonateUser } = config.getCurrentUser?.() ?? {}
   // client-node rejects plain HTTP, which `kubectl proxy` needs. Bypass client-node for such servers, and send no
   // credentials.
@@ -49,8 +49,8 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
     return { server, credentials: async () => ({ headers, tls: {} }), refresh: () => {} }
   }
   const configView = withoutExecPlugin(config)
-  const plugin = exec
-    ? execCredentials(exec, async () => clusterInfo(server, (await readRequestOptions(configView)).tls))
+  const execProvider = exec
+    ? createExecCredentialProvider(exec, async () => clusterInfo(server, (await readRequestOptions(configView)).tls))
     : undefined
   return {
     server,
@@ -58,14 +58,14 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
       const { headers, tls } = await readRequestOptions(configView)
       // As in kubectl, static credentials take precedence over the exec plugin.
       const hasStaticCredentials = 'Authorization' in headers || Boolean(tls.cert)
-      if (plugin === undefined || hasStaticCredentials) return { headers, tls }
-      const { token, clientCertificateData: cert, clientKeyData: key } = await plugin.credentials(signal)
+      if (execProvider === undefined || hasStaticCredentials) return { headers, tls }
+      const { token, clientCertificateData: cert, clientKeyData: key } = await execProvider.credentials(signal)
       return {
         headers: token ? { ...headers, Authorization: `Bearer ${token}` } : headers,
         tls: cert && key ? { ...tls, cert, key } : tls,
       }
     },
-    refresh: () => plugin?.forget(),
+    refresh: () => execProvider?.forget(),
   }
 }
 

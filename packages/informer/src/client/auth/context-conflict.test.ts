@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { contextConflict } from './context-conflict.ts'
+import { findContextProblem } from './context-conflict.ts'
 
-const conflictOf = (cluster, user = {}) => contextConflict({ cluster: { server: 'https://api', ...cluster }, user })
+const conflictOf = (cluster, user = {}) => findContextProblem({ cluster: { server: 'https://api', ...cluster }, user })
 const insecureWithAuthority = { 'insecure-skip-tls-verify': true, 'certificate-authority': 'ca.crt' }
 
 it.each([

@@ -2,7 +2,7 @@
 // kubectl's. Source: client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
 
 import { parseProxyUrl } from '../transport/proxy-of.ts'
-import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
+import { type KubeconfigContext, normalizeServerUrl } from './kubeconfig.ts'
 import type { ClusterEntry, ExecPlugin, UserEntry } from './kubeconfig-schema.ts'
 
 const execVersions = ['client.authentication.k8s.io/v1', 'client.authentication.k8s.io/v1beta1']
@@ -17,14 +17,14 @@ const exclusiveUserFields = [
 ] as const
 
 /** Returns a message for the first invalid or conflicting setting, or `undefined` if the context is valid. */
-export function contextConflict({ cluster, user }: KubeconfigContext): string | undefined {
-  return clusterConflict(cluster) ?? userConflict(user) ?? (user.exec && execConflict(user.exec))
+export function findContextProblem({ cluster, user }: KubeconfigContext): string | undefined {
+  return findClusterProblem(cluster) ?? findUserProblem(user) ?? (user.exec && findExecProblem(user.exec))
 }
 
-function clusterConflict(cluster: ClusterEntry): string | undefined {
+function findClusterProblem(cluster: ClusterEntry): string | undefined {
   const { 'certificate-authority': caFile, 'certificate-authority-data': caData, 'proxy-url': proxy } = cluster
-  // `serverUrl` turns a bare `host:port` into `http://host:port`.
-  const server = serverUrl(cluster.server ?? '')
+  // `normalizeServerUrl` turns a bare `host:port` into `http://host:port`.
+  const server = normalizeServerUrl(cluster.server ?? '')
   if (!/^https?:/.test(server) || !URL.canParse(server)) return 'server is not a valid URL or host:port'
   if (proxy && !parseProxyUrl(proxy)) return 'proxy-url is not a valid http, https or socks5 URL'
   if (caFile && caData) return 'set only one of certificate-authority and certificate-authority-data'
@@ -34,7 +34,7 @@ function clusterConflict(cluster: ClusterEntry): string | undefined {
   return undefined
 }
 
-function userConflict(user: UserEntry): string | undefined {
+function findUserProblem(user: UserEntry): string | undefined {
   const conflictingFields = exclusiveUserFields.find((fields) => fields.every((field) => user[field]))
   if (conflictingFields) return `set only one of ${conflictingFields.join(' and ')}`
   const hasCertificate = user['client-certificate'] || user['client-certificate-data']
@@ -47,7 +47,7 @@ function userConflict(user: UserEntry): string | undefined {
 
 // Checks the settings of a credential plugin. kubectl requires `apiVersion` and, for v1, `interactiveMode`. Both may be
 // omitted here, because this package has defaults for them.
-function execConflict({ command, apiVersion, interactiveMode, env }: ExecPlugin): string | undefined {
+function findExecProblem({ command, apiVersion, interactiveMode, env }: ExecPlugin): string | undefined {
   if (!command) return 'exec.command is missing'
   if (apiVersion && !execVersions.includes(apiVersion)) return `exec.apiVersion must be ${execVersions.join(' or ')}`
   if (interactiveMode && !interactiveModes.includes(interactiveMode))

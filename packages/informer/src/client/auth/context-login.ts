@@ -2,41 +2,41 @@
 // `clientcmd`, `transport`.
 
 import { resolve } from 'node:path'
-import type { Credentials, Login } from '../http/login.ts'
+import type { ApiServerAuth, Credentials } from '../http/login.ts'
 import type { TlsMaterial } from '../transport/tls-material.ts'
-import { execCredentials } from './exec-credentials.ts'
-import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
+import { createExecCredentialProvider } from './exec-credentials.ts'
+import { type KubeconfigContext, normalizeServerUrl } from './kubeconfig.ts'
 import type { ExecPlugin, UserEntry } from './kubeconfig-schema.ts'
-import { providerToken } from './provider-token.ts'
-import { type FileReader, fileReader } from './read-file.ts'
+import { createProviderTokenReader } from './provider-token.ts'
+import { type CachedFileReader, createCachedFileReader } from './read-file.ts'
 
 /**
  * Returns the server URL and a credential provider for a kubeconfig context. Most programs call `connectCluster`
  * instead. The HTTP client calls `credentials` for each request, and `refresh` to discard the cached files and exec
  * plugin output, for example after a 401.
  */
-export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
-  const server = serverUrl(cluster.server ?? '')
+export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): ApiServerAuth {
+  const server = normalizeServerUrl(cluster.server ?? '')
   // Never send credentials over plain HTTP. The impersonation headers hold no secret, so they are still sent.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonationHeaders(user), tls: {} }), refresh: () => {} }
-  const files = credentialFiles({ cluster, user }, directory, userDirectory)
+  const fileReaders = createCredentialReaders({ cluster, user }, directory, userDirectory)
   const exec = user.exec && withResolvedCommand(user.exec, userDirectory)
-  const plugin =
+  const execProvider =
     exec && !hasStaticCredentials(user)
-      ? execCredentials(exec, async () => clusterInfo(cluster, await files.ca?.read()))
+      ? createExecCredentialProvider(exec, async () => clusterInfo(cluster, await fileReaders.ca?.read()))
       : undefined
-  const authProviderToken = user['auth-provider'] ? providerToken(server, user['auth-provider']) : undefined
+  const authProviderToken = user['auth-provider'] ? createProviderTokenReader(server, user['auth-provider']) : undefined
   const staticToken = async (): Promise<string | undefined> =>
-    files.token ? (await files.token.read()).trim() : user.token
+    fileReaders.token ? (await fileReaders.token.read()).trim() : user.token
   return {
     server,
     credentials: async (signal): Promise<Credentials> => {
-      const pluginCredentials = await plugin?.credentials(signal)
+      const pluginCredentials = await execProvider?.credentials(signal)
       const token = pluginCredentials?.token ?? (await authProviderToken?.()) ?? (await staticToken())
-      const ca = await files.ca?.read()
-      const cert = pluginCredentials?.clientCertificateData ?? (await files.cert?.read())
-      const key = pluginCredentials?.clientKeyData ?? (await files.key?.read())
+      const ca = await fileReaders.ca?.read()
+      const cert = pluginCredentials?.clientCertificateData ?? (await fileReaders.cert?.read())
+      const key = pluginCredentials?.clientKeyData ?? (await fileReaders.key?.read())
       const tls: TlsMaterial = {
         ...tlsOption('ca', cluster['certificate-authority-data'], ca),
         ...tlsOption('cert', user['client-certificate-data'], cert),
@@ -47,26 +47,28 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
       return { headers: { ...authorizationHeader(user, token), ...impersonationHeaders(user) }, tls }
     },
     refresh: () => {
-      plugin?.forget()
-      for (const reader of Object.values(files)) reader?.forget()
+      execProvider?.forget()
+      for (const reader of Object.values(fileReaders)) reader?.expireCache()
     },
   }
 }
 
 /** Returns a caching reader for each file that the context names. */
-function credentialFiles(
+function createCredentialReaders(
   { cluster, user }: Pick<KubeconfigContext, 'cluster' | 'user'>,
   clusterDirectory: string,
   userDirectory: string,
-): Record<'ca' | 'cert' | 'key' | 'token', FileReader | undefined> {
-  const readerOf = (path: string | undefined, base: string): FileReader | undefined =>
-    path ? fileReader(resolve(base, path)) : undefined
+): Record<'ca' | 'cert' | 'key' | 'token', CachedFileReader | undefined> {
+  const readerOf = (path: string | undefined, base: string): CachedFileReader | undefined =>
+    path ? createCachedFileReader(resolve(base, path)) : undefined
   return {
     ca: readerOf(cluster['certificate-authority'], clusterDirectory),
     cert: readerOf(user['client-certificate'], userDirectory),
     key: readerOf(user['client-key'], userDirectory),
     // The second argument is a fallback: `user.token` is used until `tokenFile` has been read successfully.
-    token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
+    token: user.tokenFile
+      ? createCachedFileReader(resolve(userDirectory, user.tokenFile), user.token || undefined)
+      : undefined,
   }
 }
 

@@ -1,12 +1,13 @@
 import { getEventListeners } from 'node:events'
 import { afterEach, expect, it, vi } from 'vitest'
-import { execCredentials } from './exec-credentials.ts'
+import { createExecCredentialProvider } from './exec-credentials.ts'
 
 afterEach(() => vi.useRealTimers())
 
 const shell = (script) => ({ command: 'sh', args: ['-c', script] })
 const printing = (output) => shell(`echo '${JSON.stringify(output)}'`)
-const run = (plugin, signal) => execCredentials(plugin, async () => ({ server: 'https://api' })).credentials(signal)
+const run = (plugin, signal) =>
+  createExecCredentialProvider(plugin, async () => ({ server: 'https://api' })).credentials(signal)
 const printsItsInput = shell(`printf "status: {token: '%s'}" "$KUBERNETES_EXEC_INFO$(cat)"`)
 
 it.each([

@@ -19,14 +19,14 @@ const renewBeforeMs = 10_000
  * Concurrent callers share one run, which only the first caller's `signal` cancels. `clusterInfo` returns the server's
  * address and CA for the plugin, and is called only if the plugin sets `provideClusterInfo`.
  */
-export function execCredentials(
+export function createExecCredentialProvider(
   plugin: ExecPlugin,
   clusterInfo: () => Promise<object>,
 ): { credentials(signal?: AbortSignal): Promise<ExecCredential>; forget(): void } {
   let cached: ExecCredential | undefined
   let running: Promise<ExecCredential> | undefined
   const renew = async (signal?: AbortSignal): Promise<ExecCredential> => {
-    cached = await runPlugin(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined, signal)
+    cached = await obtainPluginCredential(plugin, plugin.provideClusterInfo ? await clusterInfo() : undefined, signal)
     return cached
   }
   return {
@@ -45,7 +45,7 @@ export function execCredentials(
   }
 }
 
-async function runPlugin(
+async function obtainPluginCredential(
   plugin: ExecPlugin,
   cluster: object | undefined,
   signal?: AbortSignal,
@@ -53,7 +53,7 @@ async function runPlugin(
   // File descriptor 0 is stdin.
   const interactive = plugin.interactiveMode !== 'Never' && isatty(0)
   if (plugin.interactiveMode === 'Always' && !interactive) throw pluginError(plugin, 'needs a terminal')
-  const output = await pluginOutput(plugin, { interactive, cluster }, signal)
+  const output = await runPluginCommand(plugin, { interactive, cluster }, signal)
   // `decodeDocuments` parses the text, and `decodePluginOutput` checks the fields of the result.
   const [document] = decodeDocuments(output)
   // Omit the parser's message, because it would quote the output, which may contain a secret.
@@ -70,7 +70,7 @@ async function runPlugin(
 }
 
 /** Runs the plugin's command and resolves to its standard output. `spec` is passed in KUBERNETES_EXEC_INFO. */
-function pluginOutput(
+function runPluginCommand(
   plugin: ExecPlugin,
   spec: { readonly interactive: boolean; readonly cluster: object | undefined },
   signal: AbortSignal | undefined,

@@ -78,23 +78,23 @@ const string = v.string('a string')
 const optionalString = v.exactOptional(string)
 const stringOrEmpty = v.optional(string, '')
 const optionalBoolean = v.exactOptional(v.boolean('true or false, without quotes'))
-// Like the `optional…` schemas, `base64` and `list` accept a missing field.
-const base64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
+// Like the `optional…` schemas, `optionalBase64` and `optionalList` accept a missing field.
+const optionalBase64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
 // valibot would accept an array as an object.
 const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')
 const mapping = <T extends v.ObjectEntries>(entries: T) => v.pipe(notList, v.looseObject(entries, 'a mapping'))
 const optionalMapping = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mapping(entries))
-const list = <T extends v.GenericSchema>(item: T) => v.exactOptional(v.array(item, 'a list'))
+const optionalList = <T extends v.GenericSchema>(item: T) => v.exactOptional(v.array(item, 'a list'))
 
 const cluster = optionalMapping({
   server: optionalString,
   'certificate-authority': optionalString,
-  'certificate-authority-data': base64,
+  'certificate-authority-data': optionalBase64,
   'insecure-skip-tls-verify': optionalBoolean,
   'tls-server-name': optionalString,
   'proxy-url': optionalString,
   'disable-compression': optionalBoolean,
-  extensions: list(mapping({ name: optionalString })),
+  extensions: optionalList(mapping({ name: optionalString })),
 })
 
 const user = optionalMapping({
@@ -103,18 +103,18 @@ const user = optionalMapping({
   username: optionalString,
   password: optionalString,
   'client-certificate': optionalString,
-  'client-certificate-data': base64,
+  'client-certificate-data': optionalBase64,
   'client-key': optionalString,
-  'client-key-data': base64,
+  'client-key-data': optionalBase64,
   as: optionalString,
-  'as-groups': list(string),
+  'as-groups': optionalList(string),
   'as-uid': optionalString,
   'as-user-extra': v.exactOptional(v.record(string, v.array(string, 'a list'), 'a mapping')),
   exec: optionalMapping({
     apiVersion: optionalString,
     command: optionalString,
-    args: list(string),
-    env: list(mapping({ name: stringOrEmpty, value: stringOrEmpty })),
+    args: optionalList(string),
+    env: optionalList(mapping({ name: stringOrEmpty, value: stringOrEmpty })),
     provideClusterInfo: optionalBoolean,
     interactiveMode: optionalString,
     installHint: optionalString,
@@ -126,9 +126,9 @@ const kubeconfig = mapping({
   apiVersion: v.exactOptional(v.picklist(['v1', ''], 'v1')),
   kind: v.exactOptional(v.picklist(['Config', ''], 'Config')),
   'current-context': optionalString,
-  clusters: list(mapping({ name: stringOrEmpty, cluster })),
-  users: list(mapping({ name: stringOrEmpty, user })),
-  contexts: list(
+  clusters: optionalList(mapping({ name: stringOrEmpty, cluster })),
+  users: optionalList(mapping({ name: stringOrEmpty, user })),
+  contexts: optionalList(
     mapping({
       name: stringOrEmpty,
       context: optionalMapping({ cluster: optionalString, user: optionalString, namespace: optionalString }),

@@ -47,7 +47,7 @@ export interface KubeconfigContext {
 }
 
 /** A kubeconfig file or entry with the directory against which its relative paths are resolved. */
-type Located<T> = T & { readonly directory: string }
+type WithDirectory<T> = T & { readonly directory: string }
 
 /**
  * Reads a kubeconfig and resolves the selected context, without connecting. Rejects with `INF_CONNECT` if a file is
@@ -55,7 +55,7 @@ type Located<T> = T & { readonly directory: string }
  * set, no context needs to be selected.
  */
 export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigContext> {
-  const contextOrError = await findContext(options)
+  const contextOrError = await readContextOrError(options)
   if (contextOrError instanceof WatchError) throw contextOrError
   return contextOrError
 }
@@ -65,7 +65,7 @@ export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<K
  * named, and there is no `server` option. `connectCluster` may then fall back to the Pod's service account. It still
  * throws if the `path` option names only missing files.
  */
-export async function findContext(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
+export async function readContextOrError(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
   const { path, text, env = process.env } = options
   const explicitPaths = path || env['KUBECONFIG']
   const paths = explicitPaths || join(env['HOME'] || homeDirectory(), '.kube', 'config')
@@ -90,7 +90,7 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   return {
     contextName,
     ...(context?.namespace ? { namespace: context.namespace } : {}),
-    cluster: { ...namedCluster?.cluster, server: serverUrl(server) },
+    cluster: { ...namedCluster?.cluster, server: normalizeServerUrl(server) },
     user: namedUser?.user ?? {},
     ...(hasOwnUserDirectory ? { userDirectory: namedUser.directory } : {}),
     directory: namedCluster?.directory ?? '.',
@@ -102,7 +102,7 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
  *
  * COMPAT: kubectl treats `host:port` as plain HTTP, even if the cluster has a CA.
  */
-export function serverUrl(server: string): string {
+export function normalizeServerUrl(server: string): string {
   return server.includes('://') ? server.replace(/^\w+/, (scheme) => scheme.toLowerCase()) : `http://${server}`
 }
 
@@ -118,10 +118,10 @@ function missingContextMessage(contextName: string): string {
 
 // Returns the entry from the first file that defines `name`. An omitted name matches an entry with an empty name.
 function findEntry(
-  files: readonly Located<KubeconfigFile>[],
+  files: readonly WithDirectory<KubeconfigFile>[],
   list: 'clusters' | 'users' | 'contexts',
   name = '',
-): Located<NamedEntry> | undefined {
+): WithDirectory<NamedEntry> | undefined {
   for (const file of files) {
     const entry = file[list]?.find((candidate) => candidate.name === name)
     if (entry !== undefined) return { ...entry, directory: file.directory }
@@ -142,8 +142,8 @@ function homeDirectory(): string {
 async function readFiles(
   paths: string,
   { isDefault }: { readonly isDefault: boolean },
-): Promise<readonly Located<KubeconfigFile>[]> {
-  const files: Located<KubeconfigFile>[] = []
+): Promise<readonly WithDirectory<KubeconfigFile>[]> {
+  const files: WithDirectory<KubeconfigFile>[] = []
   for (const name of paths.split(delimiter)) {
     const bytes = await readFile(name).catch((error: Error) => {
       // In a Pod, the user often has no access to the image's home directory. `existsSync` is then false, so the
@@ -157,7 +157,7 @@ async function readFiles(
   return files
 }
 
-function parseFile(text: string, name: string, directory: string): Located<KubeconfigFile> {
+function parseFile(text: string, name: string, directory: string): WithDirectory<KubeconfigFile> {
   // Only the first YAML document is used. A file without any is an empty kubeconfig.
   const [document = { value: {} }] = decodeDocuments(text)
   if ('error' in document) throw kubeconfigError(`${name}: expected YAML or JSON: ${document.error}`)

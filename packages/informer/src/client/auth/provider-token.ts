@@ -4,10 +4,10 @@
 import type { KubeConfig } from '@kubernetes/client-node'
 
 /** Returns a function that obtains the provider's bearer token. client-node refreshes the token when it expires. */
-export function providerToken(server: string, authProvider: unknown): () => Promise<string | undefined> {
+export function createProviderTokenReader(server: string, authProvider: unknown): () => Promise<string | undefined> {
   let config: Promise<KubeConfig> | undefined
-  let reading: Promise<string | undefined> | undefined
-  const read = async (): Promise<string | undefined> => {
+  let pendingToken: Promise<string | undefined> | undefined
+  const fetchToken = async (): Promise<string | undefined> => {
     config ??= loadConfig(server, authProvider)
     // client-node provides the token by writing an Authorization header into the request options that it is given.
     const headers: Record<string, string> = {}
@@ -16,10 +16,10 @@ export function providerToken(server: string, authProvider: unknown): () => Prom
   }
   return () => {
     // A refresh token may be valid only once, so concurrent requests share a refresh.
-    reading ??= read().finally(() => {
-      reading = undefined
+    pendingToken ??= fetchToken().finally(() => {
+      pendingToken = undefined
     })
-    return reading
+    return pendingToken
   }
 }
 

@@ -6,21 +6,21 @@ import { readFile } from 'node:fs/promises'
 const cacheDurationMs = 60_000
 
 /** A cached reader of one file. */
-export interface FileReader {
+export interface CachedFileReader {
   /**
    * Returns the content, and reads the file again once the content is a minute old. If that read fails, it returns the
    * earlier content or the fallback, and rejects only if there is neither.
    */
   read(): Promise<string>
   /** Expires the cache, so that the next `read` reads the file. */
-  forget(): void
+  expireCache(): void
 }
 
 /**
  * Creates a reader for `path`. An empty file counts as unreadable. `fallback` is returned until the first successful
  * read.
  */
-export function fileReader(path: string, fallback?: string): FileReader {
+export function createCachedFileReader(path: string, fallback?: string): CachedFileReader {
   let content = fallback
   let readAtMs = Number.NEGATIVE_INFINITY
   return {
@@ -37,7 +37,7 @@ export function fileReader(path: string, fallback?: string): FileReader {
       }
       return content
     },
-    forget: () => {
+    expireCache: () => {
       readAtMs = Number.NEGATIVE_INFINITY
     },
   }

@@ -6,8 +6,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { WatchError } from '../../api/watch-error.ts'
 import { ConfigMaps } from '../../resources.ts'
-import { readFrames } from './read-frames.ts'
-import { readPage } from './read-page.ts'
+import { readWatchFrames } from './read-frames.ts'
+import { readListPage } from './read-page.ts'
 
 const fuzzMs = Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0.25) * 1000
 const pieces = [
@@ -77,13 +77,13 @@ async function feed(good: string, read: (body: AsyncIterable<Buffer>) => Promise
 
 it('reads a corrupted watch body or rejects it with a WatchError', { timeout: fuzzMs + 20_000 }, () =>
   feed(`${watch}\n`, async (body) => {
-    for await (const frame of readFrames<ConfigMap>(body, ConfigMaps, {})) expect(frame.type).toBeTypeOf('string')
+    for await (const frame of readWatchFrames<ConfigMap>(body, ConfigMaps, {})) expect(frame.type).toBeTypeOf('string')
   }),
 )
 
 it('reads a corrupted list body or rejects it with a WatchError', { timeout: fuzzMs + 20_000 }, () =>
   feed(list, async (body) => {
-    const page = readPage<ConfigMap>(body, ConfigMaps, {})
+    const page = readListPage<ConfigMap>(body, ConfigMaps, {})
     for await (const object of page.items) expect(object.metadata?.name).toBeTruthy()
   }),
 )

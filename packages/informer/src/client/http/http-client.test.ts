@@ -19,8 +19,8 @@ async function connect() {
     await client.close()
     server.close()
   })
-  const send = (target, signal, idleTimeoutMs) =>
-    client.send({ step: 'list', method: 'GET', target, accept: '*/*', signal, idleTimeoutMs })
+  const send = (pathAndQuery, signal, idleTimeoutMs) =>
+    client.send({ step: 'list', method: 'GET', pathAndQuery, accept: '*/*', signal, idleTimeoutMs })
   const portOfNextRequest = async () => {
     const stop = new AbortController()
     let text = ''

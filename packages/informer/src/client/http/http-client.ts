@@ -6,13 +6,13 @@ import { setMaxListeners } from 'node:events'
 import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
 import { errorOfStatus, WatchError, type WatchStep } from '../../api/watch-error.ts'
 import { type Clock, systemClock } from '../../clock.ts'
-import { cancellable } from '../transport/cancellable.ts'
+import { runCancellable } from '../transport/cancellable.ts'
 import { errorCode, type WireResponse } from '../transport/connection.ts'
 import { createTransport, type TransportOptions } from '../transport/transport.ts'
 import type { ClientOptions } from './client-options.ts'
-import type { Credentials, Login } from './login.ts'
+import type { ApiServerAuth, Credentials } from './login.ts'
 import { readBody, readStatus, readWarnings } from './read-response.ts'
-import { redirectTarget } from './redirect.ts'
+import { resolveRedirect } from './redirect.ts'
 
 /** A request to the API server. */
 export interface ApiHttpRequest {
@@ -20,7 +20,7 @@ export interface ApiHttpRequest {
   readonly step: WatchStep
   readonly method: string
   /** The URL path and query string. */
-  readonly target: string
+  readonly pathAndQuery: string
   readonly accept: string
   readonly body?: string
   readonly contentType?: string
@@ -59,21 +59,23 @@ const maxRedirects = 10
 const maxRememberedWarnings = 100
 
 /** Creates a client for the server and credentials of `auth`. */
-export function createHttpClient(auth: Login, options: HttpClientOptions = {}): HttpClient {
+export function createHttpClient(auth: ApiServerAuth, options: HttpClientOptions = {}): HttpClient {
   const { clock = systemClock } = options
   const transport = createTransport(options)
   const warn = withoutRepeats(options.onWarning ?? ((text) => process.emitWarning(text, 'KubernetesWarning')))
   // `close` aborts this controller, which cancels the pending delays and credential plugins.
-  let closing = sharedController()
+  let closeController = createSharedAbortController()
 
   const sendAndFollowRedirects = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
     // Getting the credentials may run a kubeconfig `exec` plugin. Either signal ends this wait, but only closing the
     // client cancels the plugin, because signing in with a browser can take longer than the request's timeout.
-    const credentials = await cancellable([signal, closing.signal], () => auth.credentials(closing.signal))
+    const credentials = await runCancellable([signal, closeController.signal], () =>
+      auth.credentials(closeController.signal),
+    )
     const headers = requestHeaders(request, credentials, options)
     let server = new URL(auth.server)
-    let path = server.pathname.replace(/\/$/, '') + request.target
+    let path = server.pathname.replace(/\/$/, '') + request.pathAndQuery
     // `!` to `~` is printable ASCII without the space.
     if (/[^!-~]/.test(path)) throw new Error('the path has characters that are not escaped')
     for (let redirects = 0; ; redirects++) {
@@ -86,7 +88,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
         idleTimeoutMs,
       })
       // The URL to follow, a `refusal` with the reason for not following it, or `undefined` if there is no redirect.
-      const redirect = redirectTarget(method, server.origin + path, response)
+      const redirect = resolveRedirect(method, server.origin + path, response)
       if (redirect === undefined || redirects === maxRedirects) return response
       response.cancel()
       if ('refusal' in redirect)
@@ -112,12 +114,12 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     const { statusCode, headers } = response
     if (statusCode > 299)
       throw errorOfStatus(await readStatus(response, clock.nowMs()), request.step, requestLabel(request))
-    const body = readBody(response, (thrown) => transportError(thrown, request))
+    const body = readBody(response, (thrown) => toTransportError(thrown, request))
     return { statusCode, contentType: headers['content-type'] ?? '', body }
   }
 
   const throwAsWatchError = (thrown: unknown, request: ApiHttpRequest): never => {
-    const error = transportError(thrown, request)
+    const error = toTransportError(thrown, request)
     // A certificate may have been rotated, so the next request reloads the credentials.
     if (error.code === 'INF_TLS') auth.refresh()
     throw error
@@ -125,13 +127,13 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   return {
     send: (request) => send(request).catch((thrown) => throwAsWatchError(thrown, request)),
     delay: (request, ms) =>
-      cancellable([request.signal, closing.signal], (signal) => clock.sleep(ms, signal)).catch((thrown) =>
+      runCancellable([request.signal, closeController.signal], (signal) => clock.sleep(ms, signal)).catch((thrown) =>
         throwAsWatchError(thrown, request),
       ),
     close: () => {
-      closing.abort()
+      closeController.abort()
       // The client stays usable: a later request reconnects.
-      closing = sharedController()
+      closeController = createSharedAbortController()
       return transport.close()
     },
   }
@@ -162,7 +164,7 @@ function requestHeaders(
 }
 
 /** Creates a controller whose signal may have any number of listeners without a warning from Node. */
-function sharedController(): AbortController {
+function createSharedAbortController(): AbortController {
   const controller = new AbortController()
   setMaxListeners(Number.POSITIVE_INFINITY, controller.signal)
   return controller
@@ -170,11 +172,11 @@ function sharedController(): AbortController {
 
 /** Wraps `report` to suppress repeated texts. To bound memory, it forgets all texts when it reaches the limit. */
 function withoutRepeats(report: (text: string) => void): (text: string) => void {
-  const seen = new Set<string>()
+  const reportedTexts = new Set<string>()
   return (text) => {
-    if (seen.has(text)) return
-    if (seen.size === maxRememberedWarnings) seen.clear()
-    seen.add(text)
+    if (reportedTexts.has(text)) return
+    if (reportedTexts.size === maxRememberedWarnings) reportedTexts.clear()
+    reportedTexts.add(text)
     report(text)
   }
 }
@@ -183,7 +185,7 @@ function withoutRepeats(report: (text: string) => void): (text: string) => void 
  * Converts an exception to a `WatchError`, unless it already is one. The code is `INF_TLS` for Node's TLS and
  * certificate errors, and otherwise `INF_CONNECT`.
  */
-function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
+function toTransportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)
   const isTls = /^(?:ERR_TLS|ERR_SSL|ERR_OSSL|CERT_|UNABLE_TO_|DEPTH_ZERO|SELF_SIGNED|EPROTO)/.test(code)
@@ -191,6 +193,6 @@ function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   return new WatchError({ code: isTls ? 'INF_TLS' : 'INF_CONNECT', step: request.step, message, cause: thrown })
 }
 
-function requestLabel({ method, target }: ApiHttpRequest): string {
-  return `${method} ${target.split('?', 1)[0]}`
+function requestLabel({ method, pathAndQuery }: ApiHttpRequest): string {
+  return `${method} ${pathAndQuery.split('?', 1)[0]}`
 }

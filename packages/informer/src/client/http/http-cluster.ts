@@ -8,7 +8,7 @@ import { WatchError } from '../../api/watch-error.ts'
 import { systemClock } from '../../clock.ts'
 import { createHttpClient, type HttpClient, type HttpClientOptions } from './http-client.ts'
 import { createHttpSource } from './http-source.ts'
-import type { Login } from './login.ts'
+import type { ApiServerAuth } from './login.ts'
 import { printQuery } from './print-query.ts'
 import { withRateLimit, withRetries } from './throttle.ts'
 
@@ -19,10 +19,10 @@ const requestTimeoutMs = 70_000
  * Creates a rate-limited `Cluster` for the server and credentials of `auth`. Its `request` retries transient failures.
  * Lists and watches are retried only if `scope.retries` is set, because an informer has its own backoff.
  */
-export function createHttpCluster(auth: Login, options: HttpClientOptions = {}): Cluster {
+export function createHttpCluster(auth: ApiServerAuth, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(auth, options), options, clock)
-  const retrying = withRetries(client)
+  const retryingClient = withRetries(client)
   // Users of the cluster, such as watches, register here so that `close` stops them.
   const closeHandlers = new Set<() => void | Promise<void>>()
   const onClose: NonNullable<Cluster['onClose']> = (stop) => {
@@ -31,10 +31,10 @@ export function createHttpCluster(auth: Login, options: HttpClientOptions = {}):
   }
   return {
     source: <T extends KubeObject>(resource: Resource<T>, scope?: Scope): ResourceSource<T> => ({
-      ...createHttpSource(scope?.retries ? retrying : client, resource, scope),
+      ...createHttpSource(scope?.retries ? retryingClient : client, resource, scope),
       onClose,
     }),
-    request: (request) => sendRequest(retrying, request),
+    request: (request) => sendRequest(retryingClient, request),
     onClose,
     async close() {
       const stopped = [...closeHandlers].map((stop) => stop())
@@ -57,7 +57,7 @@ async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Prom
     const response = await client.send({
       step: 'request',
       method,
-      target: path + printQuery(query),
+      pathAndQuery: path + printQuery(query),
       accept: 'application/json',
       ...(body === undefined ? {} : { body: JSON.stringify(body), contentType }),
       signal: cancellation.signal,

@@ -63,7 +63,7 @@ describe('the request of an HTTP source', () => {
   ])('has the right URL for a list of %s', async (_name, scope, options, target) => {
     const { requests, source } = sourceOf({}, undefined, scope)
     await source.list(options, signal)
-    expect(requests.map((request) => [request.target, request.accept])).toEqual([[target, 'application/json']])
+    expect(requests.map((request) => [request.pathAndQuery, request.accept])).toEqual([[target, 'application/json']])
   })
 
   it.each<[string, Scope | undefined, WatchOptions, string]>([
@@ -82,7 +82,7 @@ describe('the request of an HTTP source', () => {
   ])('has the right URL for a watch of %s', async (_name, scope, options, target) => {
     const { requests, source } = sourceOf({}, Nodes as Resource<KubeObject>, scope)
     await source.watch(options, signal)
-    expect(requests.map((request) => request.target)).toEqual([target])
+    expect(requests.map((request) => request.pathAndQuery)).toEqual([target])
   })
 
   it('accepts PartialObjectMetadataList for a list and PartialObjectMetadata for a watch if metadataOnly is set', async () => {

@@ -7,8 +7,8 @@ import type { ListOptions, ResourceSource, Scope, WatchOptions } from '../../api
 import { WatchError } from '../../api/watch-error.ts'
 import type { HttpClient } from './http-client.ts'
 import { printQuery } from './print-query.ts'
-import { readFrames } from './read-frames.ts'
-import { readPage } from './read-page.ts'
+import { readWatchFrames } from './read-frames.ts'
+import { readListPage } from './read-page.ts'
 
 /** A list request fails if no data arrives for this long. A watch has no such limit here: its caller times it out. */
 const listIdleMs = 300_000
@@ -25,30 +25,30 @@ export function createHttpSource<T extends KubeObject>(
   const path = resourcePath(resource as Resource<never>, scope.namespace ? { namespace: scope.namespace } : {})
   return {
     list: async (options, signal) => {
-      const target = path + printQuery({ ...scopedSelectors(scope, options), ...listQuery(options) })
+      const pathAndQuery = path + printQuery({ ...scopedSelectors(scope, options), ...listQuery(options) })
       const accept = acceptHeader(scope, 'PartialObjectMetadataList')
       const response = await client.send({
         step: 'list',
         method: 'GET',
-        target,
+        pathAndQuery,
         accept,
         signal,
         idleTimeoutMs: listIdleMs,
       })
-      if (!/\bjson\b/.test(response.contentType)) throw notJson('list', response.contentType)
-      return readPage(response.body, resource, scope)
+      if (!/\bjson\b/.test(response.contentType)) throw notJsonError('list', response.contentType)
+      return readListPage(response.body, resource, scope)
     },
     watch: async (options, signal) => {
-      const target = path + printQuery({ watch: 1, ...scopedSelectors(scope, options), ...watchQuery(options) })
+      const pathAndQuery = path + printQuery({ watch: 1, ...scopedSelectors(scope, options), ...watchQuery(options) })
       const response = await client.send({
         step: 'watch',
         method: 'GET',
-        target,
+        pathAndQuery,
         accept: acceptHeader(scope, 'PartialObjectMetadata'),
         signal,
       })
-      if (!/\bjson\b/.test(response.contentType)) throw notJson('watch', response.contentType)
-      return readFrames(response.body, resource, scope)
+      if (!/\bjson\b/.test(response.contentType)) throw notJsonError('watch', response.contentType)
+      return readWatchFrames(response.body, resource, scope)
     },
   }
 }
@@ -80,7 +80,7 @@ function acceptHeader(scope: Scope, kind: string): string {
   return scope.metadataOnly ? `application/json;as=${kind};g=meta.k8s.io;v=v1` : 'application/json'
 }
 
-function notJson(step: 'list' | 'watch', contentType: string): WatchError {
+function notJsonError(step: 'list' | 'watch', contentType: string): WatchError {
   const message = `expected JSON, got content type "${contentType.slice(0, 80)}"`
   return new WatchError({ code: step === 'list' ? 'INF_BAD_LIST' : 'INF_BAD_FRAME', step, message })
 }

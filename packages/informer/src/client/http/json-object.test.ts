@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { closingQuote, createObjectParser, skipValue } from './json-object.ts'
+import { createObjectParser, findClosingQuote, findValueEnd } from './json-object.ts'
 
 const fields = [{ manager: 'a', fieldsV1: { 'f:spec': { 'k:{"port":80}': { '.': {} } } } }]
 
@@ -86,7 +86,7 @@ describe('closingQuote and skipValue', () => {
     ['"a\\"b"', 5],
     ['"a\\\\"b', 4],
     ['"open', Number.NEGATIVE_INFINITY],
-  ])('the string in %s closes at %d', (text, at) => expect(closingQuote(Buffer.from(text), 0)).toBe(at))
+  ])('the string in %s closes at %d', (text, at) => expect(findClosingQuote(Buffer.from(text), 0)).toBe(at))
 
   it.each([
     ['[1,[2],"]"]x', 11],
@@ -94,7 +94,7 @@ describe('closingQuote and skipValue', () => {
     ['[1,[2]', 6],
     ['["open', 6],
   ])('the value in %s ends at %d', (text, end) =>
-    expect(skipValue(Buffer.from(text), 0, Buffer.byteLength(text))).toBe(end),
+    expect(findValueEnd(Buffer.from(text), 0, Buffer.byteLength(text))).toBe(end),
   )
 })
 

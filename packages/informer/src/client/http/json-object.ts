@@ -3,7 +3,7 @@
 // cheaper than parsing it. This is only an optimization: the field is kept unless the object's first
 // `"managedFields":[`, written without spaces, is in its own `metadata`.
 //
-// The file also exports two helpers that scan JSON bytes, `skipValue` and `closingQuote`.
+// The file also exports two helpers that scan JSON bytes, `findValueEnd` and `findClosingQuote`.
 
 const quote = 0x22
 const comma = 0x2c
@@ -53,7 +53,7 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
       }
       // Remove the field together with one of the adjacent commas.
       const openBracketAt = fieldStart + managedFieldsStart.length - 1
-      const valueEnd = skipValue(bytes, openBracketAt, end)
+      const valueEnd = findValueEnd(bytes, openBracketAt, end)
       const hasCommaBefore = bytes[fieldStart - 1] === comma
       const headEnd = hasCommaBefore ? fieldStart - 1 : fieldStart
       const tailStart = !hasCommaBefore && bytes[valueEnd] === comma ? valueEnd + 1 : valueEnd
@@ -63,12 +63,12 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
 }
 
 /** Returns the offset just after the array or object that begins at `start`, or `end` if it is incomplete. */
-export function skipValue(bytes: Buffer, start: number, end: number): number {
+export function findValueEnd(bytes: Buffer, start: number, end: number): number {
   let depth = 0
   for (let offset = start; offset < end; offset++) {
     const byte = bytes[offset]
     if (byte === quote) {
-      offset = closingQuote(bytes, offset)
+      offset = findClosingQuote(bytes, offset)
       if (offset < 0) return end
     } else if (byte === openBrace || byte === openBracket) depth++
     else if (byte === closeBrace || byte === closeBracket) {
@@ -83,7 +83,7 @@ export function skipValue(bytes: Buffer, start: number, end: number): number {
  * Returns the offset of the quote that closes the string opened at `open`, or a negative number if the string is
  * incomplete.
  */
-export function closingQuote(bytes: Buffer, open: number): number {
+export function findClosingQuote(bytes: Buffer, open: number): number {
   for (let offset = bytes.indexOf(quote, open + 1); offset >= 0; offset = bytes.indexOf(quote, offset + 1)) {
     // A quote is escaped if an odd number of backslashes precedes it.
     let escapes = 0
@@ -104,7 +104,7 @@ function isInMetadata(bytes: Buffer, start: number, offset: number, metadataDept
   for (let i = start; i < offset; i++) {
     const byte = bytes[i]
     if (byte === quote) {
-      const close = closingQuote(bytes, i)
+      const close = findClosingQuote(bytes, i)
       if (close < 0) return false
       if (depth === metadataDepth) isKeyMetadata = bytes.compare(metadataKey, 0, metadataKey.length, i, close + 1) === 0
       i = close

@@ -15,7 +15,7 @@ export interface Credentials {
 }
 
 /** The URL of an API server and a provider of credentials for it. */
-export interface Login {
+export interface ApiServerAuth {
   /** The base URL, `http:` or `https:`. It may have a path prefix, for a server behind a reverse proxy. */
   readonly server: string
   /**

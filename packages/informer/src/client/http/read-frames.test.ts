@@ -4,7 +4,7 @@ import type { Resource } from '../../api/resource.ts'
 import { transformed } from '../../api/resource.ts'
 import type { Scope, WatchFrame } from '../../api/source.ts'
 import { ConfigMaps } from '../../resources.ts'
-import { readFrames } from './read-frames.ts'
+import { readWatchFrames } from './read-frames.ts'
 
 const object = (name: string, more: object = {}) => ({
   kind: 'ConfigMap',
@@ -26,7 +26,7 @@ async function read(
   const { resource = ConfigMaps as Resource<KubeObject>, scope = {}, size = 1000 } = options
   const told: string[] = []
   try {
-    for await (const frame of readFrames(chunksOf(text, size), resource, scope)) told.push(print(frame))
+    for await (const frame of readWatchFrames(chunksOf(text, size), resource, scope)) told.push(print(frame))
   } catch (error) {
     told.push(`throws ${(error as { code?: string }).code}`)
   }
@@ -112,7 +112,7 @@ describe('readFrames', () => {
 
   it('reads an event of nine megabytes', async () => {
     const big = 'ä'.repeat(4_500_000)
-    for await (const frame of readFrames(
+    for await (const frame of readWatchFrames(
       chunksOf(line('ADDED', object('a', { data: { big } })), 65_536),
       ConfigMaps,
       {},
@@ -151,7 +151,8 @@ describe('readFrames', () => {
 })
 
 describe('readFrames with a single event', () => {
-  const first = async (text, scope = {}) => (await readFrames(chunksOf(text, 1000), ConfigMaps, scope).next()).value
+  const first = async (text, scope = {}) =>
+    (await readWatchFrames(chunksOf(text, 1000), ConfigMaps, scope).next()).value
   const long = 'x'.repeat(100)
 
   it('keeps managedFields only if the scope requests them', async () => {

@@ -10,17 +10,17 @@ import type { Scope, WatchFrame } from '../../api/source.ts'
 import { statusOf } from '../../api/status.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { createObjectParser } from './json-object.ts'
-import { receiveObject } from './receive-object.ts'
+import { normalizeObject } from './receive-object.ts'
 import { bodyReadError, transformError } from './response-errors.ts'
 import { createLineSplitter } from './split-lines.ts'
 
 /** The annotation on the bookmark that follows the existing objects, in a watch with `sendInitialEvents`. */
-const initialEventsEnd = 'k8s.io/initial-events-end'
+const initialEventsEndAnnotation = 'k8s.io/initial-events-end'
 /** The depth of the API object in `{"type":…,"object":{…}}`. The parser needs it to find and drop `managedFields`. */
 const apiObjectDepth = 2
 
 /** Yields the events of a watch, parsed and transformed as they arrive. Throws a `WatchError` if the stream breaks. */
-export async function* readFrames<T extends KubeObject>(
+export async function* readWatchFrames<T extends KubeObject>(
   body: AsyncIterable<Buffer>,
   resource: Resource<T>,
   scope: Scope,
@@ -32,7 +32,7 @@ export async function* readFrames<T extends KubeObject>(
     for await (const chunk of body) {
       const frames: WatchFrame<T>[] = []
       splitter.push(chunk, (bytes, start, end) => {
-        collectFrames(parser.parse(bytes, start, end, apiObjectDepth) as RawFrame, kind, resource, frames)
+        appendFrames(parser.parse(bytes, start, end, apiObjectDepth) as RawFrame, kind, resource, frames)
       })
       for (const frame of frames) yield frame
     }
@@ -40,7 +40,7 @@ export async function* readFrames<T extends KubeObject>(
     throw bodyReadError(thrown, 'watch')
   }
   // The truncated event is not lost: the server sends it again when the watch resumes from the last resourceVersion.
-  if (splitter.restBytes > 0) {
+  if (splitter.partialLineBytes > 0) {
     const message = 'the watch stream ended in the middle of an event'
     throw new WatchError({ code: 'INF_CONNECT', step: 'watch', message })
   }
@@ -52,7 +52,7 @@ interface RawFrame {
 }
 
 /** Appends the frames for one parsed line to `frames`. A transform that throws gives two: `INVALID` and `DELETED`. */
-function collectFrames<T extends KubeObject>(
+function appendFrames<T extends KubeObject>(
   raw: RawFrame | null,
   kind: string,
   resource: Resource<T>,
@@ -67,7 +67,7 @@ function collectFrames<T extends KubeObject>(
       frames.push({ type, status: statusOf(object) })
       return
     case 'BOOKMARK': {
-      const isInitialEventsEnd = metadata?.annotations?.[initialEventsEnd] === 'true'
+      const isInitialEventsEnd = metadata?.annotations?.[initialEventsEndAnnotation] === 'true'
       frames.push({ type, resourceVersion: metadata?.resourceVersion ?? '', isInitialEventsEnd })
       return
     }
@@ -76,18 +76,18 @@ function collectFrames<T extends KubeObject>(
     case 'DELETED':
       break
     default:
-      frames.push(badFrame(`unknown watch event type ${JSON.stringify(type)?.slice(0, 80)}`))
+      frames.push(invalidFrame(`unknown watch event type ${JSON.stringify(type)?.slice(0, 80)}`))
       return
   }
-  if (object === undefined || !metadata?.name) frames.push(badFrame('expected an object with a name, got none'))
+  if (object === undefined || !metadata?.name) frames.push(invalidFrame('expected an object with a name, got none'))
   else if (object.kind !== undefined && object.kind !== kind) {
     const message = `expected a ${kind}, got a ${String(object.kind).slice(0, 80)}`
     frames.push({ type: 'INVALID', error: new WatchError({ code: 'INF_WRONG_KIND', step: 'frame', message }) })
-  } else collectTransformed(type, object, resource, frames)
+  } else appendTransformedFrames(type, object, resource, frames)
 }
 
 /** Applies the resource's transform to an object, and appends the resulting frames. */
-function collectTransformed<T extends KubeObject>(
+function appendTransformedFrames<T extends KubeObject>(
   type: 'ADDED' | 'MODIFIED' | 'DELETED',
   raw: KubeObject,
   resource: Resource<T>,
@@ -95,8 +95,8 @@ function collectTransformed<T extends KubeObject>(
 ): void {
   let object: T | undefined
   try {
-    // `receiveObject` normalizes the object, for example by filling in `kind`. `projectObject` runs the transform.
-    object = projectObject(resource, receiveObject(raw, resource))
+    // `normalizeObject` normalizes the object, for example by filling in `kind`. `projectObject` runs the transform.
+    object = projectObject(resource, normalizeObject(raw, resource))
   } catch (cause) {
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
   }
@@ -110,6 +110,6 @@ function collectTransformed<T extends KubeObject>(
   else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
 }
 
-function badFrame(message: string): { readonly type: 'INVALID'; readonly error: WatchError } {
+function invalidFrame(message: string): { readonly type: 'INVALID'; readonly error: WatchError } {
   return { type: 'INVALID', error: new WatchError({ code: 'INF_BAD_FRAME', step: 'frame', message }) }
 }

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { transformed } from '../../api/resource.ts'
 import { ConfigMaps } from '../../resources.ts'
-import { readPage } from './read-page.ts'
+import { readListPage } from './read-page.ts'
 
 async function read(list, resource = ConfigMaps, scope = {}) {
-  const page = readPage([Buffer.from(JSON.stringify(list))], resource, scope)
+  const page = readListPage([Buffer.from(JSON.stringify(list))], resource, scope)
   const items = []
   for await (const item of page.items) items.push(item.metadata)
   return { ...page, items }

@@ -4,7 +4,7 @@ import type { KubeObject } from '@kubewire/kube-model'
 import { projectObject, type Resource } from '../../api/resource.ts'
 import type { ListPage, Scope } from '../../api/source.ts'
 import { WatchError } from '../../api/watch-error.ts'
-import { receiveObject } from './receive-object.ts'
+import { normalizeObject } from './receive-object.ts'
 import { bodyReadError, transformError } from './response-errors.ts'
 import { createListSplitter } from './split-list.ts'
 
@@ -18,7 +18,7 @@ interface Envelope {
  * Returns a page whose items are parsed and transformed as they arrive. The page's other fields are filled in when the
  * iteration ends.
  */
-export function readPage<T extends KubeObject>(
+export function readListPage<T extends KubeObject>(
   body: AsyncIterable<Buffer>,
   resource: Resource<T>,
   scope: Scope,
@@ -30,14 +30,14 @@ export function readPage<T extends KubeObject>(
     try {
       for await (const chunk of body) {
         for (const raw of splitter.push(chunk)) {
-          const object = usableItem(resource, raw as KubeObject, problems)
+          const object = transformItem(resource, raw as KubeObject, problems)
           if (object !== undefined) yield object
         }
       }
       // The splitter may hold back the last items until the body has ended.
       const { items, envelope } = splitter.end()
       for (const raw of items) {
-        const object = usableItem(resource, raw as KubeObject, problems)
+        const object = transformItem(resource, raw as KubeObject, problems)
         if (object !== undefined) yield object
       }
       const { kind, metadata = {} } = envelope as Envelope
@@ -58,11 +58,11 @@ export function readPage<T extends KubeObject>(
 type Mutable<P> = { -readonly [K in keyof P]: P[K] }
 
 /**
- * Normalizes an item (`receiveObject`) and applies the resource's optional transform function (`projectObject`).
+ * Normalizes an item (`normalizeObject`) and applies the resource's optional transform function (`projectObject`).
  * Returns `undefined` if the transform filters the item out. If the item has no name or the transform throws, it
  * appends an error to `problems` and also returns `undefined`.
  */
-function usableItem<T extends KubeObject>(
+function transformItem<T extends KubeObject>(
   resource: Resource<T>,
   raw: KubeObject,
   problems: WatchError[],
@@ -74,7 +74,7 @@ function usableItem<T extends KubeObject>(
     return undefined
   }
   try {
-    return projectObject(resource, receiveObject(raw, resource))
+    return projectObject(resource, normalizeObject(raw, resource))
   } catch (cause) {
     problems.push(transformError(raw, cause))
     return undefined

@@ -8,7 +8,7 @@ import type { WireResponse } from '../transport/connection.ts'
 import { parseRetryAfter } from './retry-after.ts'
 
 /** Reading an error response stops once more than this many bytes have been read. */
-const errorBodyBytes = 64 * 1024
+const maxErrorBodyBytes = 64 * 1024
 /**
  * The size of decompressed chunks is a trade-off: each chunk costs a round trip to the thread pool, and its memory is
  * freed only by garbage collection.
@@ -39,9 +39,9 @@ export async function readStatus(response: WireResponse, nowMs: number): Promise
   for await (const chunk of readBody(response, (thrown) => thrown)) {
     pieces.push(chunk)
     size += chunk.length
-    if (size > errorBodyBytes) break
+    if (size > maxErrorBodyBytes) break
   }
-  return statusOfResponse(response, Buffer.concat(pieces).toString('utf8'), nowMs)
+  return parseStatus(response, Buffer.concat(pieces).toString('utf8'), nowMs)
 }
 
 /** Returns the texts of the `Warning` headers with code 299, which Kubernetes uses (RFC 7234 §5.5). */
@@ -54,7 +54,7 @@ export function readWarnings({ headers }: WireResponse): readonly string[] {
 
 // Parses the body as a `Status` only if the content type is JSON. Proxies and kube-apiserver's own throttling respond
 // with plain text or HTML.
-function statusOfResponse(response: WireResponse, text: string, nowMs: number): Status {
+function parseStatus(response: WireResponse, text: string, nowMs: number): Status {
   const code = response.statusCode
   const isJson = /\bjson\b/.test(response.headers['content-type'] ?? '')
   let status: Status = { message: text.trim().slice(0, 200) }

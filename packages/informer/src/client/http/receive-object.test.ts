@@ -3,8 +3,8 @@
 import { Readable } from 'node:stream'
 import { describe, expect, it } from 'vitest'
 import { transformed } from '../../api/resource.ts'
-import { readFrames } from './read-frames.ts'
-import { readPage } from './read-page.ts'
+import { readWatchFrames } from './read-frames.ts'
+import { readListPage } from './read-page.ts'
 
 const widgets = (group = '') => ({ group, version: 'v1', kind: 'Widget', plural: 'widgets', isNamespaced: true })
 const body = (text) => Readable.from([Buffer.from(text)])
@@ -12,13 +12,13 @@ const all = (items) => Readable.from(items).toArray()
 const metadata = { name: 'a', namespace: 'shop', resourceVersion: '7' }
 
 async function fromList(items, resource = widgets(), scope = {}) {
-  const page = readPage(body(JSON.stringify({ kind: 'WidgetList', items })), resource, scope)
+  const page = readListPage(body(JSON.stringify({ kind: 'WidgetList', items })), resource, scope)
   return { objects: await all(page.items), errors: page.problems }
 }
 
 async function fromWatch(items, resource = widgets(), scope = {}) {
   const lines = items.map((object) => `${JSON.stringify({ type: 'ADDED', object })}\n`)
-  const frames = await all(readFrames(body(lines.join('')), resource, scope))
+  const frames = await all(readWatchFrames(body(lines.join('')), resource, scope))
   return {
     objects: frames.filter(({ type }) => type === 'ADDED').map(({ object }) => object),
     errors: frames.flatMap(({ error }) => error ?? []),
@@ -76,10 +76,10 @@ describe.each([
 })
 
 it('reports whether an unreadable body came from a list or a watch', async () => {
-  const watch = (text) => all(readFrames(body(text), widgets(), {}))
+  const watch = (text) => all(readWatchFrames(body(text), widgets(), {}))
   await expect(watch('<html>\n')).rejects.toMatchObject({ code: 'INF_BAD_FRAME', step: 'watch' })
   await expect(watch('{"type"')).rejects.toMatchObject({ code: 'INF_CONNECT', step: 'watch' })
-  await expect(all(readPage(body('{"kind":"Table"}'), widgets(), {}).items)).rejects.toMatchObject({
+  await expect(all(readListPage(body('{"kind":"Table"}'), widgets(), {}).items)).rejects.toMatchObject({
     code: 'INF_BAD_LIST',
     step: 'list',
     message: expect.stringContaining('Table'),

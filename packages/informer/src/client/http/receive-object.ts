@@ -9,7 +9,7 @@ import type { Resource } from '../../api/resource.ts'
  * empty lists. CRDs, and custom resources outside the `k8s.io` groups, keep their nulls, because null can be a
  * meaningful value there.
  */
-export function receiveObject(raw: KubeObject, { group, version, kind }: Resource<KubeObject>): KubeObject {
+export function normalizeObject(raw: KubeObject, { group, version, kind }: Resource<KubeObject>): KubeObject {
   const typed = raw as { kind?: string; apiVersion?: string }
   typed.kind ??= kind
   typed.apiVersion ??= group === '' ? version : `${group}/${version}`

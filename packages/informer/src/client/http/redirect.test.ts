@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { redirectTarget } from './redirect.ts'
+import { resolveRedirect } from './redirect.ts'
 
 it.each([
   ['GET', 302, 'https://api/a', '/b', 'https://api/b'],
@@ -10,6 +10,6 @@ it.each([
   ['GET', 301, 'https://api/a', 'http://api/a', 'not following a redirect without TLS'],
   ['GET', 301, 'https://api/a', 'https://other/a', 'not following a redirect to another host, other'],
 ])('%s with a %i from %s to %s gives %s', (method, statusCode, url, location, expected) => {
-  const target = redirectTarget(method, url, { statusCode, headers: { location } })
+  const target = resolveRedirect(method, url, { statusCode, headers: { location } })
   expect(target?.href ?? target?.refusal).toBe(expected)
 })

@@ -8,7 +8,7 @@ import type { WireResponse } from '../transport/connection.ts'
  * port is allowed. Returns `undefined` if the status is not a redirect for this method, or if the Location header is
  * missing or invalid.
  */
-export function redirectTarget(
+export function resolveRedirect(
   method: string,
   url: string,
   { statusCode, headers: { location } }: Pick<WireResponse, 'statusCode' | 'headers'>,

@@ -12,7 +12,7 @@ function linesOf(bytes: Buffer, cuts: readonly number[], maxBytes?: number): { l
     splitter.push(bytes.subarray(from, to), (line, start, end) => lines.push(line.toString('utf8', start, end)))
     from = to
   }
-  return { lines, restBytes: splitter.restBytes }
+  return { lines, restBytes: splitter.partialLineBytes }
 }
 
 describe('the line splitter', () => {

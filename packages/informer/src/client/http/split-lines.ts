@@ -7,7 +7,7 @@ const carriageReturn = 0x0d
 /**
  * The default limit on a line's length. It is far above any valid watch event, since an API object is at most 3 MiB.
  */
-const longestLineBytes = 64 * 1024 * 1024
+const defaultMaxLineBytes = 64 * 1024 * 1024
 
 /** An incremental line splitter. */
 export interface LineSplitter {
@@ -17,12 +17,12 @@ export interface LineSplitter {
    */
   push(chunk: Buffer, onLine: (bytes: Buffer, start: number, end: number) => void): void
   /** The length of the buffered incomplete line. */
-  readonly restBytes: number
+  readonly partialLineBytes: number
 }
 
 /** Creates a splitter whose `push` throws a `RangeError` once an incomplete line exceeds `maxBytes`. */
-export function createLineSplitter(maxBytes: number = longestLineBytes): LineSplitter {
-  let rest: Buffer[] = []
+export function createLineSplitter(maxBytes: number = defaultMaxLineBytes): LineSplitter {
+  let partialLineChunks: Buffer[] = []
   let restBytes = 0
   return {
     push: (chunk, onLine) => {
@@ -30,20 +30,20 @@ export function createLineSplitter(maxBytes: number = longestLineBytes): LineSpl
       for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
         if (restBytes === 0) emitLine(onLine, chunk, start, end)
         else {
-          const whole = Buffer.concat([...rest, chunk.subarray(start, end)])
+          const whole = Buffer.concat([...partialLineChunks, chunk.subarray(start, end)])
           emitLine(onLine, whole, 0, whole.length)
         }
-        rest = []
+        partialLineChunks = []
         restBytes = 0
         start = end + 1
       }
       if (start < chunk.length) {
-        rest.push(chunk.subarray(start))
+        partialLineChunks.push(chunk.subarray(start))
         restBytes += chunk.length - start
       }
       if (restBytes > maxBytes) throw new RangeError(`a watch event exceeds the limit of ${maxBytes} bytes`)
     },
-    get restBytes() {
+    get partialLineBytes() {
       return restBytes
     },
   }

@@ -5,7 +5,7 @@
 // two items, such as `},{"metadata":`. A match is only a guess, which is confirmed if the item parses. Otherwise the
 // splitter falls back to counting brackets.
 
-import { closingQuote, createObjectParser } from './json-object.ts'
+import { createObjectParser, findClosingQuote } from './json-object.ts'
 
 const quote = 0x22
 const comma = 0x2c
@@ -43,8 +43,8 @@ export interface ListSplitter {
 export function createListSplitter(options: { readonly keepsManagedFields?: boolean } = {}): ListSplitter {
   const parser = createObjectParser(options)
   // The text up to and including `"items":[`, once it has arrived.
-  let head: Buffer | undefined
-  // The bytes that have not yet been consumed as `head` or as an item. After all items, this is the text that follows
+  let envelopeHead: Buffer | undefined
+  // The bytes that have not yet been consumed as `envelopeHead` or as an item. After all items, this is the text that follows
   // the last one, which for custom resources includes the list's `metadata`.
   let unparsed: Buffer = empty
   // The chunks that have arrived but are not yet appended to `unparsed`.
@@ -61,12 +61,12 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     pendingChunks = []
     pendingBytes = 0
   }
-  // Moves the text up to the first item from `unparsed` to `head`, unless it is there already or has not arrived.
-  const splitOffHead = (): void => {
-    if (head !== undefined) return
+  // Moves the text up to the first item from `unparsed` to `envelopeHead`, unless it is there already or has not arrived.
+  const splitOffEnvelopeHead = (): void => {
+    if (envelopeHead !== undefined) return
     const itemsStart = findItemsStart(unparsed)
     if (itemsStart === undefined) return
-    head = unparsed.subarray(0, itemsStart)
+    envelopeHead = unparsed.subarray(0, itemsStart)
     unparsed = unparsed.subarray(itemsStart)
   }
   // Returns `undefined` if the bytes are not one complete JSON value.
@@ -82,7 +82,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   const takeBySeparator = (items: unknown[]): void => {
     let start = 0
     for (;;) {
-      separator ??= separatorOf(unparsed, start)
+      separator ??= deriveSeparator(unparsed, start)
       const separatorAt = separator === undefined ? -1 : unparsed.indexOf(separator, start)
       if (separatorAt < 0) break
       const item = tryParse(unparsed, start, separatorAt + itemEndInSeparator)
@@ -94,9 +94,9 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   }
   // The slow path: moves all complete items from `unparsed` to `items`.
   const takeByBrackets = (items: unknown[]): void => {
-    const { ranges, next } = splitByBrackets(unparsed)
+    const { ranges, unparsedStart } = splitByBrackets(unparsed)
     for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
-    unparsed = unparsed.subarray(next)
+    unparsed = unparsed.subarray(unparsedStart)
   }
   // Returns the items that can be parsed while more chunks are expected.
   const takeItems = (): unknown[] => {
@@ -132,28 +132,28 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       // linear.
       if (pendingBytes < unparsed.length) return []
       appendPendingChunks()
-      splitOffHead()
-      return head === undefined ? [] : takeItems()
+      splitOffEnvelopeHead()
+      return envelopeHead === undefined ? [] : takeItems()
     },
     end: () => {
       appendPendingChunks()
-      splitOffHead()
+      splitOffEnvelopeHead()
       // The document has no `items` array, so all of it is the envelope.
-      if (head === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
+      if (envelopeHead === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
       const items: unknown[] = []
       takeBySeparator(items)
       // No separator follows the last item.
       takeByBrackets(items)
-      return { items, envelope: JSON.parse(head.toString('utf8') + unparsed.toString('utf8')) as unknown }
+      return { items, envelope: JSON.parse(envelopeHead.toString('utf8') + unparsed.toString('utf8')) as unknown }
     },
   }
 }
 
 // Returns the expected separator: `},` followed by the opening brace and first key of the item at `start`. Returns
 // `undefined` if the JSON is not compact or the key is incomplete.
-function separatorOf(bytes: Buffer, start: number): Buffer | undefined {
+function deriveSeparator(bytes: Buffer, start: number): Buffer | undefined {
   if (bytes[start] !== openBrace || bytes[start + 1] !== quote) return undefined
-  const close = closingQuote(bytes, start + 1)
+  const close = findClosingQuote(bytes, start + 1)
   // `close + 2` is the offset after the key's closing quote and colon.
   if (close < 0 || close + 2 > bytes.length) return undefined
   return Buffer.concat([Buffer.from('},'), bytes.subarray(start, close + 2)])
@@ -166,7 +166,7 @@ function findItemsStart(bytes: Buffer): number | undefined {
   for (let offset = 0; offset < bytes.length; offset++) {
     const byte = bytes[offset]
     if (byte === quote) {
-      const close = closingQuote(bytes, offset)
+      const close = findClosingQuote(bytes, offset)
       if (close < 0) return undefined
       if (depth === 1) key = bytes.toString('utf8', offset + 1, close)
       offset = close
@@ -178,28 +178,31 @@ function findItemsStart(bytes: Buffer): number | undefined {
   return undefined
 }
 
-// Finds the byte ranges of the complete items at the start of `bytes` by counting brackets. `next` is the offset of the
+// Finds the byte ranges of the complete items at the start of `bytes` by counting brackets. `unparsedStart` is the offset of the
 // first incomplete item, or of the array's closing bracket.
-function splitByBrackets(bytes: Buffer): { readonly ranges: [from: number, to: number][]; readonly next: number } {
+function splitByBrackets(bytes: Buffer): {
+  readonly ranges: [from: number, to: number][]
+  readonly unparsedStart: number
+} {
   const ranges: [number, number][] = []
   let from = 0
   let depth = 0
   for (let offset = 0; offset < bytes.length; offset++) {
     const byte = bytes[offset]
     if (byte === quote) {
-      offset = closingQuote(bytes, offset)
+      offset = findClosingQuote(bytes, offset)
       if (offset < 0) break
     } else if (byte === openBrace || byte === openBracket) depth++
     else if (byte === closeBracket && depth === 0) {
       if (!isBlank(bytes, from, offset)) ranges.push([from, offset])
-      return { ranges, next: offset }
+      return { ranges, unparsedStart: offset }
     } else if (byte === closeBrace || byte === closeBracket) depth--
     else if (byte === comma && depth === 0) {
       ranges.push([from, offset])
       from = offset + 1
     }
   }
-  return { ranges, next: from }
+  return { ranges, unparsedStart: from }
 }
 
 function isBlank(bytes: Buffer, from: number, to: number): boolean {

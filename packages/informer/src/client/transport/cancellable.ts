@@ -1,12 +1,12 @@
 // Makes asynchronous operations of the HTTP client and transport cancellable by abort signals.
 
 /**
- * Runs the operation `wait` and returns its result, but rejects as soon as any of `signals` aborts. `wait` receives a
+ * Runs the operation `operation` and returns its result, but rejects as soon as any of `signals` aborts. `operation` receives a
  * signal that aborts at the same time, so that it can stop its work. No listener remains on `signals` afterwards.
  */
-export async function cancellable<T>(
+export async function runCancellable<T>(
   signals: readonly AbortSignal[],
-  wait: (signal: AbortSignal) => Promise<T>,
+  operation: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (signals.some((signal) => signal.aborted)) throw abortError()
   const stop = new AbortController()
@@ -14,7 +14,7 @@ export async function cancellable<T>(
   const aborted = new Promise<never>((_, reject) => stop.signal.addEventListener('abort', () => reject(abortError())))
   for (const signal of signals) signal.addEventListener('abort', abort)
   try {
-    return await Promise.race([aborted, wait(stop.signal)])
+    return await Promise.race([aborted, operation(stop.signal)])
   } finally {
     for (const signal of signals) signal.removeEventListener('abort', abort)
   }

@@ -4,7 +4,7 @@
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { keepAliveMs } from './http1.ts'
+import { tcpKeepAliveMs } from './http1.ts'
 
 /** The same delay as in Go's net.Dialer, which Kubernetes' own clients use. */
 const nextAddressAfterMs = 300
@@ -14,8 +14,8 @@ const nextAddressAfterMs = 300
  * no effect once the socket is connected.
  */
 export async function connectTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const found = await lookup(host, { all: true })
-  const addresses = found.map(({ address }) => address)
+  const lookupResults = await lookup(host, { all: true })
+  const addresses = lookupResults.map(({ address }) => address)
   return raceAddresses(addresses, (address, attemptSignal) => connectAddress(address, port, attemptSignal), signal)
 }
 
@@ -30,34 +30,34 @@ export function raceAddresses<T>(
   signal: AbortSignal,
 ): Promise<T> {
   signal.throwIfAborted()
-  const waiting = alternateFamilies(addresses)
-  const running = new Set<AbortController>()
+  const untriedAddresses = alternateFamilies(addresses)
+  const runningAttempts = new Set<AbortController>()
   let firstError: unknown
   let timer: NodeJS.Timeout | undefined
   return new Promise((resolve, reject) => {
     const stopAll = (): void => {
-      waiting.length = 0
+      untriedAddresses.length = 0
       clearTimeout(timer)
       signal.removeEventListener('abort', stopAll)
-      for (const controller of running) controller.abort()
+      for (const controller of runningAttempts) controller.abort()
     }
     const startNext = (): void => {
       clearTimeout(timer)
-      const address = waiting.shift()
+      const address = untriedAddresses.shift()
       if (address === undefined) return
       const controller = new AbortController()
-      running.add(controller)
+      runningAttempts.add(controller)
       timer = setTimeout(startNext, nextAddressAfterMs)
       const onConnected = (socket: T): void => {
-        running.delete(controller)
+        runningAttempts.delete(controller)
         stopAll()
         resolve(socket)
       }
       const onFailed = (error: unknown): void => {
-        running.delete(controller)
+        runningAttempts.delete(controller)
         firstError ??= error
         startNext()
-        if (running.size > 0) return
+        if (runningAttempts.size > 0) return
         stopAll()
         reject(firstError)
       }
@@ -84,7 +84,7 @@ function alternateFamilies(addresses: readonly string[]): string[] {
 }
 
 async function connectAddress(host: string, port: number, signal: AbortSignal): Promise<Socket> {
-  const options = { host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs }
+  const options = { host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: tcpKeepAliveMs }
   // This listener only prevents an uncaught exception. The user of the socket receives the error too.
   const socket = connect(options).on('error', () => undefined)
   try {

@@ -7,13 +7,13 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createDial } from './dial.ts'
-import { http2Connection } from './http2.ts'
+import { openHttp2Connection } from './http2.ts'
 
 const never = () => new AbortController().signal
 const request = (more) => ({ method: 'GET', path: '/version', headers: {}, signal: never(), ...more })
 const dial = (route) => createDial({ tls: {}, env: {}, ...route })(never())
 const openHttp1 = (server) => dial({ server })
-const openHttp2 = (server) => http2Connection(connect(server.port, server.hostname), server.origin)
+const openHttp2 = (server) => openHttp2Connection(connect(server.port, server.hostname), server.origin)
 
 async function echo(incoming, response) {
   const { method, url, headers, authority: host } = incoming
@@ -52,7 +52,7 @@ describe.each([
   it('closes at once when it is retired while idle', async () => {
     const { connection } = await start(protocol, open)
     expect(connection.canSend()).toBe(true)
-    connection.retire()
+    connection.closeWhenIdle()
     expect(connection.canSend()).toBe(false)
     await connection.closed
   })
@@ -60,7 +60,7 @@ describe.each([
   it('finishes its request when it is retired', async () => {
     const { connection } = await start(protocol, open, (_request, response) => response.end('tea'))
     const sent = connection.send(request())
-    connection.retire()
+    connection.closeWhenIdle()
     expect([connection.canSend(), await text((await sent).body)]).toEqual([false, 'tea'])
     await connection.closed
   })

@@ -37,7 +37,7 @@ export interface HttpConnection {
   /** Resolves when the response headers arrive. */
   send(request: WireRequest): Promise<WireResponse>
   /** Stops accepting requests, and closes the connection when the open ones have finished. */
-  retire(): void
+  closeWhenIdle(): void
   /** Closes the connection immediately, which fails its open requests. */
   destroy(): void
 }

@@ -9,15 +9,15 @@ import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
-import { cancellable } from './cancellable.ts'
+import { runCancellable } from './cancellable.ts'
 import { connectTcp } from './connect-tcp.ts'
 import { connectionError, errorCode, type HttpConnection } from './connection.ts'
-import { http1Connection } from './http1.ts'
-import { http2Connection } from './http2.ts'
+import { createHttp1Connection } from './http1.ts'
+import { openHttp2Connection } from './http2.ts'
 import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
-import { anyUsageTrust, proxyTrust, serverTrust } from './trust.ts'
-import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
+import { buildAnyUsageTlsOptions, buildProxyTlsOptions, buildServerTlsOptions } from './trust.ts'
+import { isSocks, openTunnel, proxyAuthHeaders, socketAddress } from './tunnel.ts'
 
 /**
  * The timeout of each step, from client-go's transport/cache.go and Go's net/http. The timeout for the HTTP/2 settings
@@ -30,8 +30,8 @@ const timeoutsMs = {
   'the HTTP/2 settings': 45_000,
 }
 
-/** Maps an INVALID_PURPOSE error to the rejected certificate. `handshake` records it, and `retryTlsAfter` reads it. */
-const rejectedForUsage = new WeakMap<Error, X509Certificate>()
+/** Maps an INVALID_PURPOSE error to the rejected certificate. `handshake` records it, and `tlsOptionsForRetry` reads it. */
+const rejectedCertificateByError = new WeakMap<Error, X509Certificate>()
 
 /** The server, proxy and TLS settings of a connection. */
 export interface DialOptions {
@@ -50,8 +50,9 @@ export type Dial = (signal: AbortSignal) => Promise<HttpConnection>
  */
 export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   // The TLS options for the proxy and for the server. `undefined` means that this peer does not use TLS.
-  const proxyTls = proxy?.protocol === 'https:' ? proxyTrust(socketAddress(proxy).host, tls, env) : undefined
-  const serverTls = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
+  const proxyTls = proxy?.protocol === 'https:' ? buildProxyTlsOptions(socketAddress(proxy).host, tls, env) : undefined
+  const serverTls =
+    server.protocol === 'https:' ? buildServerTlsOptions(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
   // How HTTP/1.1 requests are addressed when they go to the server itself, directly or through a tunnel.
@@ -59,30 +60,32 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
 
   // Runs the steps after the TCP connection. `retryTls` replaces `serverTls` in a second attempt; see `dial`.
   const negotiate = async (tcp: Socket, signal: AbortSignal, retryTls?: ConnectionOptions): Promise<HttpConnection> => {
-    const socket = proxyTls ? await runStep('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
+    const socket = proxyTls
+      ? await runStepWithTimeout('the TLS handshake', signal, () => handshake(tcp, proxyTls))
+      : tcp
     // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
     if (proxy && !isSocks(proxy) && !serverTls)
-      return http1Connection(socket, {
-        headers: { ...directTarget.headers, ...proxyHeaders(proxy) },
+      return createHttp1Connection(socket, {
+        headers: { ...directTarget.headers, ...proxyAuthHeaders(proxy) },
         pathPrefix: server.origin,
       })
-    if (proxy) await runStep("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
-    if (!serverTls) return http1Connection(socket, directTarget)
+    if (proxy) await runStepWithTimeout("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
+    if (!serverTls) return createHttp1Connection(socket, directTarget)
     const tlsOptions = { ...(retryTls ?? serverTls), ALPNProtocols }
-    const secure = await runStep('the TLS handshake', signal, () => handshake(socket, tlsOptions))
-    if (secure.alpnProtocol !== 'h2') return http1Connection(secure, directTarget)
-    return runStep('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
+    const tlsSocket = await runStepWithTimeout('the TLS handshake', signal, () => handshake(socket, tlsOptions))
+    if (tlsSocket.alpnProtocol !== 'h2') return createHttp1Connection(tlsSocket, directTarget)
+    return runStepWithTimeout('the HTTP/2 settings', signal, () => openHttp2Connection(tlsSocket, server.origin))
   }
   // Returns TLS options that trust the rejected certificate, if anyExtendedKeyUsage made the handshake fail and the
   // cluster's CA signed the certificate. Returns `undefined` for any other failure.
-  const retryTlsAfter = (error: unknown): ConnectionOptions | undefined => {
-    const certificate = error instanceof Error ? rejectedForUsage.get(error) : undefined
-    return certificate && anyUsageTrust(socketAddress(server).host, tls, certificate)
+  const tlsOptionsForRetry = (error: unknown): ConnectionOptions | undefined => {
+    const certificate = error instanceof Error ? rejectedCertificateByError.get(error) : undefined
+    return certificate && buildAnyUsageTlsOptions(socketAddress(server).host, tls, certificate)
   }
-  // Connects, and tries once more if `retryTlsAfter` offers other options. `retryTls` is set only in that attempt.
+  // Connects, and tries once more if `tlsOptionsForRetry` offers other options. `retryTls` is set only in that attempt.
   const dial = async (signal: AbortSignal, retryTls?: ConnectionOptions): Promise<HttpConnection> => {
     const { host, port } = socketAddress(proxy ?? server)
-    const tcp = await runStep(
+    const tcp = await runStepWithTimeout(
       'the TCP connection',
       signal,
       (stop) => connectTcp(host, port, stop),
@@ -93,7 +96,7 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
     } catch (error) {
       tcp.destroy()
       if (retryTls !== undefined) throw error
-      const tlsForRetry = retryTlsAfter(error)
+      const tlsForRetry = tlsOptionsForRetry(error)
       if (tlsForRetry === undefined) throw error
       return dial(signal, tlsForRetry)
     }
@@ -102,18 +105,18 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
 }
 
 /** Runs one step of connecting, with the timeout that `timeoutsMs` gives for `name`. */
-async function runStep<T>(
+async function runStepWithTimeout<T>(
   name: keyof typeof timeoutsMs,
   signal: AbortSignal,
   run: (signal: AbortSignal) => Promise<T>,
   timeoutMessageSuffix = '',
 ): Promise<T> {
-  const limit = new AbortController()
-  const timer = setTimeout(() => limit.abort(), timeoutsMs[name])
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), timeoutsMs[name])
   try {
-    return await cancellable([signal, limit.signal], run)
+    return await runCancellable([signal, timeout.signal], run)
   } catch (error) {
-    if (!limit.signal.aborted) throw error
+    if (!timeout.signal.aborted) throw error
     throw connectionError(
       'ETIMEDOUT',
       `timed out after ${timeoutsMs[name] / 1000} s waiting for ${name}${timeoutMessageSuffix}`,
@@ -125,18 +128,19 @@ async function runStep<T>(
 
 async function handshake(socket: Socket, options: ConnectionOptions): Promise<TLSSocket> {
   // The empty listener keeps a socket error after the handshake from becoming an uncaught exception.
-  const secure = connectTls({ ...options, socket }).on('error', () => undefined)
+  const tlsSocket = connectTls({ ...options, socket }).on('error', () => undefined)
   // Destroy the socket as soon as the peer ends it. Node would first wait for pending writes, which may never finish if
   // the connection was reset at the end of the handshake.
-  secure.once('end', () => secure.destroy())
+  tlsSocket.once('end', () => tlsSocket.destroy())
   // Save the certificate before Node's own listener runs, because that destroys the socket if verification fails.
-  let peer: Buffer | undefined
-  secure.prependOnceListener('secure', () => {
-    peer = secure.getPeerCertificate().raw
+  let peerCertificateDer: Buffer | undefined
+  tlsSocket.prependOnceListener('secure', () => {
+    peerCertificateDer = tlsSocket.getPeerCertificate().raw
   })
-  await once(secure, 'secureConnect').catch((error: Error) => {
-    if (peer && errorCode(error) === 'INVALID_PURPOSE') rejectedForUsage.set(error, new X509Certificate(peer))
+  await once(tlsSocket, 'secureConnect').catch((error: Error) => {
+    if (peerCertificateDer && errorCode(error) === 'INVALID_PURPOSE')
+      rejectedCertificateByError.set(error, new X509Certificate(peerCertificateDer))
     throw error
   })
-  return secure
+  return tlsSocket
 }

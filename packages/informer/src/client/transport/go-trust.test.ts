@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { systemAuthorities } from './go-trust.ts'
+import { readSystemCaCertificates } from './go-trust.ts'
 
 const pem = (text) => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----`
 
 it('finds system CAs without SSL_CERT_FILE', () => {
-  expect(systemAuthorities({ SSL_CERT_FILE: '', SSL_CERT_DIR: '/dev/null' }).length).toBeGreaterThan(50)
+  expect(readSystemCaCertificates({ SSL_CERT_FILE: '', SSL_CERT_DIR: '/dev/null' }).length).toBeGreaterThan(50)
 })
 
 it('returns each certificate from SSL_CERT_FILE, SSL_CERT_DIR and NODE_EXTRA_CA_CERTS once, and no others', () => {
@@ -23,7 +23,7 @@ it('returns each certificate from SSL_CERT_FILE, SSL_CERT_DIR and NODE_EXTRA_CA_
   for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text)
 
   const trusted = (file, directories, extra) =>
-    systemAuthorities({
+    readSystemCaCertificates({
       SSL_CERT_FILE: join(root, file),
       SSL_CERT_DIR: directories.map((name) => join(root, name)).join(':'),
       NODE_EXTRA_CA_CERTS: join(root, extra),

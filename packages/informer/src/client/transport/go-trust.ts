@@ -24,13 +24,13 @@ const defaultDirectories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
  * Returns the system's CA certificates as PEM. They come from `SSL_CERT_FILE` or the default bundle, from
  * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`. `env` overrides `process.env`.
  */
-export function systemAuthorities(env: EnvironmentVariables = {}): string[] {
+export function readSystemCaCertificates(env: EnvironmentVariables = {}): string[] {
   const variables = { ...process.env, ...env }
   const { SSL_CERT_FILE: bundlePath, SSL_CERT_DIR: directoryList, NODE_EXTRA_CA_CERTS: extraPath } = variables
   const directories = directoryList ? directoryList.split(':') : defaultDirectories
   const otherPaths = directories.flatMap(filesIn)
   if (extraPath) otherPaths.push(extraPath)
-  const bundle = bundlePath ? readCertificates(bundlePath) : defaultBundle()
+  const bundle = bundlePath ? readCertificates(bundlePath) : readDefaultBundle()
   return [...new Set([...bundle, ...otherPaths.flatMap(readCertificates)])]
 }
 
@@ -38,7 +38,7 @@ export function systemAuthorities(env: EnvironmentVariables = {}): string[] {
  * Splits PEM text into certificates. OpenSSL stops reading at the first damaged certificate, so they must be passed to
  * it separately.
  */
-export function certificatesIn(text: string): string[] {
+export function splitPemCertificates(text: string): string[] {
   return text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
 }
 
@@ -46,15 +46,15 @@ export function certificatesIn(text: string): string[] {
  * Returns an error unless the certificate is valid for the host name or IP address. Unlike Node's check, it does not
  * accept the Common Name or partial wildcards.
  */
-export function checkName(host: string, certificate: Buffer | string): Error | undefined {
+export function verifyHostname(host: string, certificate: Buffer | string): Error | undefined {
   const parsed = new X509Certificate(certificate)
-  const isValid = isIP(host) ? parsed.checkIP(host) !== undefined : hasName(parsed, host.replace(/\.$/, ''))
+  const isValid = isIP(host) ? parsed.checkIP(host) !== undefined : hasSubjectAltName(parsed, host.replace(/\.$/, ''))
   if (isValid) return undefined
   const message = `x509: certificate is valid for ${parsed.subjectAltName ?? 'no names'}, not ${host}`
   return Object.assign(new Error(message), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' })
 }
 
-function hasName(certificate: X509Certificate, name: string): boolean {
+function hasSubjectAltName(certificate: X509Certificate, name: string): boolean {
   // OpenSSL would treat a leading dot as matching any subdomain.
   if (name === '' || name.startsWith('.')) return false
   // OpenSSL's wildcard matching is turned off below, because its rules differ from Go's. Instead, `a.example.org` is
@@ -67,7 +67,7 @@ function hasName(certificate: X509Certificate, name: string): boolean {
  * Returns the first system bundle found. Adds Node's built-in CAs if there is none, or if the platform is not Linux. On
  * macOS and Windows, Go would use the platform's verifier.
  */
-function defaultBundle(): readonly string[] {
+function readDefaultBundle(): readonly string[] {
   const bundle = defaultBundlePaths.map(readCertificates).find(({ length }) => length > 0) ?? []
   if (process.platform === 'linux' && bundle.length > 0) return bundle
   // `getCACertificates` exists from Node 22.15 on. Unlike `rootCertificates`, it honors Node's --use-system-ca flag.
@@ -85,7 +85,7 @@ function filesIn(directory: string): string[] {
 
 function readCertificates(path: string): string[] {
   try {
-    return certificatesIn(readFileSync(path, 'latin1'))
+    return splitPemCertificates(readFileSync(path, 'latin1'))
   } catch {
     return []
   }

@@ -17,21 +17,21 @@ export interface Http1Target {
  * The idle time before TCP keep-alive probes start. The probes detect only an unreachable host. A server that is
  * reachable but stuck is detected by an idle timeout instead.
  */
-export const keepAliveMs = 30_000
+export const tcpKeepAliveMs = 30_000
 
 /** Wraps a connected socket as an HTTP/1.1 connection. */
-export function http1Connection(socket: Socket, target: Http1Target): HttpConnection {
+export function createHttp1Connection(socket: Socket, target: Http1Target): HttpConnection {
   // A dedicated agent for this one socket. Its `free` event signals that the socket can take another request.
-  const agent = new Agent({ keepAlive: true, keepAliveMsecs: keepAliveMs })
+  const agent = new Agent({ keepAlive: true, keepAliveMsecs: tcpKeepAliveMs })
   Object.assign(agent, { createConnection: () => socket })
   // An idle connection must not keep the process alive. `send` references the socket again.
   socket.unref()
   let isIdle = true
   // A retired connection closes as soon as it has no open request.
-  let isRetired = false
+  let closesWhenIdle = false
   agent.on('free', () => {
     isIdle = true
-    if (isRetired) socket.destroy()
+    if (closesWhenIdle) socket.destroy()
   })
   return {
     isMultiplexed: false,
@@ -40,10 +40,10 @@ export function http1Connection(socket: Socket, target: Http1Target): HttpConnec
     send: (request) => {
       isIdle = false
       socket.ref()
-      return exchange(agent, target, request)
+      return sendRequest(agent, target, request)
     },
-    retire: () => {
-      isRetired = true
+    closeWhenIdle: () => {
+      closesWhenIdle = true
       if (isIdle) socket.destroy()
     },
     destroy: () => void socket.destroy(),
@@ -51,7 +51,7 @@ export function http1Connection(socket: Socket, target: Http1Target): HttpConnec
 }
 
 /** Sends one request, and resolves when the response headers arrive. An idle timeout of 0 disables that timeout. */
-function exchange(agent: Agent, target: Http1Target, wireRequest: WireRequest): Promise<WireResponse> {
+function sendRequest(agent: Agent, target: Http1Target, wireRequest: WireRequest): Promise<WireResponse> {
   const { method, path, headers, body, signal, idleTimeoutMs = 0 } = wireRequest
   return new Promise((resolve, reject) => {
     const request = requestHttp({

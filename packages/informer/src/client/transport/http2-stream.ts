@@ -12,7 +12,7 @@ export interface Http2Exchange {
    * If the response is complete, moves its buffered data out of Node's stream, which would discard it when the
    * connection ends.
    */
-  saveIfComplete(): void
+  saveBodyIfComplete(): void
   /** Fails the request or the response body, unless the response is already complete. */
   fail(error: Error): void
 }
@@ -31,21 +31,21 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
   // True if the headers have arrived and the stream was neither reset (`rstCode`) nor destroyed. The `end` event
   // alone does not prove success: a stream also ends when it is cancelled or its socket closes.
   const isIntact = (): boolean => hasResponse && !stream.rstCode && !stream.destroyed
-  const saveIfComplete = (): void => {
+  const saveBodyIfComplete = (): void => {
     if (!body.writable || !stream.closed || !isIntact()) return
     stream.unpipe(body)
     for (let chunk = stream.read(); chunk !== null; chunk = stream.read()) body.write(chunk)
     body.end()
   }
   const fail = (error: Error): void => {
-    saveIfComplete()
+    saveBodyIfComplete()
     if (!body.writableEnded) body.destroy(error)
   }
   const cancel = (): void => void body.destroy(abortError())
-  const onStreamFailure = (error: Error = lostError()): void => {
+  const onStreamFailure = (error: Error = connectionLostError()): void => {
     const isRefused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM
     if (isRefused) fail(connectionError('REFUSED_STREAM', 'the API server refused the HTTP/2 stream'))
-    else fail(errorCode(error) === 'ERR_HTTP2_STREAM_CANCEL' ? lostError() : error)
+    else fail(errorCode(error) === 'ERR_HTTP2_STREAM_CANCEL' ? connectionLostError() : error)
   }
   signal.addEventListener('abort', cancel)
   // `body` closes after success, failure or cancellation, so this releases the stream in every case.
@@ -71,10 +71,10 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
       resolve({ statusCode: headers[':status'] ?? 0, headers, body, cancel })
     })
   })
-  return { response, saveIfComplete, fail }
+  return { response, saveBodyIfComplete, fail }
 }
 
 /** Creates the error for a request whose stream or connection was closed. */
-export function lostError(): Error {
+export function connectionLostError(): Error {
   return connectionError('ECONNRESET', 'the HTTP/2 stream or connection was closed')
 }

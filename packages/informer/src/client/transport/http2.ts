@@ -7,7 +7,7 @@ import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { abortError } from './cancellable.ts'
 import { connectionError, type HttpConnection } from './connection.ts'
-import { type Http2Exchange, lostError, startExchange } from './http2-stream.ts'
+import { connectionLostError, type Http2Exchange, startExchange } from './http2-stream.ts'
 
 // Idle time is counted in timer ticks, so that a blocked event loop is not mistaken for a dead server. A ping is sent
 // after 20 to 25 s, within the idle timeout of common load balancers, and the connection is closed after 45 to 50 s.
@@ -25,7 +25,7 @@ const streamWindowBytes = mebibyte
 const connectionWindowBytes = 1024 * mebibyte
 
 /** Starts an HTTP/2 session on a connected socket. Resolves when the server's SETTINGS frame has arrived. */
-export async function http2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
+export async function openHttp2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
   const socketStream = asPlainStream(socket)
   const session = connect(origin, {
@@ -38,7 +38,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     // After the handshake these listeners have no effect; errors are then reported to each open stream.
     session.on('error', reject).once('remoteSettings', resolve)
     socket.on('error', reject)
-    void closed.then(() => reject(lostError()))
+    void closed.then(() => reject(connectionLostError()))
   }).catch((error: unknown) => {
     socketStream.destroy()
     throw error
@@ -48,33 +48,33 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   // An exchange is one request with its response.
   const openExchanges = new Set<Http2Exchange>()
   // A retired connection takes no new requests, and is closed once its open requests have finished.
-  let isRetired = false
+  let closesWhenIdle = false
   const destroy = (error: Error): void => {
-    isRetired = true
+    closesWhenIdle = true
     for (const exchange of openExchanges) exchange.fail(error)
     socket.destroy()
   }
   // Once no request is open, closes a retired connection, or else lets the process exit while the connection is idle.
   const releaseIfIdle = (): void => {
     if (openExchanges.size > 0) return
-    if (isRetired || session.closed) destroy(lostError())
+    if (closesWhenIdle || session.closed) destroy(connectionLostError())
     else socket.unref()
   }
   const timer = countIdleTicks(socket, (ticks) => {
     if (ticks === deadAtTick) destroy(connectionError('ETIMEDOUT', 'the API server did not answer an HTTP/2 ping'))
     else if (ticks === pingAtTick) ping(session)
   })
-  session.once('close', () => destroy(lostError()))
+  session.once('close', () => destroy(connectionLostError()))
   // After a GOAWAY with an error code, Node destroys every stream and discards its unread data. So first move each
   // fully received response out of its stream.
   session.on('goaway', () => {
-    for (const exchange of openExchanges) exchange.saveIfComplete()
+    for (const exchange of openExchanges) exchange.saveBodyIfComplete()
   })
   // When the socket closes, let the session process the data that has already arrived, and then fail what is left.
   void closed.then(async () => {
     clearInterval(timer)
     await waitUntilDrained(socketStream)
-    destroy(socket.errored ?? lostError())
+    destroy(socket.errored ?? connectionLostError())
     socketStream.destroy()
   })
   releaseIfIdle()
@@ -82,7 +82,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     isMultiplexed: true,
     closed,
     canSend: () => {
-      const isOpen = !isRetired && !socket.destroyed && !session.closed && !session.destroyed
+      const isOpen = !closesWhenIdle && !socket.destroyed && !session.closed && !session.destroyed
       return isOpen && openExchanges.size < (session.remoteSettings.maxConcurrentStreams ?? Number.POSITIVE_INFINITY)
     },
     send: (request) => {
@@ -100,8 +100,8 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
       })
       return exchange.response
     },
-    retire: () => {
-      isRetired = true
+    closeWhenIdle: () => {
+      closesWhenIdle = true
       releaseIfIdle()
     },
     destroy: () => destroy(abortError()),

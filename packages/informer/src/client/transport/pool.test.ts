@@ -19,7 +19,7 @@ function poolOf(overrides = {}) {
       closed: once(socket, 'close'),
       canSend: () => states[index] === 'open',
       send: async () => ({ body: new PassThrough() }),
-      retire: become('retired'),
+      closeWhenIdle: become('retired'),
       destroy: become('destroyed'),
       ...overrides,
     }
@@ -50,7 +50,7 @@ it('closes a connection that opens after close()', async () => {
 
 it('serves a request that was waiting at retire(), and retires its connection', async () => {
   const { pool, states } = poolOf()
-  await Promise.all([pool.send(get()), pool.retire()])
+  await Promise.all([pool.send(get()), pool.closeWhenIdle()])
   expect(states).toEqual(['retired'])
 })
 

@@ -1,7 +1,7 @@
 // The connection pool for one server, used by transport.ts. With HTTP/2 it keeps one connection, and opens another only
 // if that is full or closing. With HTTP/1.1 it needs one connection for each open request.
 
-import { abortError, cancellable } from './cancellable.ts'
+import { abortError, runCancellable } from './cancellable.ts'
 import { connectionError, errorCode, type HttpConnection, type WireRequest, type WireResponse } from './connection.ts'
 import type { Dial } from './dial.ts'
 
@@ -9,27 +9,27 @@ import type { Dial } from './dial.ts'
  * If a request is aborted after waiting this long for response headers, the server may be stuck. The pool then retires
  * the connections that it could reuse: they take no new requests, and close when their open ones end.
  */
-const suspectAfterMs = 1000
+const assumeStuckAfterMs = 1000
 const maxRetries = 3
 
 /** A connection attempt, which is aborted when no request waits for it any more. */
-interface Dialing {
+interface DialAttempt {
   readonly opened: Promise<void>
-  readonly stop: AbortController
-  waiters: number
+  readonly controller: AbortController
+  waiterCount: number
 }
 
 /** Sends requests over as few connections as possible. */
 export class HttpConnectionPool {
   readonly #dial: Dial
   readonly #connections = new Set<HttpConnection>()
-  readonly #dialings = new Set<Dialing>()
+  readonly #dialAttempts = new Set<DialAttempt>()
   /**
    * Whether the latest connection used HTTP/2. It starts as true, so that the first requests share one connection
    * attempt.
    */
   #isMultiplexed = true
-  #isRetired = false
+  #closesWhenIdle = false
   #isClosed = false
 
   constructor(dial: Dial) {
@@ -37,7 +37,7 @@ export class HttpConnectionPool {
   }
 
   get isEmpty(): boolean {
-    return this.#connections.size === 0 && this.#dialings.size === 0
+    return this.#connections.size === 0 && this.#dialAttempts.size === 0
   }
 
   /**
@@ -46,17 +46,17 @@ export class HttpConnectionPool {
    */
   async send(request: WireRequest): Promise<WireResponse> {
     for (let retries = 0; ; retries++) {
-      let connection = this.#available()
-      const wasOpen = connection !== undefined
+      let connection = this.#findAvailableConnection()
+      const isReused = connection !== undefined
       while (connection === undefined) {
         await this.#awaitConnection(request.signal)
-        connection = this.#available()
+        connection = this.#findAvailableConnection()
       }
       try {
         return await this.#sendOn(connection, request)
       } catch (error) {
         // The server may have closed an idle connection just as it was reused.
-        const isStale = wasOpen && request.method === 'GET' && errorCode(error) === 'ECONNRESET'
+        const isStale = isReused && request.method === 'GET' && errorCode(error) === 'ECONNRESET'
         const isSafeToRetry = isStale || errorCode(error) === 'REFUSED_STREAM'
         if (!isSafeToRetry || retries === maxRetries) throw error
       }
@@ -64,20 +64,20 @@ export class HttpConnectionPool {
   }
 
   /** Closes each connection once its requests have ended. The pool can still send, but retires new connections too. */
-  retire(): void {
-    this.#isRetired = true
-    for (const connection of this.#connections) connection.retire()
+  closeWhenIdle(): void {
+    this.#closesWhenIdle = true
+    for (const connection of this.#connections) connection.closeWhenIdle()
   }
 
   /** Aborts all requests, and resolves when the sockets are closed. */
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const { stop } of this.#dialings) stop.abort()
+    for (const { controller } of this.#dialAttempts) controller.abort()
     for (const connection of this.#connections) connection.destroy()
     await Promise.all([...this.#connections].map(({ closed }) => closed))
   }
 
-  #available(): HttpConnection | undefined {
+  #findAvailableConnection(): HttpConnection | undefined {
     return [...this.#connections].find((connection) => connection.canSend())
   }
 
@@ -87,52 +87,52 @@ export class HttpConnectionPool {
     if (signal.aborted) throw abortError()
     // An abort may mean that the caller timed out. Whatever made this request hang, such as a stuck load balancer, may
     // affect every reusable connection. Retiring them makes the next request open a new one instead of hanging too.
-    const retireAvailable = (): void => {
-      for (const other of this.#connections) if (other.canSend()) other.retire()
+    const closeReusableWhenIdle = (): void => {
+      for (const other of this.#connections) if (other.canSend()) other.closeWhenIdle()
     }
-    const retireAvailableIfLate = (): void => {
-      if (performance.now() - sentAtMs >= suspectAfterMs) retireAvailable()
+    const closeReusableIfLate = (): void => {
+      if (performance.now() - sentAtMs >= assumeStuckAfterMs) closeReusableWhenIdle()
     }
-    signal.addEventListener('abort', retireAvailableIfLate)
+    signal.addEventListener('abort', closeReusableIfLate)
     try {
       const response = await connection.send(request)
       // Unlike HTTP/2, HTTP/1.1 has no ping that would find dead idle connections. So any abort while the body is being
       // read also retires them, however soon it comes.
       if (!connection.isMultiplexed) {
-        signal.addEventListener('abort', retireAvailable)
-        response.body.once('close', () => signal.removeEventListener('abort', retireAvailable))
+        signal.addEventListener('abort', closeReusableWhenIdle)
+        response.body.once('close', () => signal.removeEventListener('abort', closeReusableWhenIdle))
       }
       return response
     } finally {
-      signal.removeEventListener('abort', retireAvailableIfLate)
+      signal.removeEventListener('abort', closeReusableIfLate)
       // This connection may have been opened after the pool was retired.
-      if (this.#isRetired) connection.retire()
+      if (this.#closesWhenIdle) connection.closeWhenIdle()
     }
   }
 
   /** Waits for a new connection. With HTTP/2, concurrent requests share one connection attempt. */
   async #awaitConnection(signal: AbortSignal): Promise<void> {
     if (this.#isClosed || signal.aborted) throw abortError()
-    const dialingInProgress = this.#isMultiplexed
-      ? [...this.#dialings].find(({ stop }) => !stop.signal.aborted)
+    const sharedAttempt = this.#isMultiplexed
+      ? [...this.#dialAttempts].find(({ controller }) => !controller.signal.aborted)
       : undefined
-    const dialing = dialingInProgress ?? this.#startDialing()
-    dialing.waiters++
+    const dialAttempt = sharedAttempt ?? this.#startDialing()
+    dialAttempt.waiterCount++
     try {
-      await cancellable([signal], () => dialing.opened)
+      await runCancellable([signal], () => dialAttempt.opened)
     } finally {
-      if (--dialing.waiters === 0) dialing.stop.abort()
+      if (--dialAttempt.waiterCount === 0) dialAttempt.controller.abort()
     }
   }
 
-  #startDialing(): Dialing {
-    const stop = new AbortController()
-    const opened = this.#dial(stop.signal)
+  #startDialing(): DialAttempt {
+    const controller = new AbortController()
+    const opened = this.#dial(controller.signal)
       .then((connection) => this.#add(connection))
-      .finally(() => this.#dialings.delete(dialing))
-    const dialing: Dialing = { opened, stop, waiters: 0 }
-    this.#dialings.add(dialing)
-    return dialing
+      .finally(() => this.#dialAttempts.delete(dialAttempt))
+    const dialAttempt: DialAttempt = { opened, controller, waiterCount: 0 }
+    this.#dialAttempts.add(dialAttempt)
+    return dialAttempt
   }
 
   #add(connection: HttpConnection): void {

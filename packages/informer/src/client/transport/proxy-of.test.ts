@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { proxyOf } from './proxy-of.ts'
+import { proxyFromEnvironment } from './proxy-of.ts'
 
 it.each([
   ['https://192.0.2.1', '', true],
@@ -14,10 +14,13 @@ it.each([
   ['https://anexample.org', 'example.org', true],
   ['https://example.org', '*', false],
 ])('%s with NO_PROXY=%j is proxied: %s', (server, NO_PROXY, isProxied) => {
-  expect(proxyOf(server, { https_proxy: 'proxy:3128', NO_PROXY })).toBe(isProxied ? 'http://proxy:3128' : undefined)
+  expect(proxyFromEnvironment(server, { https_proxy: 'proxy:3128', NO_PROXY })).toBe(
+    isProxied ? 'http://proxy:3128' : undefined,
+  )
 })
 
 it.each(['.example.org', '*.example.org'])('with NO_PROXY=%s, only subdomains are reached directly', (NO_PROXY) => {
-  const isDirect = (host) => proxyOf(`https://${host}`, { HTTPS_PROXY: 'proxy.test', NO_PROXY }) === undefined
+  const isDirect = (host) =>
+    proxyFromEnvironment(`https://${host}`, { HTTPS_PROXY: 'proxy.test', NO_PROXY }) === undefined
   expect(['api.example.org', 'example.org', 'badexample.org'].map(isDirect)).toEqual([true, false, false])
 })

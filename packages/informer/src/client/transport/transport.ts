@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { WireRequest, WireResponse } from './connection.ts'
 import { createDial } from './dial.ts'
 import { HttpConnectionPool } from './pool.ts'
-import { type EnvironmentVariables, parseProxyUrl, proxyOf } from './proxy-of.ts'
+import { type EnvironmentVariables, parseProxyUrl, proxyFromEnvironment } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 
 /** The proxy settings of a transport. */
@@ -26,12 +26,12 @@ export interface HttpTransport {
 export function createTransport({ proxyUrl, env = process.env }: TransportOptions): HttpTransport {
   const poolsByOrigin = new Map<string, { readonly tls: TlsMaterial; readonly pool: HttpConnectionPool }>()
   // Replaced pools that may still have open requests. They are kept so that `close` can abort those too.
-  let retired: readonly HttpConnectionPool[] = []
+  let replacedPools: readonly HttpConnectionPool[] = []
 
-  const poolFor = (server: URL, tls: TlsMaterial): HttpConnectionPool => {
+  const getOrCreatePool = (server: URL, tls: TlsMaterial): HttpConnectionPool => {
     const existing = poolsByOrigin.get(server.origin)
     if (existing !== undefined && isDeepStrictEqual(existing.tls, tls)) return existing.pool
-    const proxyText = proxyUrl || proxyOf(server.origin, env)
+    const proxyText = proxyUrl || proxyFromEnvironment(server.origin, env)
     const proxy = proxyText ? parseProxyUrl(proxyText) : undefined
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
     const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
@@ -39,15 +39,15 @@ export function createTransport({ proxyUrl, env = process.env }: TransportOption
     // The TLS credentials have changed. Retiring the old pool closes each connection once its requests have ended, so
     // open watches are not interrupted.
     if (existing !== undefined) {
-      existing.pool.retire()
-      retired = [...retired, existing.pool].filter(({ isEmpty }) => !isEmpty)
+      existing.pool.closeWhenIdle()
+      replacedPools = [...replacedPools, existing.pool].filter(({ isEmpty }) => !isEmpty)
     }
     return pool
   }
   return {
-    send: (server, tls, request) => poolFor(server, tls).send(request),
+    send: (server, tls, request) => getOrCreatePool(server, tls).send(request),
     close: async () => {
-      const pools = [...retired, ...[...poolsByOrigin.values()].map(({ pool }) => pool)]
+      const pools = [...replacedPools, ...[...poolsByOrigin.values()].map(({ pool }) => pool)]
       poolsByOrigin.clear()
       await Promise.all(pools.map((pool) => pool.close()))
     },

@@ -1,25 +1,25 @@
 import { X509Certificate } from 'node:crypto'
 import { rootCertificates } from 'node:tls'
 import { expect, it } from 'vitest'
-import { serverTrust } from './trust.ts'
+import { buildServerTlsOptions } from './trust.ts'
 
 it.each([
   [undefined, true],
   [true, true],
   [false, false],
 ])('with rejectUnauthorized %s, verifies the server: %s', (rejectUnauthorized, expected) => {
-  expect(serverTrust('api.test', { ca: 'CA', rejectUnauthorized }, {}).rejectUnauthorized).toBe(expected)
+  expect(buildServerTlsOptions('api.test', { ca: 'CA', rejectUnauthorized }, {}).rejectUnauthorized).toBe(expected)
 })
 
 it.each([
   ['api.test.', 'api.test'],
   ['192.0.2.1', undefined],
 ])('for the host %s, sets the SNI name to %s', (host, servername) => {
-  expect(serverTrust(host, { ca: 'CA' }, {}).servername).toBe(servername)
+  expect(buildServerTlsOptions(host, { ca: 'CA' }, {}).servername).toBe(servername)
 })
 
 it.each(['api.test', '192.0.2.1'])('rejects a certificate that does not name %s', (host) => {
-  const { checkServerIdentity } = serverTrust(host, { ca: 'CA' }, {})
+  const { checkServerIdentity } = buildServerTlsOptions(host, { ca: 'CA' }, {})
   const peer = new X509Certificate(rootCertificates[0])
   expect(checkServerIdentity(host, peer)).toHaveProperty('code', 'ERR_TLS_CERT_ALTNAME_INVALID')
 })

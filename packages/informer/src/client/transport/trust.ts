@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext } from 'node:tls'
-import { certificatesIn, checkName, systemAuthorities } from './go-trust.ts'
+import { readSystemCaCertificates, splitPemCertificates, verifyHostname } from './go-trust.ts'
 import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
 
@@ -13,27 +13,36 @@ import type { TlsMaterial } from './tls-material.ts'
  * Returns the TLS options for the API server. Only the cluster's CA is trusted, or the system's CAs if the cluster has
  * none.
  */
-export function serverTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
-  const authorities = (): Authorities => (material.ca?.length ? clusterAuthorities(material) : systemAuthorities(env))
-  return verificationOptions(material.servername || host, authorities, material)
+export function buildServerTlsOptions(
+  host: string,
+  material: TlsMaterial,
+  env: EnvironmentVariables,
+): ConnectionOptions {
+  const loadCaCertificates = (): CaCertificates =>
+    material.ca?.length ? clusterCaCertificates(material) : readSystemCaCertificates(env)
+  return buildTlsOptions(material.servername || host, loadCaCertificates, material)
 }
 
 /**
  * Returns the TLS options for an HTTPS proxy, which trust both the cluster's CA and the system's. The API server is
  * verified separately inside the tunnel.
  */
-export function proxyTrust(host: string, material: TlsMaterial, env: EnvironmentVariables): ConnectionOptions {
-  return verificationOptions(host, () => [...clusterAuthorities(material), ...systemAuthorities(env)], material)
+export function buildProxyTlsOptions(
+  host: string,
+  material: TlsMaterial,
+  env: EnvironmentVariables,
+): ConnectionOptions {
+  return buildTlsOptions(host, () => [...clusterCaCertificates(material), ...readSystemCaCertificates(env)], material)
 }
 
 /** The OIDs of the extended key usages anyExtendedKeyUsage and serverAuth. */
-const anyUsage = '2.5.29.37.0'
-const serverAuth = '1.3.6.1.5.5.7.3.1'
+const anyUsageOid = '2.5.29.37.0'
+const serverAuthOid = '1.3.6.1.5.5.7.3.1'
 /**
  * OpenSSL's trust settings (X509_CERT_AUX) in DER: `SEQUENCE { SEQUENCE { OID serverAuth } }`. With these, OpenSSL
  * accepts a certificate for a server regardless of its extended key usages.
  */
-const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
+const serverAuthTrustSettings = Buffer.from('300c300a06082b06010505070301', 'hex')
 
 /**
  * Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does not. When a handshake fails for that reason,
@@ -44,19 +53,19 @@ const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
  * and name constraints. It continues after an error, and each later error replaces the earlier one. So a usage error
  * proves that the dates and name constraints are valid, but not the issuer, which is verified again here.
  */
-export function anyUsageTrust(
+export function buildAnyUsageTlsOptions(
   host: string,
   material: TlsMaterial,
   peer: X509Certificate,
 ): ConnectionOptions | undefined {
-  const caPems = certificatesIn(String(material.ca ?? ''))
+  const caPems = splitPemCertificates(String(material.ca ?? ''))
   if (!caPems.some((caPem) => isValidThroughAnyUsage(peer, caPem))) return undefined
   // OpenSSL's TRUSTED CERTIFICATE format is the certificate followed by its trust settings, in 64-column base64.
-  const lines = Buffer.concat([peer.raw, trustedForServers])
+  const lines = Buffer.concat([peer.raw, serverAuthTrustSettings])
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n')
   const anchor = `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
-  return verificationOptions(material.servername || host, () => [anchor], material)
+  return buildTlsOptions(material.servername || host, () => [anchor], material)
 }
 
 /**
@@ -70,10 +79,10 @@ function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
   try {
     const issuer = new X509Certificate(caPem)
     // Node's `keyUsage` lists the extended key usages. A certificate without that extension may be used for a server.
-    const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
-    const isUsageAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
+    const usages = [peer, issuer].map(({ keyUsage = [serverAuthOid] }) => keyUsage)
+    const isUsageAllowed = usages.every((usage) => usage.includes(anyUsageOid) || usage.includes(serverAuthOid))
     const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
-    const involvesAnyUsage = usages.flat().includes(anyUsage)
+    const involvesAnyUsage = usages.flat().includes(anyUsageOid)
     const isTrusted = hasSigned || issuer.raw.equals(peer.raw)
     return isUsageAllowed && involvesAnyUsage && isTrusted
   } catch {
@@ -81,32 +90,36 @@ function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
   }
 }
 
-type Authorities = (string | Buffer)[]
+type CaCertificates = (string | Buffer)[]
 
 /**
  * Returns the whole text of `ca`, and then each of its CERTIFICATE blocks. The whole text also loads blocks of other
  * types, such as TRUSTED CERTIFICATE. The separate blocks are needed because OpenSSL stops at the first damaged one.
  */
-function clusterAuthorities({ ca }: TlsMaterial): Authorities {
-  return ca ? [ca, ...certificatesIn(String(ca))] : []
+function clusterCaCertificates({ ca }: TlsMaterial): CaCertificates {
+  return ca ? [ca, ...splitPemCertificates(String(ca))] : []
 }
 
-/** Builds TLS options that verify `host` against the CAs. `authorities` is not called if verification is off. */
-function verificationOptions(host: string, authorities: () => Authorities, material: TlsMaterial): ConnectionOptions {
+/** Builds TLS options that verify `host` against the CAs. `loadCaCertificates` is not called if verification is off. */
+function buildTlsOptions(
+  host: string,
+  loadCaCertificates: () => CaCertificates,
+  material: TlsMaterial,
+): ConnectionOptions {
   const { cert, key } = material
   const name = host.replace(/\.$/, '')
-  const isVerified = material.rejectUnauthorized !== false
+  const verifiesPeer = material.rejectUnauthorized !== false
   return {
     // As in Go, every listed certificate is a trust anchor, even an intermediate CA or the server's own certificate.
     secureContext: createSecureContext({
-      ca: isVerified ? authorities() : [],
+      ca: verifiesPeer ? loadCaCertificates() : [],
       allowPartialTrustChain: true,
       cert,
       key,
     }),
-    rejectUnauthorized: isVerified,
+    rejectUnauthorized: verifiesPeer,
     // RFC 6066 §3: SNI must not be an IP address or end in a dot.
     ...(isIP(name) ? {} : { servername: name }),
-    checkServerIdentity: (_host, peer) => checkName(name, peer.raw),
+    checkServerIdentity: (_host, peer) => verifyHostname(name, peer.raw),
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { proxyHeaders, socketAddress } from './tunnel.ts'
+import { proxyAuthHeaders, socketAddress } from './tunnel.ts'
 
 it.each([
   ['http://proxy', 'proxy', 80],
@@ -12,4 +12,4 @@ it.each([
   ['http://proxy', {}],
   ['http://ann@proxy', { 'proxy-authorization': `Basic ${btoa('ann:')}` }],
   ['http://ann:p%40ss@proxy', { 'proxy-authorization': `Basic ${btoa('ann:p@ss')}` }],
-])('%s gives the headers %j', (url, headers) => expect(proxyHeaders(new URL(url))).toEqual(headers))
+])('%s gives the headers %j', (url, headers) => expect(proxyAuthHeaders(new URL(url))).toEqual(headers))

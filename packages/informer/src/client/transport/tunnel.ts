@@ -24,7 +24,7 @@ export function isSocks(proxy: URL): boolean {
 }
 
 /** Returns the `Proxy-Authorization` header for the credentials in a proxy URL, if it has any. */
-export function proxyHeaders({ username, password }: URL): OutgoingHttpHeaders {
+export function proxyAuthHeaders({ username, password }: URL): OutgoingHttpHeaders {
   if (username + password === '') return {}
   return { 'proxy-authorization': `Basic ${Buffer.from(percentDecode(`${username}:${password}`)).toString('base64')}` }
 }
@@ -33,7 +33,7 @@ export function proxyHeaders({ username, password }: URL): OutgoingHttpHeaders {
 export async function openTunnel(socket: Socket, proxy: URL, server: URL): Promise<void> {
   if (isSocks(proxy)) return openSocksTunnel(socket, proxy, server)
   const target = `${server.hostname}:${socketAddress(server).port}`
-  const headers = { host: target, connection: 'keep-alive', ...proxyHeaders(proxy) }
+  const headers = { host: target, connection: 'keep-alive', ...proxyAuthHeaders(proxy) }
   const connectRequest = request({ createConnection: () => socket, method: 'CONNECT', path: target, headers }).end()
   const [{ statusCode }] = await once(connectRequest, 'connect')
   if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} answered CONNECT with ${statusCode}`)

@@ -1,64 +1,64 @@
 // Generates the KUBE-SVC and KUBE-SVL chains, which pick an endpoint, and the KUBE-SEP chains, which DNAT to it. These
 // make up most of a cluster's rules.
 //
-// Each exported function (an `OwnSection`) returns chains of a single Service port. `port.facts` has the port's
+// Each exported function (an `PortChainSection`) returns chains of a single Service port. `port.facts` has the port's
 // settings from the Service, and each rule's `origin` records that Service. In a large cluster (by default, more than
 // 1,000 endpoints), these rules have no comments.
 
 import type { Match } from '../../match/registry.ts'
 import type { Rule } from '../../ruleset/rule.ts'
 import { usesClusterEndpoints, usesLocalEndpoints } from '../categorize-endpoints.ts'
-import { clusterChain, localChain } from '../chain-names.ts'
+import { clusterChainName, localChainName } from '../chain-names.ts'
 import type { EndpointInfo } from '../endpoint.ts'
 import {
-  commentOf,
-  fromAddress,
-  type OwnSection,
-  originOf,
-  ownChain,
+  chainUnlessEmpty,
+  commentMatch,
+  jumpToMarkMasq,
+  type PortChainSection,
   type PortWithChainNames,
   type SectionContext,
-  toMarkMasq,
+  serviceRefOf,
+  sourceMatch,
   transportMatches,
 } from './section.ts'
-import { affinityCheck, affinitySet } from './session-affinity.ts'
+import { affinityCheckMatch, affinitySetMatch } from './session-affinity.ts'
 
-const none: readonly Match[] = []
+const noMatches: readonly Match[] = []
 
 /** Generates the KUBE-SVC rules, which pick an endpoint under the Cluster traffic policy. */
-export const clusterDispatchSection: OwnSection = (port, context) =>
+export const clusterEndpointChoiceSection: PortChainSection = (port, context) =>
   usesClusterEndpoints(port.facts)
-    ? ownChain(clusterChain(port.hash), dispatchRules(port, port.endpoints.cluster, context))
+    ? chainUnlessEmpty(clusterChainName(port.hash), buildEndpointChoiceRules(port, port.endpoints.cluster, context))
     : []
 
 /** Generates the KUBE-SVL rules, which pick an endpoint on this node. */
-export const localDispatchSection: OwnSection = (port, context) =>
+export const localEndpointChoiceSection: PortChainSection = (port, context) =>
   usesLocalEndpoints(port.facts)
-    ? ownChain(localChain(port.hash), dispatchRules(port, port.endpoints.local, context))
+    ? chainUnlessEmpty(localChainName(port.hash), buildEndpointChoiceRules(port, port.endpoints.local, context))
     : []
 
 /** Generates a KUBE-SEP chain for each endpoint that KUBE-SVC or KUBE-SVL can pick (`endpoints.reachable`). */
-export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
+export const endpointChainsSection: PortChainSection = (port, { isLargeCluster }) => {
   const { facts: portInfo, endpoints } = port
-  const origin = originOf(port)
+  const origin = serviceRefOf(port)
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol)
-  const comment = isLargeCluster ? none : [commentOf(portInfo.id)]
+  const comment = isLargeCluster ? noMatches : [commentMatch(portInfo.id)]
   const leadingMatches = [protocolMatch, ...comment]
   const matchesWithoutAffinity: readonly Match[] = [...leadingMatches, portMatch]
-  const names = port.chainsOf(endpoints.reachable)
+  const names = port.endpointChainNames(endpoints.reachable)
   return endpoints.reachable.map((endpoint, i) => {
     const name = names[i] as string
     // With session affinity, the DNAT rule also records the client in this endpoint's `-m recent` list.
     const matches =
       portInfo.affinitySeconds === undefined
         ? matchesWithoutAffinity
-        : [...leadingMatches, affinitySet(name), portMatch]
+        : [...leadingMatches, affinitySetMatch(name), portMatch]
     return {
       name,
       rules: [
         // Hairpin: a Pod that reaches itself through the Service must be masqueraded, or its reply would bypass the
         // NAT.
-        { matches: [fromAddress(endpoint.ip), ...comment], target: toMarkMasq, origin },
+        { matches: [sourceMatch(endpoint.ip), ...comment], target: jumpToMarkMasq, origin },
         { matches, target: { kind: 'dnat', address: endpoint.ip.text, port: endpoint.port }, origin },
       ],
     }
@@ -66,17 +66,17 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
 }
 
 /** Returns the rules that pick one of the endpoints: first any session affinity checks, then a random choice. */
-function dispatchRules(
+function buildEndpointChoiceRules(
   port: PortWithChainNames,
   endpoints: readonly EndpointInfo[],
   context: SectionContext,
 ): readonly Rule[] {
   const { facts: portInfo } = port
   const { affinitySeconds } = portInfo
-  const origin = originOf(port)
-  const jumps = port.chainsOf(endpoints).map((chain, i) => ({
+  const origin = serviceRefOf(port)
+  const jumps = port.endpointChainNames(endpoints).map((chain, i) => ({
     target: { kind: 'jump', chain } as const,
-    comment: context.isLargeCluster ? none : [commentOf(`${portInfo.id} -> ${endpoints[i]?.text}`)],
+    comment: context.isLargeCluster ? noMatches : [commentMatch(`${portInfo.id} -> ${endpoints[i]?.text}`)],
   }))
   const randomChoiceRules = jumps.map(({ target, comment }, i): Rule => {
     const randomMatch = randomMatchFor(jumps.length - i)
@@ -84,7 +84,7 @@ function dispatchRules(
   })
   if (affinitySeconds === undefined) return randomChoiceRules
   const affinityRules = jumps.map(({ target, comment }): Rule => {
-    return { matches: [...comment, affinityCheck(target.chain, affinitySeconds)], target, origin }
+    return { matches: [...comment, affinityCheckMatch(target.chain, affinitySeconds)], target, origin }
   })
   return [...affinityRules, ...randomChoiceRules]
 }
@@ -104,5 +104,5 @@ function randomMatchFor(remaining: number): readonly Match[] {
 }
 
 function makeRandomMatch(remaining: number): readonly Match[] {
-  return remaining < 2 ? none : [{ kind: 'statistic', probability: 1 / remaining }]
+  return remaining < 2 ? noMatches : [{ kind: 'statistic', probability: 1 / remaining }]
 }

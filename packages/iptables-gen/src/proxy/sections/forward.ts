@@ -4,30 +4,33 @@
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, type StaticSection } from './section.ts'
+import { commentMatch, rulesInChain, type StaticSection } from './section.ts'
 
 /** The name of the nfacct counter for packets dropped as INVALID. */
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 
 /**
- * Returns the rules of KUBE-FORWARD, which do not depend on any Service. `mark` is the packet mark that flags Service
+ * Returns the rules of KUBE-FORWARD, which do not depend on any Service. `masqueradeMark` is the packet mark that flags Service
  * traffic for masquerading. `options.nfacct` is true if the kernel's nfacct packet counters are available.
  */
-export const forwardSection: StaticSection = ({ options, mark }) => {
+export const forwardSection: StaticSection = ({ options, masqueradeMark }) => {
   const counter: Match | undefined = options.nfacct ? { kind: 'nfacct', name: invalidCounter } : undefined
   // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
   const dropInvalid = rule([{ kind: 'conntrack-state', states: ['INVALID'] }, counter], { kind: 'drop' })
-  const acceptMarked = rule([commentOf('kubernetes forwarding rules'), { kind: 'mark', value: mark, mask: mark }], {
-    kind: 'accept',
-  })
+  const acceptMarked = rule(
+    [commentMatch('kubernetes forwarding rules'), { kind: 'mark', value: masqueradeMark, mask: masqueradeMark }],
+    {
+      kind: 'accept',
+    },
+  )
   const acceptEstablished = rule(
     [
-      commentOf('kubernetes forwarding conntrack rule'),
+      commentMatch('kubernetes forwarding conntrack rule'),
       { kind: 'conntrack-state', states: ['RELATED', 'ESTABLISHED'] },
     ],
     { kind: 'accept' },
   )
   // `dropsInvalid` is false with `nf_conntrack_tcp_be_liberal`, because out-of-window TCP packets are then not INVALID.
   const dropRules = options.dropsInvalid ? [dropInvalid] : []
-  return inChain('filter', chainNames.forward, ...dropRules, acceptMarked, acceptEstablished)
+  return rulesInChain('filter', chainNames.forward, ...dropRules, acceptMarked, acceptEstablished)
 }

@@ -3,20 +3,20 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, transportMatches } from './section.ts'
+import { commentMatch, rulesInChain, type SharedChainSection, serviceRefOf, transportMatches } from './section.ts'
 
 /** Accepts the health check node port. The rule is repeated for each port of the Service. */
-export const healthCheckSection: PortSection = (port) => {
+export const healthCheckSection: SharedChainSection = (port) => {
   const { facts: portInfo } = port
   if (portInfo.healthCheckNodePort === undefined) return []
   const { protocolMatch, portMatch } = transportMatches('TCP', portInfo.healthCheckNodePort)
-  return inChain(
+  return rulesInChain(
     'filter',
     chainNames.nodePorts,
     rule(
-      [protocolMatch, commentOf(`${portInfo.id} health check node port`), portMatch],
+      [protocolMatch, commentMatch(`${portInfo.id} health check node port`), portMatch],
       { kind: 'accept' },
-      originOf(port),
+      serviceRefOf(port),
     ),
   )
 }

@@ -5,29 +5,44 @@
 // sources on to KUBE-EXT. Other packets keep the load balancer IP as their destination, so a filter rule drops them.
 
 import { rule } from '../../ruleset/rule.ts'
-import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
-import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
+import { chainNames, externalChainName, firewallChainName } from '../chain-names.ts'
+import {
+  commentMatch,
+  destinationMatch,
+  rulesInChain,
+  type SharedChainSection,
+  serviceRefOf,
+  transportMatches,
+} from './section.ts'
 
 /** Returns the nat and filter rules for each load balancer IP of a port, or none if the port has no endpoints. */
-export const loadBalancerSection: PortSection = (port) => {
+export const loadBalancerSection: SharedChainSection = (port) => {
   // `facts` are the port's settings from its Service, and `hash` is the suffix of its chain names.
   const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || portInfo.vips.length === 0) return []
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
   const hasSourceRanges = portInfo.sourceRanges.length > 0
-  const chain = hasSourceRanges ? firewallChain(hash) : externalChain(hash)
+  const chain = hasSourceRanges ? firewallChainName(hash) : externalChainName(hash)
   return portInfo.vips.flatMap((ip) => {
-    const jumpMatches = [toAddress(ip), protocolMatch, commentOf(`${portInfo.id} loadbalancer IP`), portMatch]
-    const natRules = inChain('nat', chainNames.services, rule(jumpMatches, { kind: 'jump', chain }, originOf(port)))
+    const jumpMatches = [destinationMatch(ip), protocolMatch, commentMatch(`${portInfo.id} loadbalancer IP`), portMatch]
+    const natRules = rulesInChain(
+      'nat',
+      chainNames.services,
+      rule(jumpMatches, { kind: 'jump', chain }, serviceRefOf(port)),
+    )
     if (!hasSourceRanges) return natRules
     const dropMatches = [
-      toAddress(ip),
+      destinationMatch(ip),
       protocolMatch,
-      commentOf(`${portInfo.id} traffic not accepted by ${chain}`),
+      commentMatch(`${portInfo.id} traffic not accepted by ${chain}`),
       portMatch,
     ]
-    const filterRules = inChain('filter', chainNames.proxyFirewall, rule(dropMatches, { kind: 'drop' }, originOf(port)))
+    const filterRules = rulesInChain(
+      'filter',
+      chainNames.proxyFirewall,
+      rule(dropMatches, { kind: 'drop' }, serviceRefOf(port)),
+    )
     return [...natRules, ...filterRules]
   })
 }

@@ -5,10 +5,10 @@
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, type StaticSection } from './section.ts'
+import { commentMatch, rulesInChain, type StaticSection } from './section.ts'
 
 /** The IPv4 loopback range. */
-export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
+export const ipv4LoopbackCidr: Cidr = parseCidr('127.0.0.0/8') as Cidr
 
 /**
  * Returns the rule if `localhostNodePorts` is on, and otherwise no rules. The rule drops new connections to loopback
@@ -16,14 +16,14 @@ export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
  */
 export const localnetGuardSection: StaticSection = ({ options }) =>
   options.localhostNodePorts
-    ? inChain(
+    ? rulesInChain(
         'filter',
         chainNames.firewall,
         rule(
           [
-            { kind: 'source', negated: true, cidr: localnet },
-            { kind: 'destination', cidr: localnet },
-            commentOf('block incoming localnet connections'),
+            { kind: 'source', negated: true, cidr: ipv4LoopbackCidr },
+            { kind: 'destination', cidr: ipv4LoopbackCidr },
+            commentMatch('block incoming localnet connections'),
             { kind: 'conntrack-state', negated: true, states: ['RELATED', 'ESTABLISHED', 'DNAT'] },
           ],
           { kind: 'drop' },

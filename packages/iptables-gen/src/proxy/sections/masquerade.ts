@@ -3,17 +3,17 @@
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
-import { commentOf, inChain, type StaticSection } from './section.ts'
+import { commentMatch, rulesInChain, type StaticSection } from './section.ts'
 
-export const masqueradeSection: StaticSection = ({ mark }) => [
-  ...inChain(
+export const masqueradeSection: StaticSection = ({ masqueradeMark }) => [
+  ...rulesInChain(
     'nat',
     chainNames.postrouting,
-    rule([{ kind: 'mark', negated: true, value: mark, mask: mark }], { kind: 'return' }),
+    rule([{ kind: 'mark', negated: true, value: masqueradeMark, mask: masqueradeMark }], { kind: 'return' }),
     // Clear the mark first, so that a packet that passes through the chain again is not masqueraded twice. With a mask
     // of 0, the MARK target toggles the bit, which is known to be set here.
-    rule([], { kind: 'mark', value: mark, mask: 0 }),
-    rule([commentOf('kubernetes service traffic requiring SNAT')], { kind: 'masquerade', randomFully: true }),
+    rule([], { kind: 'mark', value: masqueradeMark, mask: 0 }),
+    rule([commentMatch('kubernetes service traffic requiring SNAT')], { kind: 'masquerade', randomFully: true }),
   ),
-  ...inChain('nat', chainNames.markMasq, rule([], { kind: 'mark', value: mark, mask: mark })),
+  ...rulesInChain('nat', chainNames.markMasq, rule([], { kind: 'mark', value: masqueradeMark, mask: masqueradeMark })),
 ]

@@ -6,43 +6,47 @@ import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames } from '../chain-names.ts'
 import {
-  commentOf,
-  inChain,
-  originOf,
-  type PortSection,
+  commentMatch,
+  destinationMatch,
   type PortView,
-  toAddress,
+  rulesInChain,
+  type SharedChainSection,
+  serviceRefOf,
   transportMatches,
 } from './section.ts'
 
 /** Generates the REJECT or DROP rules of one Service port. */
-export const noEndpointsSection: PortSection = (port) => {
+export const noEndpointsSection: SharedChainSection = (port) => {
   const { facts: portInfo, endpoints } = port
   // `hasInternal` and `hasExternal` say whether the traffic policies leave this node a usable endpoint for the cluster
   // IP and for external traffic, respectively.
   if (endpoints.hasInternal && endpoints.hasExternal) return []
-  const toClusterIp = endpoints.hasInternal
+  const clusterIpRules = endpoints.hasInternal
     ? []
-    : inChain('filter', chainNames.services, blockingRule(port, portInfo.port, toAddress(portInfo.clusterIp)))
-  if (endpoints.hasExternal) return toClusterIp
+    : rulesInChain(
+        'filter',
+        chainNames.services,
+        buildBlockingRule(port, portInfo.port, destinationMatch(portInfo.clusterIp)),
+      )
+  if (endpoints.hasExternal) return clusterIpRules
   // `vips` are the Service's load balancer IPs whose `ipMode` is VIP.
-  const toAddresses = [...portInfo.externalIps, ...portInfo.vips].flatMap((ip) =>
-    inChain('filter', chainNames.externalServices, blockingRule(port, portInfo.port, toAddress(ip))),
+  const externalAddressRules = [...portInfo.externalIps, ...portInfo.vips].flatMap((ip) =>
+    rulesInChain('filter', chainNames.externalServices, buildBlockingRule(port, portInfo.port, destinationMatch(ip))),
   )
   // COMPAT: as in upstream kube-proxy, this rule matches every local address, even if the `nodePortAddresses` setting
   // limits NodePorts to some of them.
-  const toNodePort =
+  const nodePortRules =
     portInfo.nodePort === undefined
       ? []
-      : inChain('filter', chainNames.externalServices, blockingRule(port, portInfo.nodePort, undefined))
-  return [...toClusterIp, ...toAddresses, ...toNodePort]
+      : rulesInChain('filter', chainNames.externalServices, buildBlockingRule(port, portInfo.nodePort, undefined))
+  return [...clusterIpRules, ...externalAddressRules, ...nodePortRules]
 }
 
 /**
  * Builds the REJECT or DROP rule for one destination. Without `destination`, it matches any local address, for a
  * NodePort.
  */
-function blockingRule(port: PortView, portNumber: number, destination: Match | undefined) {
+function buildBlockingRule(port: PortView, portNumber: number, destination: Match | undefined) {
   const { facts: portInfo, endpoints } = port
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portNumber)
   // `hasEndpoints` is true if the port has a usable endpoint on any node.
@@ -50,8 +54,8 @@ function blockingRule(port: PortView, portNumber: number, destination: Match | u
   const toLocalAddress: Match | undefined =
     destination === undefined ? { kind: 'addr-type', destination: { type: 'LOCAL' } } : undefined
   return rule(
-    [destination, protocolMatch, commentOf(`${portInfo.id} ${reason}`), toLocalAddress, portMatch],
+    [destination, protocolMatch, commentMatch(`${portInfo.id} ${reason}`), toLocalAddress, portMatch],
     endpoints.hasEndpoints ? { kind: 'drop' } : { kind: 'reject' },
-    originOf(port),
+    serviceRefOf(port),
   )
 }

@@ -1,48 +1,48 @@
 // Generates the rules in nat KUBE-NODEPORTS that match NodePorts, and the jumps to that chain from KUBE-SERVICES.
-// A "section" is a function that generates one kind of rule: a `PortSection` runs for each Service port, and a
-// `StaticSection` does not depend on any Service. `localnet` is 127.0.0.0/8.
+// A "section" is a function that generates one kind of rule: a `SharedChainSection` runs for each Service port, and a
+// `StaticSection` does not depend on any Service. `ipv4LoopbackCidr` is 127.0.0.0/8.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
-import { chainNames, externalChain } from '../chain-names.ts'
+import { chainNames, externalChainName } from '../chain-names.ts'
 import { isLoopback } from '../node-addresses.ts'
-import { localnet } from './localnet-guard.ts'
+import { ipv4LoopbackCidr } from './localnet-guard.ts'
 import {
-  commentOf,
+  commentMatch,
   hostPrefix,
-  inChain,
-  originOf,
-  type PortSection,
+  rulesInChain,
+  type SharedChainSection,
   type StaticSection,
+  serviceRefOf,
   transportMatches,
 } from './section.ts'
 
 /** The name of the nfacct counter for connections to NodePorts on loopback. */
 export const localhostCounter = 'localhost_nps_accepted_pkts'
 
-const loopback6 = parseCidr('::1/128') as Cidr
+const ipv6LoopbackCidr = parseCidr('::1/128') as Cidr
 
 /**
  * Sends traffic for the NodePort to the port's chain KUBE-EXT-<hash>, which applies the external traffic policy. A port
  * without endpoints gets no rule here.
  */
-export const nodePortSection: PortSection = (port, { options }) => {
+export const nodePortSection: SharedChainSection = (port, { options }) => {
   const { facts: portInfo, endpoints, hash } = port
   if (!endpoints.hasEndpoints || portInfo.nodePort === undefined) return []
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.nodePort)
-  const target = { kind: 'jump', chain: externalChain(hash) } as const
-  const matches = [protocolMatch, commentOf(portInfo.id), portMatch]
-  const jump = rule(matches, target, originOf(port))
+  const target = { kind: 'jump', chain: externalChainName(hash) } as const
+  const matches = [protocolMatch, commentMatch(portInfo.id), portMatch]
+  const jump = rule(matches, target, serviceRefOf(port))
   const countsLocalhost = options.localhostNodePorts && options.family === 4 && options.nfacct
-  if (!countsLocalhost) return inChain('nat', chainNames.nodePorts, jump)
+  if (!countsLocalhost) return rulesInChain('nat', chainNames.nodePorts, jump)
   // An extra rule comes first that counts the connections to loopback, for a metric.
   const countingJump = rule(
-    [{ kind: 'destination', cidr: localnet }, ...matches, { kind: 'nfacct', name: localhostCounter }],
+    [{ kind: 'destination', cidr: ipv4LoopbackCidr }, ...matches, { kind: 'nfacct', name: localhostCounter }],
     target,
-    originOf(port),
+    serviceRefOf(port),
   )
-  return inChain('nat', chainNames.nodePorts, countingJump, jump)
+  return rulesInChain('nat', chainNames.nodePorts, countingJump, jump)
 }
 
 const lastRuleComment = 'kubernetes service nodeports; NOTE: this must be the last rule in this chain'
@@ -54,19 +54,19 @@ const lastRuleComment = 'kubernetes service nodeports; NOTE: this must be the la
 export const nodePortJumpSection: StaticSection = ({ options }) => {
   const toLocalAddress: Match = { kind: 'addr-type', destination: { type: 'LOCAL' } }
   const jumpTo = (destination: Match | undefined, ...rest: readonly Match[]) =>
-    inChain(
+    rulesInChain(
       'nat',
       chainNames.services,
-      rule([destination, commentOf(lastRuleComment), ...rest], { kind: 'jump', chain: chainNames.nodePorts }),
+      rule([destination, commentMatch(lastRuleComment), ...rest], { kind: 'jump', chain: chainNames.nodePorts }),
     )
   const { nodePortAddresses, family, localhostNodePorts } = options
   if (nodePortAddresses.kind === 'all') {
     // Exclude loopback addresses, unless `localhostNodePorts` is on, which is possible only in IPv4.
     // `asPrefix` prints `::1/128` instead of `::1`, as upstream kube-proxy does.
     if (family === 6)
-      return jumpTo({ kind: 'destination', negated: true, cidr: loopback6, asPrefix: true }, toLocalAddress)
+      return jumpTo({ kind: 'destination', negated: true, cidr: ipv6LoopbackCidr, asPrefix: true }, toLocalAddress)
     return jumpTo(
-      localhostNodePorts ? undefined : { kind: 'destination', negated: true, cidr: localnet },
+      localhostNodePorts ? undefined : { kind: 'destination', negated: true, cidr: ipv4LoopbackCidr },
       toLocalAddress,
     )
   }

@@ -23,7 +23,7 @@ export interface SharedChainRules extends Chain {
 export interface SectionContext {
   readonly options: ProxyOptions
   /** The packet mark for masquerading, `2 ** masqueradeBit`. */
-  readonly mark: number
+  readonly masqueradeMark: number
   /** True if the cluster has so many endpoints that per-endpoint rules omit their comments, to keep the rules small. */
   readonly isLargeCluster: boolean
 }
@@ -48,42 +48,42 @@ export interface PortView {
 /** A Service port that can also name its endpoint chains. */
 export interface PortWithChainNames extends PortView {
   /** Returns the names of the KUBE-SEP chains of these endpoints, in the same order. */
-  chainsOf(endpoints: readonly EndpointInfo[]): readonly string[]
+  endpointChainNames(endpoints: readonly EndpointInfo[]): readonly string[]
 }
 
 /** Generates rules that do not depend on any Service. */
 export type StaticSection = (context: SectionContext) => readonly SharedChainRules[]
 
 /** Generates a Service port's rules in the chains that all Services share. */
-export type PortSection = (port: PortView, context: SectionContext) => readonly SharedChainRules[]
+export type SharedChainSection = (port: PortView, context: SectionContext) => readonly SharedChainRules[]
 
 /** Generates rules in a Service port's own chains, which are all in the nat table. */
-export type OwnSection = (port: PortWithChainNames, context: SectionContext) => readonly Chain[]
+export type PortChainSection = (port: PortWithChainNames, context: SectionContext) => readonly Chain[]
 
 /** Returns a section result that adds the rules to the named chain. */
-export function inChain(table: TableName, name: string, ...rules: readonly Rule[]): readonly SharedChainRules[] {
+export function rulesInChain(table: TableName, name: string, ...rules: readonly Rule[]): readonly SharedChainRules[] {
   return [{ table, name, rules }]
 }
 
 /**
  * Returns a section result with one chain, or with none if there are no rules, so that empty chains are not created.
  */
-export function ownChain(name: string, rules: readonly Rule[]): readonly Chain[] {
+export function chainUnlessEmpty(name: string, rules: readonly Rule[]): readonly Chain[] {
   return rules.length === 0 ? [] : [{ name, rules }]
 }
 
 /** Builds `-m comment --comment TEXT`. */
-export function commentOf(text: string): Match {
+export function commentMatch(text: string): Match {
   return { kind: 'comment', text }
 }
 
 /** Builds `-d IP`. */
-export function toAddress(ip: Ip): Match {
+export function destinationMatch(ip: Ip): Match {
   return { kind: 'destination', cidr: hostPrefix(ip) }
 }
 
 /** Builds `-s IP`. */
-export function fromAddress(ip: Ip): Match {
+export function sourceMatch(ip: Ip): Match {
   return { kind: 'source', cidr: hostPrefix(ip) }
 }
 
@@ -122,9 +122,9 @@ const matchesWithoutPort: {
 }
 
 /** Returns the port's Service, which a rule stores as its `origin`: the object that the rule was generated for. */
-export function originOf(port: PortView): ObjectRef {
+export function serviceRefOf(port: PortView): ObjectRef {
   return port.facts.service
 }
 
 /** The target `-j KUBE-MARK-MASQ`. */
-export const toMarkMasq: Target = { kind: 'jump', chain: chainNames.markMasq }
+export const jumpToMarkMasq: Target = { kind: 'jump', chain: chainNames.markMasq }

@@ -4,11 +4,11 @@
 import type { Match } from '../../match/registry.ts'
 
 /** Matches a client that used this endpoint within the last `seconds`. */
-export function affinityCheck(endpointChain: string, seconds: number): Match {
+export function affinityCheckMatch(endpointChain: string, seconds: number): Match {
   return { kind: 'recent', name: endpointChain, action: 'rcheck', seconds, reaps: true }
 }
 
 /** Adds the client to this endpoint's list. */
-export function affinitySet(endpointChain: string): Match {
+export function affinitySetMatch(endpointChain: string): Match {
   return { kind: 'recent', name: endpointChain, action: 'set' }
 }

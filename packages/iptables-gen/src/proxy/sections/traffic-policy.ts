@@ -2,23 +2,23 @@
 // to the cluster IP, and those that implement `externalTrafficPolicy`. They go in the port's own nat chains, whose
 // names end in the port's `hash`:
 //
-// - KUBE-SVC (`clusterChain`) picks an endpoint on any node.
-// - KUBE-SVL (`localChain`) picks an endpoint on this node.
-// - KUBE-EXT (`externalChain`) sends traffic for NodePorts, load balancer IPs and external IPs to one of those two.
+// - KUBE-SVC (`clusterChainName`) picks an endpoint on any node.
+// - KUBE-SVL (`localChainName`) picks an endpoint on this node.
+// - KUBE-EXT (`externalChainName`) sends traffic for NodePorts, load balancer IPs and external IPs to one of those two.
 
 import type { Match } from '../../match/registry.ts'
 import { type Rule, rule } from '../../ruleset/rule.ts'
 import { isExternallyAccessible } from '../categorize-endpoints.ts'
-import { clusterChain, externalChain, localChain } from '../chain-names.ts'
-import { localTrafficMatch, notLocalTrafficMatch } from '../local-traffic.ts'
+import { clusterChainName, externalChainName, localChainName } from '../chain-names.ts'
+import { nonPodTrafficMatch, podTrafficMatch } from '../local-traffic.ts'
 import {
-  commentOf,
-  type OwnSection,
-  originOf,
-  ownChain,
+  chainUnlessEmpty,
+  commentMatch,
+  destinationMatch,
+  jumpToMarkMasq,
+  type PortChainSection,
   type SectionContext,
-  toAddress,
-  toMarkMasq,
+  serviceRefOf,
   transportMatches,
 } from './section.ts'
 
@@ -26,7 +26,7 @@ import {
  * Marks traffic to the cluster IP for masquerading: all of it with `masqueradeAll`, and otherwise what does not come
  * from a Pod. This is the first rule of KUBE-SVC or KUBE-SVL.
  */
-export const internalMasqueradeSection: OwnSection = (port, { options }) => {
+export const internalMasqueradeSection: PortChainSection = (port, { options }) => {
   const { facts: portInfo, endpoints, hash } = port
   // `detector` recognizes traffic from Pods. Without it, only `masqueradeAll` causes masquerading.
   const masquerades = options.masqueradeAll || options.detector !== undefined
@@ -34,12 +34,18 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
   if (!endpoints.hasInternal || !masquerades) return []
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portInfo.port)
   const notFromPod =
-    options.masqueradeAll || options.detector === undefined ? undefined : notLocalTrafficMatch(options.detector)
-  return ownChain(portInfo.isInternalLocal ? localChain(hash) : clusterChain(hash), [
+    options.masqueradeAll || options.detector === undefined ? undefined : nonPodTrafficMatch(options.detector)
+  return chainUnlessEmpty(portInfo.isInternalLocal ? localChainName(hash) : clusterChainName(hash), [
     rule(
-      [notFromPod, toAddress(portInfo.clusterIp), protocolMatch, commentOf(`${portInfo.id} cluster IP`), portMatch],
-      toMarkMasq,
-      originOf(port),
+      [
+        notFromPod,
+        destinationMatch(portInfo.clusterIp),
+        protocolMatch,
+        commentMatch(`${portInfo.id} cluster IP`),
+        portMatch,
+      ],
+      jumpToMarkMasq,
+      serviceRefOf(port),
     ),
   ])
 }
@@ -48,30 +54,40 @@ export const internalMasqueradeSection: OwnSection = (port, { options }) => {
  * Generates the KUBE-EXT chain of one Service port. With the Cluster policy, it marks all traffic for masquerading and
  * jumps to KUBE-SVC. With the Local policy, external clients keep their source address and go to KUBE-SVL.
  */
-export const externalPolicySection: OwnSection = (port, context) => {
+export const externalPolicySection: PortChainSection = (port, context) => {
   const { facts: portInfo, endpoints, hash } = port
   if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
-  const origin = originOf(port)
+  const origin = serviceRefOf(port)
   const leadingRules: readonly Rule[] = portInfo.isExternalLocal
-    ? localPolicyExemptions(portInfo.id, clusterChain(hash), context).map((exemption) => ({ ...exemption, origin }))
-    : [rule([commentOf(`masquerade traffic for ${portInfo.id} external destinations`)], toMarkMasq, origin)]
-  const target = portInfo.isExternalLocal ? localChain(hash) : clusterChain(hash)
+    ? localPolicyExemptions(portInfo.id, clusterChainName(hash), context).map((exemption) => ({ ...exemption, origin }))
+    : [rule([commentMatch(`masquerade traffic for ${portInfo.id} external destinations`)], jumpToMarkMasq, origin)]
+  const target = portInfo.isExternalLocal ? localChainName(hash) : clusterChainName(hash)
   // If the Local policy finds no endpoint on this node, the packet is not translated, and a filter rule drops it.
   const finalJump = endpoints.hasExternal ? [rule([], { kind: 'jump', chain: target }, origin)] : []
-  return ownChain(externalChain(hash), [...leadingRules, ...finalJump])
+  return chainUnlessEmpty(externalChainName(hash), [...leadingRules, ...finalJump])
 }
 
 // Under the Local policy, traffic from Pods and from the node itself may still use every endpoint, as if it had gone
-// out to the load balancer and back. `id` names the Service port in rule comments, and `cluster` is its KUBE-SVC chain.
-function localPolicyExemptions(id: string, cluster: string, { options }: SectionContext): readonly Rule[] {
+// out to the load balancer and back. `id` names the Service port in rule comments, and `kubeSvcChain` is its KUBE-SVC chain.
+function localPolicyExemptions(
+  servicePortId: string,
+  kubeSvcChain: string,
+  { options }: SectionContext,
+): readonly Rule[] {
   const fromNode: Match = { kind: 'addr-type', source: { type: 'LOCAL' } }
-  const toCluster = { kind: 'jump', chain: cluster } as const
-  const podComment = commentOf(`pod traffic for ${id} external destinations`)
-  const podTraffic =
-    options.detector === undefined ? [] : [rule([localTrafficMatch(options.detector), podComment], toCluster)]
+  const jumpToClusterChain = { kind: 'jump', chain: kubeSvcChain } as const
+  const podComment = commentMatch(`pod traffic for ${servicePortId} external destinations`)
+  const podTrafficRules =
+    options.detector === undefined ? [] : [rule([podTrafficMatch(options.detector), podComment], jumpToClusterChain)]
   return [
-    ...podTraffic,
-    rule([commentOf(`masquerade LOCAL traffic for ${id} external destinations`), fromNode], toMarkMasq),
-    rule([commentOf(`route LOCAL traffic for ${id} external destinations`), fromNode], toCluster),
+    ...podTrafficRules,
+    rule(
+      [commentMatch(`masquerade LOCAL traffic for ${servicePortId} external destinations`), fromNode],
+      jumpToMarkMasq,
+    ),
+    rule(
+      [commentMatch(`route LOCAL traffic for ${servicePortId} external destinations`), fromNode],
+      jumpToClusterChain,
+    ),
   ]
 }

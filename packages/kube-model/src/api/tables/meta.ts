@@ -23,7 +23,7 @@ export const metaTypes: { readonly [type: string]: string } = {
 }
 
 /** The types of API requests and responses. They are separate so that the controllers' bundles omit them. */
-export const requestTypes: { readonly [type: string]: string } = {
+export const metaRequestTypes: { readonly [type: string]: string } = {
   DeleteOptions:
     'gracePeriodSeconds:1 *long; preconditions:2 *Preconditions; orphanDependents:3 *bool; propagationPolicy:4 *string; dryRun:5 []string; ignoreStoreReadErrorWithClusterBreakingPotential:6 *bool',
   FieldSelectorRequirement: 'key:1 string!; operator:2 string!; values:3 []string',

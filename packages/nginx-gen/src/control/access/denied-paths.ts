@@ -13,12 +13,12 @@
 import type { ResolvedMatch } from '@kubewire/kube-model/gateway'
 import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entry.ts'
 import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from '../../generate/routing/path-index.ts'
-import { patternOf } from '../../generate/routing/split.ts'
+import { toPathPattern } from '../../generate/routing/split.ts'
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { wholeMatch } from '../../read/model/gateway.ts'
+import { anchorRegex } from '../../read/model/gateway.ts'
 import type { Server } from '../../read/model/server.ts'
-import { type AccessChange, isGain } from './path-access.ts'
-import type { MatchChange, RouteAttachment } from './route-changes.ts'
+import { type AccessChange, addsProtection } from './path-access.ts'
+import type { MatchAccessChange, RouteAttachment } from './route-changes.ts'
 
 /** The key of the entry in the routing table. It cannot collide with a `Host` header, because hosts are lower-cased. */
 export const deniedPathsKey = 'Denied'
@@ -38,10 +38,13 @@ export interface DeniedPaths {
  * Builds the index of an Ingress host. `changes` says how the access checks of each location change, in the order of
  * `locations`. A path is denied only if it gains a check, not if an existing check is edited.
  */
-export function hostDenials({ locations }: Server, changes: readonly (AccessChange | undefined)[]): DenialIndex {
+export function buildHostDenialIndex(
+  { locations }: Server,
+  changes: readonly (AccessChange | undefined)[],
+): DenialIndex {
   const paths = locations.map((location, at): IndexedPath => {
     const { match, path } = location.route
-    return match === 'regex' ? patternOf(location, at) : { match, path, route: at }
+    return match === 'regex' ? toPathPattern(location, at) : { match, path, route: at }
   })
   const routes = changes.map((change) => ({ denies: deniedSchemes(change) }))
   return { ...indexPaths(paths), routes }
@@ -49,22 +52,22 @@ export function hostDenials({ locations }: Server, changes: readonly (AccessChan
 
 function deniedSchemes(change: AccessChange | undefined): 'all' | 'https' | undefined {
   if (change === 'gained-on-https') return 'https'
-  return isGain(change) ? 'all' : undefined
+  return addsProtection(change) ? 'all' : undefined
 }
 
 /**
  * Builds the index of one hostname on a Gateway listener. It is a copy of `entry`, the hostname's routes in the wanted
- * configuration, in which each match has a `denies` flag instead of its targets. `gains` lists the matches that gain an
+ * configuration, in which each match has a `denies` flag instead of its targets. `newlyProtectedMatches` lists the matches that gain an
  * access check, which are the ones to deny.
  */
-export function ruleDenials(
+export function buildRouteDenialIndex(
   entry: RulesEntry,
-  gains: readonly (MatchChange & Pick<RouteAttachment, 'route'>)[],
+  newlyProtectedMatches: readonly (MatchAccessChange & Pick<RouteAttachment, 'route'>)[],
 ): DenialIndex {
   // A match's key is its route's kind, namespace and name, its rule's index and its path: `HTTPRoute,shop,web,0,/api`.
   // A `MatchEntry` has the first four parts as its `source`.
   const deniedMatchKeys = new Set(
-    gains.map(({ route: { ref }, rule, match }) =>
+    newlyProtectedMatches.map(({ route: { ref }, rule, match }) =>
       [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
     ),
   )
@@ -86,5 +89,5 @@ export function ruleDenials(
 
 /** Returns a match's path as the routing table stores it, where a regex is anchored to match the whole path. */
 function pathOf({ pathType, path }: ResolvedMatch): string {
-  return pathType === 'RegularExpression' ? wholeMatch(path) : path
+  return pathType === 'RegularExpression' ? anchorRegex(path) : path
 }

@@ -7,24 +7,24 @@
 // reject every request.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
-import { literalStart } from '../../language/values/literal-start.ts'
+import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
 import { clientCertificates } from '../../read/annotations/client-certificates.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
-import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
+import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location, Route } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
-import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
+import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
 import {
-  annotationTestOf,
+  createAnnotationTest,
   type HasAnnotation,
   readAccess,
   type SettingsPair,
   withoutInheritedChanges,
-  withUnusableChecks,
+  withPlaceholderChecks,
 } from './read-access.ts'
 
 /**
@@ -32,7 +32,7 @@ import {
  * not change or nginx already denies the path. `running` is the server that receives the host's requests now, and
  * `settings` has the running and wanted versions of the controller's main ConfigMap.
  */
-export function hostChanges(
+export function compareHostAccess(
   running: Server | undefined,
   wanted: Server,
   settings: SettingsPair,
@@ -48,7 +48,7 @@ export function hostChanges(
     // Both sides use the running settings, so that a change of the main ConfigMap alone causes no difference.
     const access = locationAccess(location, wanted, settings.running)
     // A location that denies all requests has no parsed checks, so infer them from the names of its annotations.
-    const after = location.denied === undefined ? access : withUnusableChecks(access, hasAnnotation)
+    const after = location.denied === undefined ? access : withPlaceholderChecks(access, hasAnnotation)
     const isSameIngress = previous !== undefined && deepEqual(previous.route.ingress, location.route.ingress)
     // Ignore changes that the location only inherits from the main ConfigMap.
     return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, isSameIngress))
@@ -59,20 +59,20 @@ export function hostChanges(
  * Reports whether the new version of an Ingress adds a kind of check that rejects clients which the old version admits.
  * Always false for a canary.
  */
-export function gainsProtection(
+export function addsAccessCheck(
   previous: ParsedIngress,
   current: ParsedIngress,
   { settings, options }: ReadContext,
 ): boolean {
-  const accessOf = ({ features, denied, ingress }: ParsedIngress): PathAccess => {
+  const accessOf = ({ features, denialReason, ingress }: ParsedIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
     // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
     const access = readAccess(features, '/', settings, host)
-    return denied === undefined
+    return denialReason === undefined
       ? access
-      : withUnusableChecks(access, annotationTestOf(ingress, options.annotationsPrefix))
+      : withPlaceholderChecks(access, createAnnotationTest(ingress, options.annotationsPrefix))
   }
-  return !current.isCanary && isGain(compareAccess(accessOf(previous), accessOf(current)))
+  return !current.isCanary && addsProtection(compareAccess(accessOf(previous), accessOf(current)))
 }
 
 /**
@@ -81,10 +81,10 @@ export function gainsProtection(
  */
 function locationAccess({ features, route }: Location, server: Server, settings: Settings): PathAccess {
   const access = readAccess(features, route.path, settings, server)
-  const mode = redirectMode(featureOf(features, sslRedirect), route.path, settings)
+  const mode = sslRedirectMode(featureOf(features, sslRedirect), route.path, settings)
   // The mode `tls` redirects only if the host has a certificate.
   const redirects = mode === 'always' || (mode === 'tls' && server.certificate !== undefined)
-  return redirects ? { ...access, exemptsHttp: false } : access
+  return redirects ? { ...access, exemptsHttpFromClientCert: false } : access
 }
 
 /**
@@ -100,7 +100,7 @@ function createLocationFinder(locations: readonly Location[]): (route: Route) =>
     // `rulePath` is the path as written in the Ingress, which stays the same when a host's paths become regexes.
     const withSamePath = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRulePath.get(rulePath) : undefined)
     if (withSamePath !== undefined) return withSamePath
-    const uri = match === 'regex' ? literalStart(path) || '/' : path
+    const uri = match === 'regex' ? regexLiteralPrefix(path) || '/' : path
     // Locations are sorted longest path first, so the first match is the most specific.
     return locations.find(({ route }) => {
       if (route.match === 'regex') return compilePattern(`^${route.path}`, ignoresCase)?.test(uri)

@@ -8,24 +8,29 @@ import { deepEqual } from '@kubewire/kube-model'
  * The kinds of access check. `external` is an auth subrequest, `certificate` is a client certificate, and `snippet`
  * covers access directives such as `deny` in an Ingress's snippets.
  */
-export const checkKinds = ['allowlist', 'denylist', 'basic', 'external', 'snippet', 'certificate'] as const
+export const accessCheckKinds = ['allowlist', 'denylist', 'basic', 'external', 'snippet', 'certificate'] as const
 
-export type CheckKind = (typeof checkKinds)[number]
+export type AccessCheckKind = (typeof accessCheckKinds)[number]
 
 /** The checks that a client must pass to reach a path. */
 export interface PathAccess {
   /** The configuration of each check on the path. The values are only compared for equality. */
-  readonly checks: { readonly [K in CheckKind]?: unknown }
+  readonly checks: { readonly [K in AccessCheckKind]?: unknown }
   /** Whether passing one check is enough, as with nginx's `satisfy any`. */
   readonly satisfiesAny: boolean
   /** Whether the allow list contains `0.0.0.0/0`, which is the usual way to disable it. */
-  readonly allowsAll: boolean
+  readonly allowlistAdmitsAll: boolean
   /** Whether the `certificate` check covers only HTTPS, so that plain HTTP requests are served without one. */
-  readonly exemptsHttp: boolean
+  readonly exemptsHttpFromClientCert: boolean
 }
 
 /** The access of a path that has no checks. */
-export const openAccess: PathAccess = { checks: {}, satisfiesAny: false, allowsAll: false, exemptsHttp: false }
+export const openAccess: PathAccess = {
+  checks: {},
+  satisfiesAny: false,
+  allowlistAdmitsAll: false,
+  exemptsHttpFromClientCert: false,
+}
 
 /**
  * How the checks of a path have changed.
@@ -44,22 +49,22 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
   const added = kinds.filter((kind) => isRestrictedBy(after, kind) && !isRestrictedBy(before, kind))
   if (added.some((kind) => kind !== 'certificate') && rejectsAdmittedClient(before, after)) return 'gained'
   // `satisfy any` does not apply to client certificates, so requiring one always adds protection.
-  if (added.includes('certificate')) return after.exemptsHttp ? 'gained-on-https' : 'gained'
+  if (added.includes('certificate')) return after.exemptsHttpFromClientCert ? 'gained-on-https' : 'gained'
   return 'edited'
 }
 
 /** Reports whether a change adds protection, and is therefore urgent. */
-export function isGain(change: AccessChange | undefined): boolean {
+export function addsProtection(change: AccessChange | undefined): boolean {
   return change === 'gained' || change === 'gained-on-https'
 }
 
-function kindsOf({ checks }: PathAccess): readonly CheckKind[] {
-  return checkKinds.filter((kind) => checks[kind] !== undefined)
+function kindsOf({ checks }: PathAccess): readonly AccessCheckKind[] {
+  return accessCheckKinds.filter((kind) => checks[kind] !== undefined)
 }
 
 /** Reports whether a path has a check of this kind. An allow list that admits everyone counts as no check. */
-function isRestrictedBy(access: PathAccess, kind: CheckKind): boolean {
-  if (kind === 'allowlist' && access.allowsAll) return false
+function isRestrictedBy(access: PathAccess, kind: AccessCheckKind): boolean {
+  if (kind === 'allowlist' && access.allowlistAdmitsAll) return false
   return access.checks[kind] !== undefined
 }
 
@@ -68,7 +73,7 @@ function isRestrictedBy(access: PathAccess, kind: CheckKind): boolean {
  * clients, so this tries every combination of checks that a client could pass.
  */
 function rejectsAdmittedClient(before: PathAccess, after: PathAccess): boolean {
-  return subsetsOf(checkKinds).some((passed) => admits(before, passed) && !admits(after, passed))
+  return subsetsOf(accessCheckKinds).some((passed) => admits(before, passed) && !admits(after, passed))
 }
 
 function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
@@ -81,9 +86,10 @@ function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {
  * Reports whether nginx's access phase admits a client that passes exactly the checks in `passed`. Client certificates
  * are ignored here, because nginx verifies them before that phase.
  */
-function admits(access: PathAccess, passed: readonly CheckKind[]): boolean {
+function admits(access: PathAccess, passed: readonly AccessCheckKind[]): boolean {
   const kinds = kindsOf(access).filter((kind) => kind !== 'certificate')
-  const passes = (kind: CheckKind): boolean => passed.includes(kind) || (kind === 'allowlist' && access.allowsAll)
+  const passes = (kind: AccessCheckKind): boolean =>
+    passed.includes(kind) || (kind === 'allowlist' && access.allowlistAdmitsAll)
   const rangeChecks = kinds.filter((kind) => kind === 'allowlist' || kind === 'denylist')
   const authChecks = kinds.filter((kind) => kind !== 'allowlist' && kind !== 'denylist')
   if (!access.satisfiesAny || authChecks.length === 0) return kinds.every(passes)

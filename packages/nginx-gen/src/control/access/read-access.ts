@@ -12,7 +12,7 @@ import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { ClientAuth } from '../../read/model/server.ts'
-import type { CheckKind, PathAccess } from './path-access.ts'
+import type { AccessCheckKind, PathAccess } from './path-access.ts'
 
 /** The settings of the main ConfigMap that nginx is running with, and those that it should run with. */
 export interface SettingsPair {
@@ -24,7 +24,7 @@ export interface SettingsPair {
 export type HasAnnotation = (...names: readonly string[]) => boolean
 
 /** For each kind of check: the annotations that add it, and the ConfigMap key that applies if none of them is set. */
-const checkSources: readonly { kind: CheckKind; annotations: readonly string[]; setting?: keyof Settings }[] = [
+const checkSources: readonly { kind: AccessCheckKind; annotations: readonly string[]; setting?: keyof Settings }[] = [
   {
     kind: 'allowlist',
     annotations: ['allowlist-source-range', 'whitelist-source-range'],
@@ -66,11 +66,16 @@ export function readAccess(
     snippet: accessDirectives.length > 0 ? accessDirectives.map(({ name, args }) => [name, ...args]) : undefined,
     certificate: rejectsPlainHttp || clientAuth?.verifyClient === 'on' ? clientAuth : undefined,
   }
-  return { checks, satisfiesAny, allowsAll: allowed.includes('0.0.0.0/0'), exemptsHttp: !rejectsPlainHttp }
+  return {
+    checks,
+    satisfiesAny,
+    allowlistAdmitsAll: allowed.includes('0.0.0.0/0'),
+    exemptsHttpFromClientCert: !rejectsPlainHttp,
+  }
 }
 
 /** Creates a `HasAnnotation` test for an Ingress. `prefix` is normally `nginx.ingress.kubernetes.io`. */
-export function annotationTestOf({ metadata }: Ingress, prefix: string): HasAnnotation {
+export function createAnnotationTest({ metadata }: Ingress, prefix: string): HasAnnotation {
   return (...names) => names.some((name) => metadata?.annotations?.[`${prefix}/${name}`] !== undefined)
 }
 
@@ -78,7 +83,7 @@ export function annotationTestOf({ metadata }: Ingress, prefix: string): HasAnno
  * Adds a placeholder for each check that the annotations request. This is for a path that denies every request because
  * an annotation is invalid: it has no parsed values, so only the annotation names show which checks were intended.
  */
-export function withUnusableChecks(access: PathAccess, hasAnnotation: HasAnnotation): PathAccess {
+export function withPlaceholderChecks(access: PathAccess, hasAnnotation: HasAnnotation): PathAccess {
   const placeholders = checkSources
     .filter(({ annotations }) => hasAnnotation(...annotations))
     .map(({ kind }) => [kind, 'unusable'])
@@ -100,7 +105,7 @@ export function withoutInheritedChanges(
   isSameObject: boolean,
 ): PathAccess {
   const checks = { ...after.checks }
-  let { allowsAll } = after
+  let { allowlistAdmitsAll } = after
   for (const { kind, annotations, setting } of checkSources) {
     const isInherited = setting !== undefined && !hasAnnotation(...annotations)
     if (!isInherited) continue
@@ -109,7 +114,7 @@ export function withoutInheritedChanges(
     const isEnabledByObject = isSameObject && isNewCheck && deepEqual(running[setting], wanted[setting])
     if (isEnabledByObject) continue
     checks[kind] = before.checks[kind]
-    if (kind === 'allowlist') allowsAll = before.allowsAll
+    if (kind === 'allowlist') allowlistAdmitsAll = before.allowlistAdmitsAll
   }
-  return { ...after, checks, allowsAll }
+  return { ...after, checks, allowlistAdmitsAll }
 }

@@ -7,16 +7,16 @@
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
-import { serveTarget } from '../../generate/routing/target-features.ts'
+import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import {
-  extensionKey,
+  extensionRefKey,
   type GatewayModel,
   type GatewayPort,
   gatewayBackendName,
   isSetExplicitly,
 } from '../../read/model/gateway.ts'
-import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
+import { type AccessChange, addsProtection, compareAccess, openAccess, type PathAccess } from './path-access.ts'
 import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
 
 /**
@@ -30,11 +30,11 @@ export interface RouteAttachment extends Pick<GatewayPort, 'policy' | 'clientVal
   /** The listener's port: `http`, `https`, or the local port number if the Gateway has its own address. */
   readonly socket: string
   /** The key under which the route is stored in the routing table, from which nginx's Lua code routes requests. */
-  readonly entryKey: string
+  readonly routingTableKey: string
 }
 
 /** A match whose access checks differ from those that nginx applies. */
-export interface MatchChange {
+export interface MatchAccessChange {
   readonly rule: ResolvedRule
   readonly match: ResolvedMatch
   readonly change: AccessChange
@@ -46,17 +46,17 @@ export interface MatchChange {
  *
  * @param settings - the running and the wanted settings of the controller's main ConfigMap
  */
-export function routeChanges(
+export function compareRouteAccess(
   running: RouteAttachment | undefined,
   wanted: RouteAttachment,
   settings: SettingsPair,
-): readonly MatchChange[] {
-  const matchChanges: MatchChange[] = []
+): readonly MatchAccessChange[] {
+  const matchChanges: MatchAccessChange[] = []
   for (const rule of wanted.route.rules) {
     for (const match of rule.matches) {
-      const changes = targetChanges(running, wanted, { rule, match }, settings)
+      const changes = compareTargetAccess(running, wanted, { rule, match }, settings)
       // Report one change for the match. Added protection on any of its targets takes priority.
-      const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
+      const change = changes.find(addsProtection) ?? changes.find((one) => one !== undefined)
       if (change !== undefined) matchChanges.push({ rule, match, change })
     }
   }
@@ -69,20 +69,20 @@ interface RuleMatch {
 }
 
 /** Returns, for each target of a wanted rule, how the access checks change for the requests of one match. */
-function targetChanges(
+function compareTargetAccess(
   running: RouteAttachment | undefined,
   wanted: RouteAttachment,
   { rule, match }: RuleMatch,
   settings: SettingsPair,
 ): readonly (AccessChange | undefined)[] {
-  const runningMatch = running && findRule(running.route, match)
+  const runningMatch = running && findCoveringMatch(running.route, match)
   const wasServed = runningMatch !== undefined
   return rule.targets.map((target) => {
     const before = running && runningMatch ? runningAccess(running, runningMatch, target, settings.running) : openAccess
     // Compare only the route's own changes: use the running settings on both sides, and ignore changes of the checks
     // that the route inherits from the main ConfigMap.
     const after = targetAccess(wanted, { rule, match, target }, settings.running)
-    const hasAnnotation = annotationsOfTarget(wanted, target)
+    const hasAnnotation = createTargetAnnotationTest(wanted, target)
     return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, wasServed))
   })
 }
@@ -91,7 +91,7 @@ function targetChanges(
  * Finds the rule whose checks count as those that the requests of `wantedMatch` had so far. That is the rule with an
  * identical match, or else the one with the longest path that covers the wanted path.
  */
-function findRule({ rules }: ResolvedRoute, wantedMatch: ResolvedMatch): RuleMatch | undefined {
+function findCoveringMatch({ rules }: ResolvedRoute, wantedMatch: ResolvedMatch): RuleMatch | undefined {
   const all = rules.flatMap((rule) => rule.matches.map((match) => ({ rule, match })))
   const identical = all.find(({ match }) => deepEqual(match, wantedMatch))
   if (identical !== undefined) return identical
@@ -130,7 +130,7 @@ function targetAccess(
   settings: Settings,
 ): PathAccess {
   // `served.features` combines the ExtensionRef filters with the policy. A target with a `failure` answers an error.
-  const served = serveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
+  const served = resolveEffectiveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
   const { externalAuth: authFilter, extensions } = target.filters
   // The ExtensionRef filters of a failed target may have been meant as an access check. The placeholder `'unusable'`
@@ -142,17 +142,17 @@ function targetAccess(
     external: authFilterCheck ?? (isUnusable ? 'unusable' : access.checks.external),
     certificate: clientValidation?.isOptional === false ? clientValidation : undefined,
   }
-  // `exemptsHttp` would mean that plain HTTP is served without the client certificate.
-  return { ...access, checks, exemptsHttp: false }
+  // `exemptsHttpFromClientCert` would mean that plain HTTP is served without the client certificate.
+  return { ...access, checks, exemptsHttpFromClientCert: false }
 }
 
 /**
  * Returns a function that reports whether the target's ExtensionRef filters or its Gateway's policy set any of the
  * given annotations. An ExternalAuth filter counts as `auth-url`.
  */
-function annotationsOfTarget({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
+function createTargetAnnotationTest({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
   const { extensions, externalAuth: filter } = target.filters
-  const featureSets = [features[extensionKey(route.ref.namespace, extensions)], policy?.features]
+  const featureSets = [features[extensionRefKey(route.ref.namespace, extensions)], policy?.features]
   // An ExtensionRef filter that cannot be read may have been an access check, so it counts as `auth-url` too.
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
   return (...names) => {

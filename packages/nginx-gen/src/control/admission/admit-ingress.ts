@@ -16,21 +16,21 @@ import {
   quoteFound,
   refOf,
 } from '@kubewire/kube-model'
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
-import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
+import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
-import { type Claimant, ingressClaimant } from '../../read/claims/claims.ts'
-import { recordedOwners } from '../../read/claims/owner-record.ts'
-import { whyNotAdmitted } from '../../read/claims/ownership.ts'
+import { buildIngressClaimant, type HostClaimant } from '../../read/claims/claims.ts'
+import { readRecordedOwners } from '../../read/claims/owner-record.ts'
+import { whyHostClaimsRejected } from '../../read/claims/ownership.ts'
 import { parseSettings } from '../../read/config-map/parse.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
-import { inspect, ownClass, selectIngresses, watchedNamespace } from '../../read/translate/select.ts'
+import { createNamespaceFilter, findInvalidField, ownClass, selectIngresses } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { regexWarnings } from './regex-warnings.ts'
 
@@ -56,8 +56,12 @@ export function admitIngress(
   ingress: Ingress,
   givenOptions: Partial<ExtendedOptions> = {},
 ): Admission {
-  return admitAmong(snapshot, ingress, givenOptions, (claimant) =>
-    whyNotAdmitted(claimant, claimantsOf(snapshot, givenOptions), recordedOwners(snapshot, givenOptions)),
+  return admitWithOwnershipCheck(snapshot, ingress, givenOptions, (claimant) =>
+    whyHostClaimsRejected(
+      claimant,
+      readHostClaimants(snapshot, givenOptions),
+      readRecordedOwners(snapshot, givenOptions),
+    ),
   )
 }
 
@@ -65,30 +69,30 @@ export function admitIngress(
  * Like `admitIngress`, but the snapshot need only contain the Ingresses that share a host with this one.
  *
  * @param ownershipError - called only if `--host-ownership` is on, with the Ingress and the host names that it wants
- * (a `Claimant`); returns why it may not use them, or `undefined` if it may
+ * (a `HostClaimant`); returns why it may not use them, or `undefined` if it may
  */
-export function admitAmong(
+export function admitWithOwnershipCheck(
   snapshot: ClusterSnapshot,
   ingress: Ingress,
   givenOptions: Partial<ExtendedOptions>,
-  ownershipError: (claimant: Claimant) => string | undefined,
+  ownershipError: (claimant: HostClaimant) => string | undefined,
 ): Admission {
-  const options = { ...defaultExtendedOptions, ...definedOptions(givenOptions) }
-  if (ingress.metadata?.deletionTimestamp !== undefined) return allowed([])
-  const unsafeValue = inspect(ingress, options)
-  if (unsafeValue !== undefined) return rejection(`${unsafeValue.path}: ${unsafeValue.message}`)
-  const isWatched = watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')
+  const options = { ...defaultExtendedOptions, ...withoutUndefined(givenOptions) }
+  if (ingress.metadata?.deletionTimestamp !== undefined) return allowWith([])
+  const unsafeValue = findInvalidField(ingress, options)
+  if (unsafeValue !== undefined) return rejectWith(`${unsafeValue.path}: ${unsafeValue.message}`)
+  const isWatched = createNamespaceFilter(snapshot, options)(ingress.metadata?.namespace ?? 'default')
   const isForThisController = isWatched && ownClass(snapshot, options)(ingress)
-  if (!isForThisController) return allowed([])
-  const settings = settingsOf(snapshot, options)
+  if (!isForThisController) return allowWith([])
+  const settings = readMainSettings(snapshot, options)
   for (const check of standaloneChecks) {
     const message = check({ ingress, options, settings })
-    if (message !== undefined) return rejection(message)
+    if (message !== undefined) return rejectWith(message)
   }
   const ownershipMessage = options.hostOwnership
-    ? ownershipError(ingressClaimant(ingress, options.annotationsPrefix))
+    ? ownershipError(buildIngressClaimant(ingress, options.annotationsPrefix))
     : undefined
-  if (ownershipMessage !== undefined) return rejection(ownershipMessage)
+  if (ownershipMessage !== undefined) return rejectWith(ownershipMessage)
   return admitTranslated(snapshot, ingress, options, settings)
 }
 
@@ -104,7 +108,7 @@ function admitTranslated(
     ...ingress,
     metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
   })
-  // `admitAmong` has already checked host ownership.
+  // `admitWithOwnershipCheck` has already checked host ownership.
   const {
     value: model,
     problems,
@@ -119,9 +123,9 @@ function admitTranslated(
   // such as an allow list that does not parse, is admitted, and its locations answer 503 (see Extract in
   // ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
-  if (isSkipped && firstError !== undefined) return rejection(messageOf(firstError))
-  const overlap = findOverlap(model, proposedSnapshot, ingress, options)
-  if (overlap !== undefined) return rejection(overlap)
+  if (isSkipped && firstError !== undefined) return rejectWith(messageOf(firstError))
+  const overlap = overlapError(model, proposedSnapshot, ingress, options)
+  if (overlap !== undefined) return rejectWith(overlap)
   // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
     locations.some(({ route }) => route.ingress && isRefTo(route.ingress, ingress)),
@@ -129,7 +133,7 @@ function admitTranslated(
   const tree = renderConfig({ ...model, servers })
   const configBytes = printConfig(tree).length
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
-  if (configError !== undefined) return { ...rejection(messageOf(configError)), configBytes }
+  if (configError !== undefined) return { ...rejectWith(messageOf(configError)), configBytes }
   // An Exact or Prefix path with special characters gets a warning. With `strict-validate-path-type`,
   // `checkPathTypes` has already rejected it.
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
@@ -139,7 +143,7 @@ function admitTranslated(
     ...(pathWarning === undefined ? [] : [pathWarning]),
     ...regexWarnings(model, ingress),
   ]
-  return { ...allowed(warnings), configBytes }
+  return { ...allowWith(warnings), configBytes }
 }
 
 const newestTimestamp = '9999-12-31T23:59:59Z'
@@ -210,7 +214,7 @@ export function strictPathError(ingress: Ingress): string | undefined {
  *
  * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
  */
-function findOverlap(
+function overlapError(
   model: Model,
   proposedSnapshot: ClusterSnapshot,
   ingress: Ingress,
@@ -295,7 +299,7 @@ function annotationNames(ingress: Ingress): readonly string[] {
 }
 
 /** Parses the main ConfigMap. Without one, every setting has its default. */
-function settingsOf(snapshot: ClusterSnapshot, options: ControllerOptions): Settings {
+function readMainSettings(snapshot: ClusterSnapshot, options: ControllerOptions): Settings {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data
   return parseSettings(data, { kind: 'ConfigMap', namespace, name }).value
@@ -314,10 +318,10 @@ function messageOf({ path, message }: Problem): string {
   return path === '' ? message : `${path}: ${message}`
 }
 
-function allowed(warnings: readonly string[]): Admission {
+function allowWith(warnings: readonly string[]): Admission {
   return { isAllowed: true, message: '', warnings, configBytes: 0 }
 }
 
-function rejection(message: string): Admission {
+function rejectWith(message: string): Admission {
   return { isAllowed: false, message, warnings: [], configBytes: 0 }
 }

@@ -2,8 +2,8 @@
 // or uses a hostname that it may not use. Every other error is reported in the route's status.
 
 import type { GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
-import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
-import type { Claimant } from '../../read/claims/claims.ts'
+import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
+import type { HostClaimant } from '../../read/claims/claims.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
 import type { Admission } from './admit-ingress.ts'
@@ -18,7 +18,7 @@ export function admitRoute(
   snapshot: GatewaySnapshot,
   route: GatewayRoute,
   options: Partial<ControllerOptions>,
-  ownershipError: (claimant: Claimant) => string | undefined = () => undefined,
+  ownershipError: (claimant: HostClaimant) => string | undefined = () => undefined,
 ): Admission {
   const none = collectionOf<never>([])
   const isBeingDeleted = Boolean(route.metadata?.deletionTimestamp)
@@ -40,7 +40,7 @@ export function admitRoute(
   if (message === undefined && options.hostOwnership) {
     // A claimant is an object together with the hostnames that it wants to use. Gateways are claimants too, so select
     // the route by its kind.
-    const claimants = claimantsOf(routeSnapshot, options).filter(({ ref }) => ref.kind === route.kind)
+    const claimants = readHostClaimants(routeSnapshot, options).filter(({ ref }) => ref.kind === route.kind)
     message = claimants.map(ownershipError).find(Boolean)
   }
   // `configBytes` is the size of the nginx.conf that was checked. None is rendered for a route.

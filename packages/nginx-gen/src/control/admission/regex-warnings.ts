@@ -3,7 +3,7 @@
 // ingress-nginx, so the webhook warns about it.
 
 import { type Ingress, keyOf, objectKey } from '@kubewire/kube-model'
-import { forcesRegex, rewrite } from '../../read/annotations/rewrite.ts'
+import { forcesRegexPaths, rewrite } from '../../read/annotations/rewrite.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -42,7 +42,7 @@ function plainPathWarning(host: string, { route: { pathType, rulePath } }: Locat
 
 /** Reports whether the location's own annotations make its path a regex. */
 function isRegexLocation({ features, route }: Location): boolean {
-  return forcesRegex(featureOf(features, rewrite), route.rulePath)
+  return forcesRegexPaths(featureOf(features, rewrite), route.rulePath)
 }
 
 /** Returns the `namespace/name` of the Ingress that defines a location. */

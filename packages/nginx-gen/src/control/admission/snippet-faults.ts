@@ -5,7 +5,7 @@
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf } from '@kubewire/kube-model'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
-import { type RenderModel, renderModelOf } from '../../generate/nginx-conf/render-model.ts'
+import { buildRenderModel, type RenderModel } from '../../generate/nginx-conf/render-model.ts'
 import { renderServer } from '../../generate/nginx-conf/server.ts'
 import type { Translation } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
@@ -13,12 +13,12 @@ import { directiveRule } from '../../language/syntax/directives.ts'
 import { block, type ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 import { type PlainNode, plainLine, plainTree } from '../../language/syntax/plain.ts'
-import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { parseValue } from '../../language/values/values.ts'
-import { captureNames, withCaptureVariables } from '../../read/annotations/captures.ts'
+import { listCaptureGroups, renameCaptureGroups } from '../../read/annotations/captures.ts'
 import { annotations } from '../../read/annotations/registry.ts'
-import { isDefinedVariable, unknownVariable } from '../../read/annotations/variables.ts'
+import { findUnknownVariable, isDefinedVariable } from '../../read/annotations/variables.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
@@ -46,23 +46,23 @@ export function predictSnippetFaults(
   { value: model, accepted }: Translation,
 ): readonly Problem[] {
   // Render without hoisting (moving shared directives up to `http`), so that each location has all its directives.
-  const renderModel = renderModelOf(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
-  const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
+  const renderModel = buildRenderModel(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
+  const servedIngresses = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
   const snippetProblems = Object.entries(snippetContexts).flatMap(([key, context]) => [
-    ...checkConfigMapSnippet(key, context, served, model),
-    ...checkSnippetAnnotations(key, context, served, renderModel),
+    ...checkConfigMapSnippet(key, context, servedIngresses, model),
+    ...checkSnippetAnnotations(key, context, servedIngresses, renderModel),
   ])
-  return [...snippetProblems, ...served.flatMap((ingress) => checkVariables(ingress, served, model))]
+  return [...snippetProblems, ...servedIngresses.flatMap((ingress) => checkVariables(ingress, servedIngresses, model))]
 }
 
 function checkConfigMapSnippet(
   key: string,
   context: readonly string[],
-  served: readonly Ingress[],
+  servedIngresses: readonly Ingress[],
   model: Model,
 ): readonly Problem[] {
   const text = model.settings[key as keyof Settings]
-  const message = typeof text === 'string' ? snippetError(text, context, served, model) : undefined
+  const message = typeof text === 'string' ? snippetError(text, context, servedIngresses, model) : undefined
   if (message === undefined) return []
   const [namespace = '', name = ''] = (model.options.configMap ?? '').split('/')
   return [problemOf({ kind: 'ConfigMap', namespace, name }, `data["${key}"]`, message, 'the value is not applied')]
@@ -72,7 +72,7 @@ function checkConfigMapSnippet(
 function checkSnippetAnnotations(
   key: string,
   context: readonly string[],
-  served: readonly Ingress[],
+  servedIngresses: readonly Ingress[],
   renderModel: RenderModel,
 ): readonly Problem[] {
   const { model } = renderModel
@@ -81,7 +81,7 @@ function checkSnippetAnnotations(
   if (!model.settings['allow-snippet-annotations'] || !isAnnotation) return []
   const prefix = model.options.annotationsPrefix
   const annotation = `${prefix}/${key}`
-  return served.flatMap((ingress) => {
+  return servedIngresses.flatMap((ingress) => {
     const text = annotationText(ingress, annotation, prefix)
     if (text === undefined) return []
     const hosts = (ingress.spec?.rules ?? []).map(hostOf)
@@ -90,21 +90,21 @@ function checkSnippetAnnotations(
       .map((server) => renderServer(server, renderModel).server)
     // The rendered server blocks already contain the snippet, along with the generated directives.
     const conflict = firstConflict(text, servers)
-    const message = snippetError(text, context, served, model) ?? conflict
+    const message = snippetError(text, context, servedIngresses, model) ?? conflict
     return message === undefined ? [] : annotationProblem(ingress, annotation, message)
   })
 }
 
 /** Checks the variables in the valid annotations of an Ingress that are not snippets. */
-function checkVariables(ingress: Ingress, served: readonly Ingress[], model: Model): readonly Problem[] {
+function checkVariables(ingress: Ingress, servedIngresses: readonly Ingress[], model: Model): readonly Problem[] {
   const { annotationsPrefix, validatesAnnotations } = model.options
   return annotations.flatMap(({ names: [key], value: valueType }) => {
     const annotation = `${annotationsPrefix}/${key}`
     const text = annotationText(ingress, annotation, annotationsPrefix)
-    if (text === undefined || !expandsInNginx.test(key)) return []
+    if (text === undefined || !variableAnnotationPattern.test(key)) return []
     // An invalid value is never written to nginx.conf.
     if (parseValue(valueType, text, validatesAnnotations) === undefined) return []
-    const message = variableError(text, served, model)
+    const message = variableError(text, servedIngresses, model)
     return message === undefined ? [] : annotationProblem(ingress, annotation, message)
   })
 }
@@ -126,22 +126,24 @@ function problemOf(object: ObjectRef, path: string, message: string, consequence
  */
 function annotationText(ingress: Ingress, annotation: string, prefix: string): string | undefined {
   const text = ingress.metadata?.annotations?.[annotation]
-  return text && withCaptureVariables(text, captureNames(ingress, prefix))
+  return text && renameCaptureGroups(text, listCaptureGroups(ingress, prefix))
 }
 
 /** Matches the annotations in whose value nginx expands variables. */
-const expandsInNginx = /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
+const variableAnnotationPattern =
+  /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
 
 /** Returns an error for the first undefined variable. Variables are global, so any served Ingress may define one. */
 function variableError(
   text: string,
-  served: readonly Ingress[],
+  servedIngresses: readonly Ingress[],
   model: Pick<Model, 'settings' | 'options'>,
 ): string | undefined {
   // Keep only the `$name` and `${name}` parts of the text.
   const references = (text.match(/\$(?:\{\w+\}|\w+)/g) ?? []).join(' ')
-  const isDefined = (name: string): boolean => generatedVariables.test(name) || isDefinedVariable(name, model, served)
-  const unknown = unknownVariable(references, isDefined)
+  const isDefined = (name: string): boolean =>
+    generatedVariables.test(name) || isDefinedVariable(name, model, servedIngresses)
+  const unknown = findUnknownVariable(references, isDefined)
   return unknown && `no snippet defines the variable ${unknown}`
 }
 
@@ -149,20 +151,20 @@ function variableError(
 function snippetError(
   text: string,
   context: readonly string[],
-  served: readonly Ingress[],
+  servedIngresses: readonly Ingress[],
   { settings, options }: Model,
 ): string | undefined {
   // An added module or an included file can define any directive or variable, so nothing can be predicted.
   if (/\b(?:load_module|include)\s/.test(settings['main-snippet'] + settings['http-snippet'])) return undefined
-  // `snippetNode` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
-  const { value, problems } = parseConfig(snippetNode(text).text)
+  // `renderUserSnippet` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
+  const { value, problems } = parseConfig(renderUserSnippet(text).text)
   // Wrap the snippet in its enclosing blocks, such as `http { server { location / { ... } } }`.
   let tree: ConfigTree = value
   for (const name of context.toReversed()) tree = [block(name, name === 'location' ? ['/'] : [], tree)]
   const [problem] = [...problems, ...checkConfig(tree)]
   if (problem !== undefined) return problem.message
-  for (const directive of nestedDirectives(plainTree(value))) {
-    const unknown = variableError(argumentsWithVariables(directive).join(' '), served, { settings, options })
+  for (const directive of flattenDirectives(plainTree(value))) {
+    const unknown = variableError(argumentsWithVariables(directive).join(' '), servedIngresses, { settings, options })
     if (unknown !== undefined) return unknown
     const zone = zoneOf(directive)
     // `off` and a name with a variable need no zone at startup.
@@ -187,42 +189,42 @@ function zoneOf({ name, args }: PlainNode): string | undefined {
 
 /** Returns the first conflict between a snippet and the rest of the server blocks that contain it. */
 function firstConflict(snippet: string, servers: ConfigTree): string | undefined {
-  const snippetIdentities = new Set(nestedDirectives(snippetDirectives(snippet)).map(identityOf))
-  return nestedDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, snippetIdentities))[0]
+  const snippetDuplicateKeys = new Set(flattenDirectives(snippetDirectives(snippet)).map(duplicateKeyOf))
+  return flattenDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, snippetDuplicateKeys))[0]
 }
 
 /**
  * Returns a key that is equal for two directives which nginx considers duplicates. `location ^~ /a` and `location /a`
  * both give `location /a`, and `access_by_lua_block` and `access_by_lua_file` both give `access_by_lua`.
  */
-function identityOf(node: PlainNode): string {
+function duplicateKeyOf(node: PlainNode): string {
   return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
 }
 
 /**
- * Matches the results of `identityOf` that nginx rejects if they appear twice in a block: exact and prefix locations,
+ * Matches the results of `duplicateKeyOf` that nginx rejects if they appear twice in a block: exact and prefix locations,
  * the directives named here, Lua handlers other than `set_by_lua`, timeouts and sizes.
  */
-const oncePerBlock =
+const oncePerBlockPattern =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
 /**
  * Returns an error for each child of `parent` that is a forbidden duplicate, or a location that cannot be nested there.
- * Only the snippet's directives, listed in `snippetIdentities`, are checked.
+ * Only the snippet's directives, listed in `snippetDuplicateKeys`, are checked.
  */
-function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>): readonly string[] {
-  const seen = new Set<string>()
+function conflictsIn(parent: PlainNode, snippetDuplicateKeys: ReadonlySet<string>): readonly string[] {
+  const seenKeys = new Set<string>()
   const conflicts: string[] = []
   for (const node of parent.children ?? []) {
-    const identity = identityOf(node)
-    if (!snippetIdentities.has(identity)) continue
+    const duplicateKey = duplicateKeyOf(node)
+    if (!snippetDuplicateKeys.has(duplicateKey)) continue
     const isNestedLocation = parent.name === 'location' && node.name === 'location'
     // nginx also rejects a repeated flag, which is a directive that takes `on` or `off`.
-    if (seen.has(identity) && (oncePerBlock.test(identity) || directiveRule(node.name)?.isFlag))
-      conflicts.push(`${identity} appears twice in one block`)
+    if (seenKeys.has(duplicateKey) && (oncePerBlockPattern.test(duplicateKey) || directiveRule(node.name)?.isFlag))
+      conflicts.push(`${duplicateKey} appears twice in one block`)
     else if (isNestedLocation && !canNestLocation(node, parent))
-      conflicts.push(`${identity} cannot be nested in ${plainLine(parent)}`)
-    seen.add(identity)
+      conflicts.push(`${duplicateKey} cannot be nested in ${plainLine(parent)}`)
+    seenKeys.add(duplicateKey)
   }
   return conflicts
 }

@@ -4,7 +4,7 @@
 import type { RuleTarget } from '@kubewire/kube-model/gateway'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import type { ProtectedRule, Protections } from '../../read/model/built-in-family.ts'
+import type { ProtectionContext, Protections } from '../../read/model/built-in-family.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
 
@@ -28,10 +28,10 @@ export function protectionsOf(
   path: string,
   target?: RuleTarget,
 ): Protections {
-  const rule: ProtectedRule = {
+  const rule: ProtectionContext = {
     settings,
     // Whether the path is exempt from authentication.
-    isExempt: settings['no-auth-locations'].some((prefix) => path.startsWith(prefix)),
+    isNoAuthLocation: settings['no-auth-locations'].some((prefix) => path.startsWith(prefix)),
     readFile: (name) => files.find((file) => file.name === name)?.content ?? '',
   }
   // A family is a group of related annotations, such as those for basic authentication. Each supplies some of the

@@ -23,9 +23,9 @@ import {
   serviceNameLabel,
 } from '@kubewire/kube-model'
 import { type Gateway, type GatewaySnapshot, gatewayGroup, type ResolvedGateway } from '@kubewire/kube-model/gateway'
-import { ownSocket } from '@kubewire/kube-model/internal/gateway'
+import { perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import { hashText } from '../../language/encoding/hash.ts'
-import { budgets } from '../../read/flags/budgets.ts'
+import { resourceLimits } from '../../read/flags/budgets.ts'
 import {
   type GatewayOptions,
   gatewayPortRange,
@@ -34,9 +34,9 @@ import {
 } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel, GatewayParameters } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { indexSlices } from '../../read/translate/endpoints.ts'
-import { lastGoodEntry } from '../../read/translate/gateway-parameters.ts'
-import { listenersBySocket, passthroughSocket, recordedPorts } from '../../read/translate/gateway-ports.ts'
+import { indexEndpointSlices } from '../../read/translate/endpoints.ts'
+import { lastGoodParametersEntry } from '../../read/translate/gateway-parameters.ts'
+import { listenersBySocket, parsePortsConfigMap, passthroughSocket } from '../../read/translate/gateway-ports.ts'
 
 /** A write to the API server. `apply` is server-side apply. */
 export interface InfrastructureWrite {
@@ -109,26 +109,34 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const existingServices = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
   // `resolution` has the GatewayClasses and Gateways of this controller, each with its API `object`.
   const gateways = gatewayModel.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
-  const portsOf = groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
+  const portsByGateway = groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
   const wantedServices = gateways.flatMap(({ ref, object }) => {
-    const ports = portsOf.get(printRef(ref))
+    const ports = portsByGateway.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
     const isDeleted = current === undefined || current.metadata?.deletionTimestamp
-    return ports === undefined || isDeleted ? [] : serviceOf(object, ports, options)
+    return ports === undefined || isDeleted ? [] : buildGatewayService(object, ports, options)
   })
   const needsApply = (service: Service): boolean => {
-    const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
-    if (found === undefined) return true
+    const existing = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
+    if (existing === undefined) return true
     // A Service of the same name that this controller did not create for the Gateway is never overwritten.
-    return isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service))
+    return (
+      isGatewayService(existing, options, snapshot) && !deepEqual(comparedFields(existing), comparedFields(service))
+    )
   }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
   // become invalid.
   const lastGood = gatewayModel.resolution.classes
     .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
-    .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
+    .flatMap(({ object }) => lastGoodParametersEntry(snapshot, options, object))
   return [
-    ...planPorts(gateways, existingServices, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
+    ...planPortAllocations(
+      gateways,
+      existingServices,
+      model,
+      portsConfigMapOf(snapshot, options),
+      Object.fromEntries(lastGood),
+    ),
     ...wantedServices.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
     ...existingServices
       .filter((service) => isObsolete(service, options, snapshot))
@@ -155,35 +163,40 @@ function isObsolete({ metadata }: Service, options: GatewayOptions, snapshot: Ga
  *
  * @param lastGood - further entries for the ConfigMap, with the last valid parameters of each GatewayClass
  */
-function planPorts(
+function planPortAllocations(
   gateways: readonly ResolvedGateway[],
   services: readonly Service[],
   model: Model,
   portsConfigMap: ConfigMap | undefined,
-  lastGood: Readonly<Record<string, string>>,
+  lastGoodParameters: Readonly<Record<string, string>>,
 ): readonly InfrastructureWrite[] {
   const { first, last } = gatewayPortRange
   const size = last - first + 1
-  const recorded = recordedPorts(portsConfigMap)
+  const localPortBySocket = parsePortsConfigMap(portsConfigMap)
   const gatewaysByNamespace = groupBy(gateways, ({ ref }) => ref.namespace)
-  const sockets = [...gatewaysByNamespace.values()].flatMap((ofNamespace) => socketsWithinBudget(ofNamespace, recorded))
-  const taken = new Set<unknown>([...recorded.values(), ...portsInUse(model, services, new Set(sockets))])
+  const sockets = [...gatewaysByNamespace.values()].flatMap((ofNamespace) =>
+    socketsWithinBudget(ofNamespace, localPortBySocket),
+  )
+  const unavailablePorts = new Set<unknown>([
+    ...localPortBySocket.values(),
+    ...portsInUse(model, services, new Set(sockets)),
+  ])
   // The key `allocated` stores the position at which the round-robin search continues.
   let cursor = Math.abs(Number.parseInt(portsConfigMap?.data?.['allocated'] ?? '', 10)) || 0
   const allocate = (): number | undefined => {
     for (let step = 0; step < size; step++) {
       const port = first + ((cursor + step) % size)
-      if (taken.has(port)) continue
-      taken.add(port)
+      if (unavailablePorts.has(port)) continue
+      unavailablePorts.add(port)
       cursor += step + 1
       return port
     }
     return undefined
   }
-  const entries = sockets.map((socket) => [recorded.get(socket) ?? allocate(), socket] as const)
+  const entries = sockets.map((socket) => [localPortBySocket.get(socket) ?? allocate(), socket] as const)
   const data = {
     ...Object.fromEntries(entries.filter(([port]) => port !== undefined)),
-    ...lastGood,
+    ...lastGoodParameters,
     allocated: String(cursor),
   }
   const isUpToDate = portsConfigMap === undefined ? entries.length === 0 : deepEqual(portsConfigMap.data, data)
@@ -220,20 +233,25 @@ function portsInUse(
  */
 function socketsWithinBudget(
   gateways: readonly ResolvedGateway[],
-  recorded: ReadonlyMap<string, number>,
+  localPortBySocket: ReadonlyMap<string, number>,
 ): readonly string[] {
   const sockets = gateways.flatMap((gateway) => [...listenersBySocket(gateway).keys()])
-  const recordedFirst = sockets.sort((a, b) => Number(recorded.has(b)) - Number(recorded.has(a)))
-  return recordedFirst.filter((socket, index) => index < budgets.gatewayPortsPerNamespace || recorded.has(socket))
+  const recordedFirst = sockets.sort((a, b) => Number(localPortBySocket.has(b)) - Number(localPortBySocket.has(a)))
+  return recordedFirst.filter(
+    (socket, index) => index < resourceLimits.gatewayPortsPerNamespace || localPortBySocket.has(socket),
+  )
 }
 
 /** Returns the socket of a port of a Gateway's Service. The Gateway is the Service's owner. */
 function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
-  return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
+  return perGatewaySocket(
+    { metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } },
+    { port, protocol },
+  )
 }
 
 /** Builds a Gateway's Service. `parameters` are those of its GatewayClass and Gateway, and the same on all `ports`. */
-function serviceOf(
+function buildGatewayService(
   { metadata, spec }: Gateway,
   ports: readonly ExposedPort[],
   { controllerName, serviceType: defaultServiceType = '' }: GatewayOptions,
@@ -313,31 +331,31 @@ export function planGatewaySlices(
   controllerService: string,
 ): readonly InfrastructureWrite[] {
   const [namespace = '', name = ''] = controllerService.split('/')
-  const sources = indexSlices(snapshot)(namespace, name)
-  const recorded = recordedPorts(portsConfigMapOf(snapshot, options))
+  const controllerSlices = indexEndpointSlices(snapshot)(namespace, name)
+  const localPortBySocket = parsePortsConfigMap(portsConfigMapOf(snapshot, options))
   const services = [...snapshot.services].filter(
     (service) => isGatewayService(service, options, snapshot) && !service.metadata?.deletionTimestamp,
   )
   return services.flatMap((service) =>
     (service.spec?.ipFamilies ?? ['IPv4']).flatMap((family): readonly InfrastructureWrite[] => {
-      const object = sliceOf(service, family, sources, recorded)
-      const found = snapshot.endpointSlices.get(object.metadata?.name ?? '', object.metadata?.namespace)
+      const object = buildGatewaySlice(service, family, controllerSlices, localPortBySocket)
+      const existing = snapshot.endpointSlices.get(object.metadata?.name ?? '', object.metadata?.namespace)
       const isUpToDate =
-        found && deepEqual([found.endpoints ?? [], found.ports ?? []], [object.endpoints, object.ports])
+        existing && deepEqual([existing.endpoints ?? [], existing.ports ?? []], [object.endpoints, object.ports])
       return isUpToDate ? [] : [{ verb: 'apply', object }]
     }),
   )
 }
 
 /**
- * Builds the EndpointSlice of one address family. `sources` are the slices of the controller's own Service, and
- * `recorded` maps each socket to its local port in the ConfigMap.
+ * Builds the EndpointSlice of one address family. `controllerSlices` are the slices of the controller's own Service, and
+ * `localPortBySocket` maps each socket to its local port in the ConfigMap.
  */
-function sliceOf(
+function buildGatewaySlice(
   service: Service,
   addressType: string,
-  sources: readonly EndpointSlice[],
-  recorded: ReadonlyMap<string, number>,
+  controllerSlices: readonly EndpointSlice[],
+  localPortBySocket: ReadonlyMap<string, number>,
 ): EndpointSlice {
   const { metadata, spec } = service
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
@@ -351,15 +369,17 @@ function sliceOf(
       ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name, uid, controller: true }],
     },
     addressType,
-    endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
+    endpoints: controllerSlices
+      .filter((slice) => slice.addressType === addressType)
+      .flatMap(({ endpoints }) => endpoints ?? []),
     // Take the port from the ConfigMap, not from `targetPort`, so that an edited Service cannot expose another port of
     // the controller.
     ports: (spec?.ports ?? []).flatMap((servicePort) => {
       const socket = socketOf(service, servicePort)
       // Use the TLS passthrough port only once the Service targets it, which shows that nginx has opened it.
-      const passthroughPort = recorded.get(passthroughSocket(socket))
+      const passthroughPort = localPortBySocket.get(passthroughSocket(socket))
       const targetsPassthrough = passthroughPort !== undefined && passthroughPort === servicePort.targetPort
-      const port = targetsPassthrough ? passthroughPort : recorded.get(socket)
+      const port = targetsPassthrough ? passthroughPort : localPortBySocket.get(socket)
       if (port === undefined) return []
       return [{ name: servicePort.name ?? '', protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }]
     }),

@@ -13,25 +13,25 @@ function dictionary(options = {}) {
   const lists = graph.table()
   const list = graph.stage('base-config', (letter) => {
     runs.push(letter)
-    lists.put(letter, (letter === '*' ? letters.values() : letters.all(letter)).toSorted().join())
+    lists.put(letter, (letter === '*' ? letters.values() : letters.getAll(letter)).toSorted().join())
   })
   const read = graph.stage('ingresses', (key) => {
     const word = words.get(key)
     if (word === 'throw') throw new Error('no word')
     if (word === undefined) return
-    graph.read(`word ${key}`)
+    graph.recordRead(`word ${key}`)
     letters.put(word[0], word)
   })
-  for (const letter of ['a', 'b', '*']) list.dirty.add(letter)
+  for (const letter of ['a', 'b', '*']) list.dirtyKeys.add(letter)
   graph.run()
   const set = (key, word) => {
     words.set(key, word)
-    read.dirty.add(key)
+    read.dirtyKeys.add(key)
     runs.length = 0
     graph.run()
     return runs.toSorted()
   }
-  return { graph, letters, lists, set, read, words }
+  return { graph, letters, lists, set, recordRead: read, words }
 }
 
 it('recomputes only the readers of what changed, in the order of the stages', () => {
@@ -52,11 +52,11 @@ it('does not recompute readers when isEqual considers the new value equal', () =
 })
 
 it('removes the cell, reads and table values of a deleted input', () => {
-  const { graph, letters, set, read } = dictionary()
+  const { graph, letters, set, recordRead: read } = dictionary()
   set('1', 'apple')
-  expect([graph.isRead('word 1'), read.cells.size]).toEqual([true, 1])
+  expect([graph.hasReaders('word 1'), read.cells.size]).toEqual([true, 1])
   set('1', undefined)
-  expect([graph.isRead('word 1'), graph.invalidate('word 1'), read.cells.size, letters.entries()]).toEqual([
+  expect([graph.hasReaders('word 1'), graph.invalidate('word 1'), read.cells.size, letters.entries()]).toEqual([
     false,
     false,
     0,
@@ -80,21 +80,21 @@ it('lists in changes() only the keys that differ from the last commit', () => {
   set('1', 'apricot')
   expect([letters.committed('a'), letters.committed('b')]).toEqual(['apple', undefined])
   set('1', 'apple')
-  expect([letters.changes(), lists.changes()]).toEqual([[['b', 'banana']], []])
+  expect([letters.uncommittedChanges(), lists.uncommittedChanges()]).toEqual([[['b', 'banana']], []])
   letters.commit()
-  expect([letters.changes(), letters.committed('b')]).toEqual([[], 'banana'])
+  expect([letters.uncommittedChanges(), letters.committed('b')]).toEqual([[], 'banana'])
 })
 
 it('keeps a key in changes() if an older value of it is committed', () => {
   const { letters, set } = dictionary()
   set('1', 'apple')
   set('2', 'banana')
-  const earlier = letters.changes()
+  const earlier = letters.uncommittedChanges()
   set('1', 'apricot')
   letters.commitValues(earlier)
-  expect([letters.changes(), letters.committed('a')]).toEqual([[['a', 'apricot']], 'apple'])
+  expect([letters.uncommittedChanges(), letters.committed('a')]).toEqual([[['a', 'apricot']], 'apple'])
   letters.commitAll({ a: 'apricot', c: 'cherry' })
-  expect(Object.fromEntries(letters.changes())).toStrictEqual({ b: 'banana', c: undefined })
+  expect(Object.fromEntries(letters.uncommittedChanges())).toStrictEqual({ b: 'banana', c: undefined })
 })
 
 it('recomputes readers when the second value of a key changes', () => {
@@ -106,8 +106,8 @@ it('recomputes readers when the second value of a key changes', () => {
 })
 
 it('marks every cell outside the first stage on invalidateAll()', () => {
-  const { graph, read, set } = dictionary()
+  const { graph, recordRead: read, set } = dictionary()
   set('1', 'apple')
   graph.invalidateAll()
-  expect([read.dirty.size, set('2', undefined)]).toEqual([0, ['*', 'a', 'b']])
+  expect([read.dirtyKeys.size, set('2', undefined)]).toEqual([0, ['*', 'a', 'b']])
 })

@@ -8,14 +8,14 @@
 // - An *input* is anything that a cell reads: a Kubernetes object (see inputs.ts), a table key or a whole table.
 //
 // The graph records what each cell reads. When an input changes, its readers are marked dirty, and `run` recomputes
-// them. Cells are not created automatically: a caller, or a table's `onChange`, adds a new key to the stage's `dirty`
+// them. Cells are not created automatically: a caller, or a table's `onChange`, adds a new key to the stage's `dirtyKeys`
 // set.
 //
 // For example, the cell `shop-web-80` of the stage `backends` reads the EndpointSlices of the Service `shop/web`, and
 // puts their addresses into the table `data.backends`. When a Pod becomes ready, only that cell runs again.
 //
 // A table whose content is sent to nginx keeps a *journal* of what nginx has not received yet. The caller sends the
-// table's `changes()` and then calls `commit`, which records those values as delivered (*committed*). For each key that
+// table's `uncommittedChanges()` and then calls `commit`, which records those values as delivered (*committed*). For each key that
 // changes afterwards, the journal remembers the committed value.
 
 import { type StageName, stageOrder } from './stage-order.ts'
@@ -35,7 +35,7 @@ export interface PipelineStage {
   readonly compute: (key: string) => void
   readonly cells: Map<string, Cell>
   /** The keys of the cells to compute in the next run. */
-  readonly dirty: Set<string>
+  readonly dirtyKeys: Set<string>
 }
 
 /** Controls how a table detects and reports changes. */
@@ -44,7 +44,7 @@ export interface TableOptions<V> {
   readonly isEqual?: (a: V, b: V) => boolean
   /** Called at the end of a stage for each key that it changed. If the key has several values, only one is passed. */
   readonly onChange?: (key: string, before: V | undefined, after: V | undefined) => void
-  /** Whether the table keeps a journal, so that `changes` and `committed` work. */
+  /** Whether the table keeps a journal, so that `uncommittedChanges` and `committed` work. */
   readonly hasJournal?: boolean
 }
 
@@ -59,7 +59,7 @@ export class Graph {
 
   /** Adds a stage. Its position in `stageOrder` decides when it runs. */
   stage(name: StageName, compute: (key: string) => void): PipelineStage {
-    const stage = { name, compute, cells: new Map(), dirty: new Set<string>() }
+    const stage = { name, compute, cells: new Map(), dirtyKeys: new Set<string>() }
     this.#stages.push(stage)
     this.#stages.sort((a, b) => stageOrder.indexOf(a.name) - stageOrder.indexOf(b.name))
     return stage
@@ -72,7 +72,7 @@ export class Graph {
   }
 
   /** Records that the cell being computed depends on an input. Does nothing outside a cell. */
-  read(input: string): void {
+  recordRead(input: string): void {
     const cell = this.#current
     // Skip a repeated read: only the current cell adds readers, so it would be the last one.
     if (cell === undefined || this.#readers.get(input)?.at(-1) === cell) return
@@ -80,7 +80,7 @@ export class Graph {
     append(this.#readers, input, cell)
   }
 
-  isRead(input: string): boolean {
+  hasReaders(input: string): boolean {
     return this.#readers.has(input)
   }
 
@@ -89,23 +89,23 @@ export class Graph {
    * none.
    */
   invalidate(input: string): boolean {
-    for (const { stage, key } of this.#readers.get(input) ?? []) stage.dirty.add(key)
+    for (const { stage, key } of this.#readers.get(input) ?? []) stage.dirtyKeys.add(key)
     return this.#readers.delete(input)
   }
 
   /** Marks every cell as dirty, except in the first stage. That stage, `settings`, is the one that calls this. */
   invalidateAll(): void {
-    for (const { cells, dirty } of this.#stages.slice(1)) for (const key of cells.keys()) dirty.add(key)
+    for (const { cells, dirtyKeys } of this.#stages.slice(1)) for (const key of cells.keys()) dirtyKeys.add(key)
   }
 
   /** Computes the dirty cells, stage by stage. A cell that throws stays dirty. */
   run(): void {
     for (const stage of this.#stages) {
-      if (stage.dirty.size === 0) continue
+      if (stage.dirtyKeys.size === 0) continue
       try {
-        for (const key of stage.dirty) {
+        for (const key of stage.dirtyKeys) {
           this.#compute(stage.cells.get(key) ?? { stage, key, reads: [], puts: [] })
-          stage.dirty.delete(key)
+          stage.dirtyKeys.delete(key)
         }
       } finally {
         this.#current = undefined
@@ -141,7 +141,7 @@ export class Graph {
 
 /**
  * A multimap that cells write and read. A value stays until the cell that put it is recomputed, and several cells may
- * put values under one key. Reading from within a cell records a dependency, except with `peek`.
+ * put values under one key. Reading from within a cell records a dependency, except with `getAllUntracked`.
  */
 export class PipelineTable<V> {
   /** Incremented whenever a key changes. */
@@ -168,24 +168,24 @@ export class PipelineTable<V> {
   }
 
   /** Returns the values of a key, in no particular order. */
-  all(key: string): readonly V[] {
-    this.#graph.read(`${this.#name} ${key}`)
+  getAll(key: string): readonly V[] {
+    this.#graph.recordRead(`${this.#name} ${key}`)
     return this.#values.get(key) ?? []
   }
 
   /** Returns one of the values of a key, for a table in which a key has only one. */
   get(key: string): V | undefined {
-    return this.all(key)[0]
+    return this.getAll(key)[0]
   }
 
-  /** Like `all`, but records no dependency. A cell may use it if the table's `onChange` marks that cell as dirty. */
-  peek(key: string): readonly V[] {
+  /** Like `getAll`, but records no dependency. A cell may use it if the table's `onChange` marks that cell as dirty. */
+  getAllUntracked(key: string): readonly V[] {
     return this.#values.get(key) ?? []
   }
 
   /** Returns each key with one of its values. The calling cell then depends on the whole table. */
   entries(): readonly (readonly [string, V])[] {
-    this.#graph.read(this.#name)
+    this.#graph.recordRead(this.#name)
     return Array.from(this.#values, ([key, [value]]) => [key, value as V])
   }
 
@@ -197,13 +197,13 @@ export class PipelineTable<V> {
    * Returns the keys that differ from their committed value, each with its current value (`undefined` if it was
    * removed).
    */
-  changes(): readonly (readonly [string, V | undefined])[] {
-    return Array.from(this.#journal.keys(), (key) => [key, this.peek(key)[0]])
+  uncommittedChanges(): readonly (readonly [string, V | undefined])[] {
+    return Array.from(this.#journal.keys(), (key) => [key, this.getAllUntracked(key)[0]])
   }
 
   /** Returns the value that a key had when it was last committed. */
   committed(key: string): V | undefined {
-    return this.#journal.has(key) ? this.#journal.get(key) : this.peek(key)[0]
+    return this.#journal.has(key) ? this.#journal.get(key) : this.getAllUntracked(key)[0]
   }
 
   /** Records the current values of these keys (default: all) as committed. */
@@ -213,11 +213,11 @@ export class PipelineTable<V> {
 
   /**
    * Records these values as committed, for a table that may have changed since they were sent. A key whose current
-   * value is not the identical value is listed in `changes`.
+   * value is not the identical value is listed in `uncommittedChanges`.
    */
   commitValues(entries: Iterable<readonly [string, V | undefined]>): void {
     for (const [key, value] of entries)
-      if (value === this.peek(key)[0]) this.#journal.delete(key)
+      if (value === this.getAllUntracked(key)[0]) this.#journal.delete(key)
       else this.#journal.set(key, value)
   }
 
@@ -240,7 +240,7 @@ export class PipelineTable<V> {
   flush(): void {
     const { isEqual = Object.is, onChange, hasJournal } = this.#options
     for (const [key, before] of this.#touched) {
-      const after = this.peek(key)
+      const after = this.getAllUntracked(key)
       const isUnchanged = before.length === after.length && before.every((value, at) => isEqual(value, after[at] as V))
       if (isUnchanged) continue
       this.version++
@@ -257,7 +257,7 @@ export class PipelineTable<V> {
   }
 
   #touch(key: string): void {
-    if (!this.#touched.has(key)) this.#touched.set(key, this.peek(key).slice())
+    if (!this.#touched.has(key)) this.#touched.set(key, this.getAllUntracked(key).slice())
   }
 }
 

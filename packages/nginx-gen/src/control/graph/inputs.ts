@@ -12,7 +12,7 @@ import {
 } from '@kubewire/kube-model'
 import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import type { ResolveName } from '../../generate/shared-memory/backends.ts'
-import type { SlicesOf } from '../../read/translate/endpoints.ts'
+import type { EndpointSliceLookup } from '../../read/translate/endpoints.ts'
 import type { Graph } from './graph.ts'
 
 /** The live state of the cluster, which the daemon supplies from its informers. */
@@ -22,9 +22,9 @@ export interface ClusterView {
    * object, it must send the pipeline the change `{ kind: 'kinds' }`.
    */
   snapshot(): GatewaySnapshot
-  slicesOf(service: ObjectKey): readonly EndpointSlice[]
+  endpointSlicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Returns the Secrets that were looked up but have not been fetched from the API server yet. */
-  unreadSecrets(): ReadonlySet<ObjectKey>
+  unfetchedSecrets(): ReadonlySet<ObjectKey>
   /** Returns the addresses of a DNS name. */
   readonly resolve: ResolveName
   /**
@@ -44,9 +44,9 @@ export interface PipelineChange {
 }
 
 /** The lookups that cells use. Each records a dependency, except for reading the `size` of a collection. */
-export interface Inputs {
+export interface PipelineInputs {
   readonly snapshot: GatewaySnapshot
-  readonly slicesOf: SlicesOf
+  readonly slicesOf: EndpointSliceLookup
   readonly resolve: ResolveName
 }
 
@@ -59,7 +59,7 @@ export function inputName({ kind, key }: PipelineChange): string {
  * Wraps the view so that its lookups are recorded in the graph. The result covers only the kinds of object that the
  * view has at the time of the call.
  */
-export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
+export function createTrackedInputs(view: ClusterView, graph: Graph): PipelineInputs {
   const withRecording = (
     kind: PipelineChange['kind'],
     objects: ObjectCollection<KubeObject>,
@@ -68,12 +68,12 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
       return objects.size
     },
     get: (name, namespace) => {
-      graph.read(inputName({ kind, key: objectKey(namespace, name) }))
+      graph.recordRead(inputName({ kind, key: objectKey(namespace, name) }))
       return objects.get(name, namespace)
     },
     [Symbol.iterator]: () => {
       // Iterating makes the cell depend on all objects of the kind.
-      graph.read(kind)
+      graph.recordRead(kind)
       return objects[Symbol.iterator]()
     },
   })
@@ -84,18 +84,21 @@ export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   return {
     snapshot: Object.fromEntries(collections),
     slicesOf: (namespace, service) => {
-      graph.read(inputName({ kind: 'endpointSlices', key: objectKey(namespace, service) }))
-      return view.slicesOf(objectKey(namespace, service)).toSorted(compareObjects)
+      graph.recordRead(inputName({ kind: 'endpointSlices', key: objectKey(namespace, service) }))
+      return view.endpointSlicesOf(objectKey(namespace, service)).toSorted(compareObjects)
     },
     resolve: (key) => {
-      graph.read(inputName({ kind: 'names', key }))
+      graph.recordRead(inputName({ kind: 'names', key }))
       return view.resolve(key)
     },
   }
 }
 
 /** Looks up an object by its `namespace/name` key. */
-export function objectOf<T extends KubeObject>(objects: ObjectCollection<T> | undefined, key: string): T | undefined {
+export function getObjectByKey<T extends KubeObject>(
+  objects: ObjectCollection<T> | undefined,
+  key: string,
+): T | undefined {
   // The key of a cluster-scoped object has no namespace, so the name is the last part.
   const [name = '', namespace] = key.split('/').reverse()
   return objects?.get(name, namespace)

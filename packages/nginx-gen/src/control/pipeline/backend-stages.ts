@@ -2,74 +2,81 @@
 // backend its endpoints, so that an EndpointSlice change recomputes only the backends of that Service.
 //
 // A *stage* is a function that runs once for each key, such as a backend name. One such run is a *cell*. A cell runs
-// again when something that it read changes, or when its key is added to the stage's `dirty` set. Stages pass values to
+// again when something that it read changes, or when its key is added to the stage's `dirtyKeys` set. Stages pass values to
 // each other in tables, most of which are in `outputs`. A table with a single value stores it under the key `''`.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
-import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
+import { backendTexts, externalNames, forbiddenAddressProblems } from '../../generate/shared-memory/backends.ts'
 import type { Model } from '../../read/model/model.ts'
-import { defaultBackend, externalTargets, withEndpoints } from '../../read/translate/backends.ts'
-import { compareAges } from '../../read/translate/select.ts'
-import { streamServices } from '../../read/translate/stream.ts'
+import { buildDefaultBackend, externalNameTargetsOf, withCurrentEndpoints } from '../../read/translate/backends.ts'
+import { compareSortKeys } from '../../read/translate/select.ts'
+import { readStreamServices } from '../../read/translate/stream.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { diagnoseConfigMaps, diagnoseEndpoints, diagnoseStreams } from './diagnostics.ts'
 import type { BackendDefinition } from './outputs.ts'
-import type { StageParts } from './stage-parts.ts'
+import type { StageContext } from './stage-parts.ts'
 
-/** Adds the stages `flag-services` and `backends`. `streams` has the ports of the TCP and UDP ConfigMaps. */
-export function addBackendStages({ graph, outputs, settings }: StageParts): {
-  readonly flagStage: PipelineStage
-  readonly streams: PipelineTable<Model['stream']>
+/** Adds the stages `flag-services` and `backends`. `configMapStreams` has the ports of the TCP and UDP ConfigMaps. */
+export function addBackendStages({ graph, outputs, settings }: StageContext): {
+  readonly flagServicesStage: PipelineStage
+  readonly configMapStreams: PipelineTable<Model['stream']>
 } {
-  const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
+  const configMapStreams = graph.table<Model['stream']>({ isEqual: deepEqual })
   // Translates the Services that command-line flags select: the default backend, and those in the TCP and UDP
   // ConfigMaps. `slicesOf` looks up the EndpointSlices of a Service.
-  const flagStage = graph.stage('flag-services', () => {
+  const flagServicesStage = graph.stage('flag-services', () => {
     const { context, slicesOf } = settings()
     const problems: Problem[] = []
-    const backend = defaultBackend(context, slicesOf, problems)
-    outputs.backendDefinitions.put(backend.name, { backend, hasEndpoints: true })
-    const exposed = streamServices(context, slicesOf, problems)
-    streams.put('', exposed)
+    const backend = buildDefaultBackend(context, slicesOf, problems)
+    outputs.backendDefinitions.put(backend.name, { backend, hasResolvedEndpoints: true })
+    const exposed = readStreamServices(context, slicesOf, problems)
+    configMapStreams.put('', exposed)
     outputs.putProblems(problems)
     outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
   })
   // One cell for each backend. Several Ingresses and routes may define the same backend, and `takesPrecedence` picks
-  // one definition. `peek` reads the definitions without recording a dependency; `onBackendDefinition` below reruns the
+  // one definition. `getAllUntracked` reads the definitions without recording a dependency; `onBackendDefinition` below reruns the
   // cell instead.
   const backendStage = graph.stage('backends', (name) => {
-    const definitions = outputs.backendDefinitions.peek(name)
+    const definitions = outputs.backendDefinitions.getAllUntracked(name)
     if (definitions.length === 0) return
-    const { context, slicesOf, resolve, model } = settings()
+    const { context, slicesOf, resolve, baseModel } = settings()
     const definition = definitions.reduce((best, next) => (takesPrecedence(next, best) ? next : best))
-    // `hasEndpoints` means that the stage that defined the backend has already looked up its endpoints.
-    const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
+    // `hasResolvedEndpoints` means that the stage that defined the backend has already looked up its endpoints.
+    const backend = definition.hasResolvedEndpoints
+      ? definition.backend
+      : withCurrentEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
     outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
-    // `data.backends` is the text that nginx's Lua balancer reads from shared memory.
-    for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
-      outputs.data.backends.put(key, text)
+    // `sharedDictData.backends` is the text that nginx's Lua balancer reads from shared memory.
+    for (const [key, text] of Object.entries(backendTexts([backend], resolve, baseModel.options)))
+      outputs.sharedDictData.backends.put(key, text)
     // Warn if an ExternalName Service points to an address that is not allowed as a destination. `backend.endpoints`
-    // may already omit that target, so `externalTargets` supplies it. `resolve` returns the addresses of a DNS name.
+    // may already omit that target, so `externalNameTargetsOf` supplies it. `resolve` returns the addresses of a DNS name.
     outputs.putProblems(
-      forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
+      forbiddenAddressProblems(
+        { ...backend, endpoints: externalNameTargetsOf(backend, context) },
+        resolve,
+        baseModel.options,
+      ),
     )
     // Register the DNS name of an ExternalName Service, so that the daemon resolves it.
-    for (const external of externalNames({ ...model, backends: [backend] })) outputs.externalNames.put(external, true)
+    for (const external of externalNames({ ...baseModel, backends: [backend] }))
+      outputs.externalNames.put(external, true)
   })
-  outputs.onBackendDefinition = (name) => backendStage.dirty.add(name)
-  return { flagStage, streams }
+  outputs.onBackendDefinition = (name) => backendStage.dirtyKeys.add(name)
+  return { flagServicesStage, configMapStreams }
 }
 
 /**
  * Reports whether the first definition of a backend takes precedence over the second, and so decides its load
- * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
+ * balancing. The newest Ingress that uses the backend as `spec.buildDefaultBackend` wins; if there is none, the oldest
  * Ingress wins.
  */
 function takesPrecedence({ origin: first }: BackendDefinition, { origin: second }: BackendDefinition): boolean {
   // Only definitions from Ingresses have an origin and compete.
   if (first === undefined || second === undefined) return false
   if (first.isFromDefaultBackend !== second.isFromDefaultBackend) return first.isFromDefaultBackend
-  const isOlder = compareAges(first, second) < 0
+  const isOlder = compareSortKeys(first, second) < 0
   return first.isFromDefaultBackend ? !isOlder : isOlder
 }

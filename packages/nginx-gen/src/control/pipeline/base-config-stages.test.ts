@@ -1,46 +1,54 @@
 import { expect, it } from 'vitest'
 import { raw } from '../../language/syntax/node.ts'
 import { configMap } from '../../testing/objects.ts'
-import { problemsOf, wantedBy } from '../../testing/sync-checks.ts'
+import { desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gatewayBasics, httpRoute, settings, site, tea, withDefault } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  gatewayBaseObjects,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+  teaServiceObjects,
+  withDefaultBackend,
+} from '../../testing/sync-objects.ts'
 
 const ewma = { 'load-balance': 'ewma' }
-const at = (name, minute, annotations = {}) => site(name, annotations, { minute })
+const at = (name, creationMinute, annotations = {}) => simpleIngress(name, annotations, { creationMinute })
 const endpoints = backend('shop/tea', '10.9.9.1')[1]
 
 it('takes the load balancing of a Service from the newest Ingress that has it as default backend, or else from the oldest Ingress', () => {
-  const cluster = new SimulatedCluster([...tea, at('a', 2), at('b', 1, ewma), at('c', 3)])
+  const cluster = new SimulatedCluster([...teaServiceObjects, at('a', 2), at('b', 1, ewma), at('c', 3)])
   const afterPut = (...objects) =>
     JSON.parse(
       cluster
         .put(...objects)
-        .updated()
-        .outputs.data.backends.get('shop-tea-80'),
+        .updatePipeline()
+        .outputs.sharedDictData.backends.get('shop-tea-80'),
     ).algorithm === 'ewma'
   expect([
     afterPut(),
-    afterPut(withDefault(at('d', 2))),
-    afterPut(withDefault(at('e', 4, ewma)), withDefault(at('f', 3)), at('g', 5)),
+    afterPut(withDefaultBackend(at('d', 2))),
+    afterPut(withDefaultBackend(at('e', 4, ewma)), withDefaultBackend(at('f', 3)), at('g', 5)),
     afterPut(at('oldest', 0)),
   ]).toEqual([true, false, true, true])
 })
 
 it('removes a backend when the last Ingress that uses it is deleted', () => {
-  const cluster = new SimulatedCluster([...tea, site('a'), site('b')])
-  const names = () => Object.keys(wantedBy(cluster).nginx.data.backends).sort()
+  const cluster = new SimulatedCluster([...teaServiceObjects, simpleIngress('a'), simpleIngress('b')])
+  const names = () => Object.keys(desiredNginxState(cluster).nginx.data.backends).sort()
   expect(names()).toEqual(['shop-tea-80', 'upstream-default-backend'])
-  cluster.remove(site('a'), site('b'))
+  cluster.remove(simpleIngress('a'), simpleIngress('b'))
   expect(names()).toEqual(['upstream-default-backend'])
 })
 
 it('serves the default backend and TCP services that flags name, and reports an invalid entry', () => {
   const flags = { defaultBackendService: 'shop/tea', tcpServices: 'shop/tcp' }
   const cluster = new SimulatedCluster(
-    [...tea, site('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })],
+    [...teaServiceObjects, simpleIngress('a'), configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'none' })],
     flags,
   )
-  const { text, data } = wantedBy(cluster).nginx
+  const { text, data } = desiredNginxState(cluster).nginx
   expect([text.includes('listen 9000;'), data.backends['upstream-default-backend'].includes('10.20.3.4')]).toEqual([
     true,
     true,
@@ -49,51 +57,59 @@ it('serves the default backend and TCP services that flags name, and reports an 
 })
 
 it('does not render nginx.conf again when the endpoints of the default backend change', () => {
-  const cluster = new SimulatedCluster(tea, { defaultBackendService: 'shop/tea' })
-  const { baseConfig } = cluster.updated()
-  expect(cluster.put(endpoints).updated().baseConfig).toBe(baseConfig)
+  const cluster = new SimulatedCluster(teaServiceObjects, { defaultBackendService: 'shop/tea' })
+  const { baseConfig } = cluster.updatePipeline()
+  expect(cluster.put(endpoints).updatePipeline().baseConfig).toBe(baseConfig)
 })
 
 it('writes endpoints into nginx.conf when there is no Lua', () => {
-  const cluster = new SimulatedCluster([...tea, site('a')], { balancing: 'static' }, { routes: 'static' })
-  cluster.updated()
-  expect(wantedBy(cluster.put(endpoints)).nginx.text).toContain('server 10.9.9.1:8080;')
+  const cluster = new SimulatedCluster(
+    [...teaServiceObjects, simpleIngress('a')],
+    { balancing: 'static' },
+    { routes: 'static' },
+  )
+  cluster.updatePipeline()
+  expect(desiredNginxState(cluster.put(endpoints)).nginx.text).toContain('server 10.9.9.1:8080;')
 })
 
 it('emits the default certificate as a file, which nginx.conf names under filesDir', () => {
-  const cluster = new SimulatedCluster([...tea, site('a')])
-  const [file] = cluster.updated().outputs.files.values()
-  expect([file.content, wantedBy(cluster).nginx.text.includes(`ssl_certificate /files/${file.name};`)]).toEqual([
-    'PEM',
-    true,
-  ])
+  const cluster = new SimulatedCluster([...teaServiceObjects, simpleIngress('a')])
+  const [file] = cluster.updatePipeline().outputs.files.values()
+  expect([
+    file.content,
+    desiredNginxState(cluster).nginx.text.includes(`ssl_certificate /files/${file.name};`),
+  ]).toEqual(['PEM', true])
 })
 
 it.each([
   [
     'with a routing table',
-    [site('a', { 'ssl-ciphers': 'HIGH' }), site('p', { 'ssl-passthrough': 'true' })],
+    [simpleIngress('a', { 'ssl-ciphers': 'HIGH' }), simpleIngress('p', { 'ssl-passthrough': 'true' })],
     ['_', 'p.example.org'],
     true,
   ],
-  ['without a routing table', [settings({ 'location-snippet': 'location /a {}' })], [], false],
+  ['without a routing table', [settingsConfigMap({ 'location-snippet': 'location /a {}' })], [], false],
 ])('%s, the base configuration lists its routed hosts and settings classes', (_, objects, routed, hasClasses) => {
-  const { baseConfig } = new SimulatedCluster([...backend('shop/tea'), ...objects], { gateway: undefined }).updated()
+  const { baseConfig } = new SimulatedCluster([...backend('shop/tea'), ...objects], {
+    gateway: undefined,
+  }).updatePipeline()
   expect([[...baseConfig.routingTableHosts], baseConfig.classes.length > 0]).toEqual([routed, hasClasses])
 })
 
 it('passes every host, backend and route to the transform of an extension', () => {
-  const cluster = new SimulatedCluster([...gatewayBasics, site('a'), httpRoute('r')])
+  const cluster = new SimulatedCluster([...gatewayBaseObjects, simpleIngress('a'), httpRoute('r')])
   const transform = (tree, { servers, backends, gateway }) => {
     const names = [servers.at(-1).host, backends[0].name, gateway.ports[0].listeners[0].routes[0].ref.name]
     return [...tree, raw(`# ${names.join(' ')}`)]
   }
   cluster.pipeline.configure({}, { extension: { file: 'a.mjs', transform } })
-  expect(wantedBy(cluster).nginx.text).toMatch(/server_name a\.example\.org;[\s\S]*# a\.example\.org shop-tea-80 r\n/)
+  expect(desiredNginxState(cluster).nginx.text).toMatch(
+    /server_name a\.example\.org;[\s\S]*# a\.example\.org shop-tea-80 r\n/,
+  )
 })
 
 it('keeps hosts in the routing table with an extension that has no transform', () => {
-  const cluster = new SimulatedCluster([...tea, site('a')])
+  const cluster = new SimulatedCluster([...teaServiceObjects, simpleIngress('a')])
   cluster.pipeline.configure({}, { extension: { file: 'a.mjs', families: [] } })
-  expect(wantedBy(cluster).nginx.data.routes).toHaveProperty(['a.example.org'])
+  expect(desiredNginxState(cluster).nginx.data.routes).toHaveProperty(['a.example.org'])
 })

@@ -5,18 +5,18 @@
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
 //
 // Most hosts and routes are not in nginx.conf. They are in the *routing table*, which Lua reads from shared memory.
-// The setting `form` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and certificates,
+// The setting `configForm` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and certificates,
 // or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends and Gateways.
 // An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
-import { recordsPassthrough } from '../../generate/nginx-conf/sessions.ts'
-import { type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
-import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
-import { renderBaseConfig, withClasses } from '../../generate/routing/base-config.ts'
-import { routingOf } from '../../generate/routing/routing.ts'
+import { recordsPassthroughSessions } from '../../generate/nginx-conf/sessions.ts'
+import { njsScriptFileName, type StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
+import { headlessPassthroughBackends } from '../../generate/nginx-conf/stream-script.ts'
+import { renderBaseConfig, renderCompleteConfig } from '../../generate/routing/base-config.ts'
+import { createRoutingContext } from '../../generate/routing/routing.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
@@ -24,21 +24,21 @@ import { printConfig } from '../../language/syntax/print.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { modelOf, type TranslatedHosts } from '../../read/translate/model-parts.ts'
+import { buildModelFromParts, type TranslatedHosts } from '../../read/translate/model-parts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
 import { addBackendStages } from './backend-stages.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
-import type { StageParts } from './stage-parts.ts'
-import { addStreamStage, type WantedStreams } from './stream-stage.ts'
+import type { StageContext } from './stage-parts.ts'
+import { addStreamStage, type WantedStreamConfig } from './stream-stage.ts'
 
 /** The base configuration that nginx should run, and the model that it was rendered from. */
 export interface WantedBaseConfig {
   /** Identifies the base configuration: its hash, or the whole text of nginx.conf if it uses no settings class. */
   readonly id: string
   /** Prints the complete nginx.conf, with these settings classes added. */
-  readonly textWith: (classes: readonly SettingsClass[]) => string
+  readonly printWithClasses: (classes: readonly SettingsClass[]) => string
   /** The model, reduced to the hosts that nginx.conf depends on. */
   readonly model: Model
   /** The hosts of `model` that Lua serves from the routing table in shared memory, rather than by a server block. */
@@ -53,14 +53,14 @@ export interface BaseConfigStages {
   readonly clusterWideStages: readonly PipelineStage[]
   readonly baseConfigStage: PipelineStage
   readonly baseConfigs: PipelineTable<WantedBaseConfig>
-  readonly wantedStreams: PipelineTable<WantedStreams>
+  readonly wantedStreams: PipelineTable<WantedStreamConfig>
   /** Assembles the model of the whole cluster. */
   model(): Model
 }
 
 /** Adds the stages that compute the backends, render nginx.conf, and configure the separate nginx for TCP and UDP. */
 export function addBaseConfigStages(
-  parts: StageParts,
+  parts: StageContext,
   { ingress, gateway: gatewayStages }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
   options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
     readonly sharedDicts: () => DictionarySizes
@@ -68,7 +68,7 @@ export function addBaseConfigStages(
   },
 ): BaseConfigStages {
   const { graph, outputs, settings } = parts
-  const { flagStage, streams: configMapStreams } = addBackendStages(parts)
+  const { flagServicesStage, configMapStreams } = addBackendStages(parts)
   const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
@@ -79,7 +79,7 @@ export function addBaseConfigStages(
     gatewayModel: GatewayModel | undefined,
     backends: Model['backends'],
   ): Model => ({
-    ...modelOf(settings(), hosts),
+    ...buildModelFromParts(settings(), hosts),
     backends,
     ...(gatewayModel && { gateway: { ...gatewayModel, passthrough: gatewayStages.passthrough.get('') ?? [] } }),
   })
@@ -94,33 +94,34 @@ export function addBaseConfigStages(
   const usesStreamNginx = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gatewayModel: GatewayModel | undefined): GatewayModel | undefined =>
-    gatewayModel && gatewayStages.complete(gatewayModel, gatewayStages.routes.values(), /* isSorted */ true)
+    gatewayModel &&
+    gatewayStages.withAttachedRoutes(gatewayModel, gatewayStages.routesWithStatus.values(), /* isSorted */ true)
   // TLS passthrough needs an njs (nginx JavaScript) script to reach headless Services and to record its connections.
   // If the model does either, this adds the script to the output files and returns its paths for nginx.conf.
-  const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
+  const putStreamScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
     if (script === undefined) return {}
-    const needsScript = headlessBackends(model).length > 0 || recordsPassthrough(model)
+    const needsScript = headlessPassthroughBackends(model).length > 0 || recordsPassthroughSessions(model)
     if (!needsScript) return {}
-    const name = scriptName(script)
+    const name = njsScriptFileName(script)
     outputs.files.put(name, { name, content: script, isSecret: false })
     return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
   }
   // Assembles the model of what nginx.conf contains.
   const baseConfigModel = (): Model => {
-    const { form, extension } = settings()
-    const gatewaysWithoutRoutes = gatewayStages.gateways.get('')
+    const { configForm, extension } = settings()
+    const gatewaysWithoutRoutes = gatewayStages.gatewayModel.get('')
     // `challenges` are the ACME challenges that routes answer on the hosts of Ingresses.
     const gatewayModel = gatewaysWithoutRoutes && {
       ...gatewaysWithoutRoutes,
-      challenges: gatewayStages.challenges.values(),
+      challenges: gatewayStages.acmeChallenges.values(),
     }
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
-    const hasBackends = form === 'without-lua' || extension?.transform !== undefined
-    const hosts = ingress.hosts('base-config')
+    const hasBackends = configForm === 'without-lua' || extension?.transform !== undefined
+    const hosts = ingress.mergeHosts('base-config')
     // Without a routing table, Gateway API routes are rendered into nginx.conf too.
-    const includesRoutes = ingress.layout.get('')?.usesRoutingTable === false
+    const includesRoutes = ingress.hostLayout.get('')?.usesRoutingTable === false
     const model = assembleModel(
       hosts,
       includesRoutes ? withAllRoutes(gatewayModel) : gatewayModel,
@@ -129,29 +130,29 @@ export function addBaseConfigStages(
     return {
       ...(usesStreamNginx() ? withoutStreams(model) : withStreams(model)),
       // The routing table's host names that `server_name` must list, so that no wildcard server block captures them.
-      tableNames: outputs.tableNames.values(),
+      tableNames: outputs.listedServerNames.values(),
     }
   }
   // Renders nginx.conf, and publishes the routing table entries of the hosts in `model`.
   const renderAndPutRoutes = (model: Model, paths: ConfigPaths): WantedBaseConfig => {
-    const { form, extension, model: settingsModel } = settings()
-    const baseConfig = hasRoutingTable(form)
-      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
+    const { configForm, extension, baseModel: settingsModel } = settings()
+    const baseConfig = hasRoutingTable(configForm)
+      ? renderBaseConfig(createRoutingContext(model, paths, settings().buildRouting(settingsModel)))
       : undefined
-    const usesSettingsClasses = baseConfig !== undefined && baseConfig.used.size > 0
+    const usesSettingsClasses = baseConfig !== undefined && baseConfig.usedSettingsClasses.size > 0
     if (!usesSettingsClasses) {
       // Nothing is added later, so nginx.conf is complete, and its text serves as its ID.
-      const tree: ConfigTree = baseConfig?.treeWith([]) ?? staticRenderer.render(model, paths)
+      const tree: ConfigTree = baseConfig?.renderWithClasses([]) ?? staticRenderer.render(model, paths)
       const text = printConfig(extension?.transform?.(tree, model) ?? tree)
-      return { id: text, textWith: () => text, model, routingTableHosts: new Set(), classes: [] }
+      return { id: text, printWithClasses: () => text, model, routingTableHosts: new Set(), classes: [] }
     }
-    outputs.putRoutes(baseConfig.table, baseConfig.used.values())
+    outputs.putRoutingEntries(baseConfig.routingTable, baseConfig.usedSettingsClasses.values())
     return {
       id: baseConfig.hash,
-      textWith: (classes) => printConfig(withClasses(baseConfig, classes)),
+      printWithClasses: (classes) => printConfig(renderCompleteConfig(baseConfig, classes)),
       model,
-      routingTableHosts: new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : []))),
-      classes: [...baseConfig.used.keys()],
+      routingTableHosts: new Set(baseConfig.hostPlans.flatMap(({ kind, host }) => (kind === 'routed' ? host : []))),
+      classes: [...baseConfig.usedSettingsClasses.keys()],
     }
   }
   const baseConfigStage = graph.stage('base-config', () => {
@@ -163,9 +164,9 @@ export function addBaseConfigStages(
       sharedDicts: options.sharedDicts(),
       defaultCertificate: `${filesDir}/${certificate.name}`,
     }
-    const scriptPaths = putScript(model)
+    const scriptPaths = putStreamScript(model)
     const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...scriptPaths }
-    outputs.putResources(model)
+    outputs.putCertificatesAndFiles(model)
     outputs.files.put(certificate.name, certificate)
     baseConfigs.put('', renderAndPutRoutes(model, paths))
   })
@@ -178,13 +179,13 @@ export function addBaseConfigStages(
   const runningModel = (): Model | undefined => baseConfigs.committed('')?.model
   const streamStage = addStreamStage(parts, streamNginxModel, runningModel, options)
   return {
-    clusterWideStages: [flagStage, baseConfigStage, streamStage.stage],
+    clusterWideStages: [flagServicesStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
     baseConfigStage,
     baseConfigs,
     model: () => {
       const model = withStreams(
-        assembleModel(ingress.hosts('all'), withAllRoutes(gatewayStages.gateways.get('')), sortedBackends()),
+        assembleModel(ingress.mergeHosts('all'), withAllRoutes(gatewayStages.gatewayModel.get('')), sortedBackends()),
       )
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
       return { ...model, tls: { ...model.tls, certificates } }

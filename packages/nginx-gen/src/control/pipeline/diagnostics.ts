@@ -17,20 +17,20 @@ import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { StreamService } from '../../read/model/stream.ts'
-import { externalTargets } from '../../read/translate/backends.ts'
+import { externalNameTargetsOf } from '../../read/translate/backends.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { findServicePort } from '../../read/translate/endpoints.ts'
 import { portText } from '../../read/translate/rule-parts.ts'
-import { classAnnotation, watchedNamespace } from '../../read/translate/select.ts'
+import { classAnnotation, createNamespaceFilter } from '../../read/translate/select.ts'
 
-type Context = Pick<ReadContext, 'snapshot' | 'options'>
+type DiagnosisContext = Pick<ReadContext, 'snapshot' | 'options'>
 
 /**
  * Explains why this controller ignores an Ingress. The caller must already know that it is ignored. Returns nothing if
  * the Ingress is outside the watched namespaces or clearly belongs to another controller.
  */
-export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context): readonly Problem[] {
-  if (!watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')) return []
+export function diagnoseIngressClass(ingress: Ingress, { snapshot, options }: DiagnosisContext): readonly Problem[] {
+  if (!createNamespaceFilter(snapshot, options)(ingress.metadata?.namespace ?? 'default')) return []
   const ignored = (path: string, message: string, reason: string): readonly Problem[] => [
     {
       ...warning('NGX_INGRESS_NOT_SELECTED', refOf(ingress, 'Ingress'), path, message, 'the Ingress is ignored'),
@@ -65,17 +65,17 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
 }
 
 /** Returns a warning for each backend of an Ingress that refers to a port which its Service does not have. */
-export function diagnosePorts(
+export function diagnoseServicePorts(
   { backendRefs, namespace, ref }: ParsedIngress,
-  { snapshot }: Context,
+  { snapshot }: DiagnosisContext,
 ): readonly Problem[] {
-  return backendRefs.flatMap(({ backend, path }) => {
+  return backendRefs.flatMap(({ backend, field }) => {
     const serviceName = backend.service?.name ?? ''
     const service = snapshot.services.get(serviceName, namespace)
     if (service === undefined || hasPort(service, portText(backend))) return []
     const ports = (service.spec?.ports ?? []).map(({ port, name }) => (name ? `${port} (${name})` : port))
     const message = `Service ${namespace}/${serviceName} has no port ${quoteFound(portText(backend))}, only ${ports.join(', ') || 'none'}`
-    return { ...warning('NGX_BACKEND', ref, path, message, 'its requests fail'), reason: 'UnknownPort' }
+    return { ...warning('NGX_BACKEND', ref, field, message, 'its requests fail'), reason: 'UnknownPort' }
   })
 }
 
@@ -89,7 +89,7 @@ export function diagnosePorts(
 export function diagnoseEndpoints(
   backend: Backend,
   ingress: string | undefined,
-  context: Context,
+  context: DiagnosisContext,
   resolve: ResolveName,
 ): readonly Problem[] {
   const { service: ref, port, endpoints } = backend
@@ -105,9 +105,9 @@ export function diagnoseEndpoints(
   ]
   if (context.options.disableExternalName)
     return externalNameWarning('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
-  // `externalTargets` returns the Service's target even if the controller forbids that destination. A forbidden
+  // `externalNameTargetsOf` returns the Service's target even if the controller forbids that destination. A forbidden
   // destination is reported elsewhere, so it counts as an address here.
-  const hasAddress = externalTargets(backend, context).some(
+  const hasAddress = externalNameTargetsOf(backend, context).some(
     ({ address }) => parseIp(address) !== undefined || resolve(address).length > 0,
   )
   const message = `${quoteFound(service.spec?.externalName ?? '')} does not resolve`
@@ -152,7 +152,7 @@ export function diagnoseStreamRoutes({ hosts }: Pick<GatewayStream, 'hosts'>): r
 }
 
 /** Returns a warning for each ConfigMap that a flag names but the controller cannot see. */
-export function diagnoseConfigMaps({ snapshot, options }: Context): readonly Problem[] {
+export function diagnoseConfigMaps({ snapshot, options }: DiagnosisContext): readonly Problem[] {
   const configMapFlags = [
     ['--configmap', options.configMap, 'the default settings are used'],
     ['--tcp-services-configmap', options.tcpServices, 'no TCP port is exposed'],

@@ -5,12 +5,12 @@ import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   gateway,
-  gatewayBasics,
+  gatewayBaseObjects,
   gatewayObject,
   httpRoute,
-  settings,
-  site,
-  withDefault,
+  settingsConfigMap,
+  simpleIngress,
+  withDefaultBackend,
 } from '../../testing/sync-objects.ts'
 
 const names = ['tea', 'sorry', 'vault']
@@ -21,7 +21,7 @@ const routeOf = (kind, parent, spec = {}) =>
   gatewayObject(kind, parent, { parentRefs: [{ name: parent }], rules: [{ backendRefs }], ...spec })
 
 const fixed = [
-  ...gatewayBasics,
+  ...gatewayBaseObjects,
   gateway('shop/edge', [{}, { ...tls, port: 443, hostname: 'vault.test' }]),
   gateway('shop/own', [
     { protocol: 'TCP', port: 1 },
@@ -69,7 +69,7 @@ const worlds = fc.record({
         fc.constant([['canary', 'true']]),
       ),
       host: fc.constantFrom('a.test', 'b.test', '*.a.test', ''),
-      to: fc.constantFrom(...names),
+      serviceName: fc.constantFrom(...names),
       hasDefault: fc.boolean(),
     }),
     { minLength: 1, maxLength: 4 },
@@ -88,31 +88,34 @@ function clusterOf({ headless, routes, texts, sites }) {
     }),
   )
   const ingresses = sites.map(({ keys, hasDefault, ...rule }, at) => {
-    const one = site(`site${at}`, Object.fromEntries(keys), rule)
-    return hasDefault ? withDefault(one) : one
+    const one = simpleIngress(`site${at}`, Object.fromEntries(keys), rule)
+    return hasDefault ? withDefaultBackend(one) : one
   })
   const streamNginx = { directory: '/run/streams', script: 'source' }
-  return new SimulatedCluster([...fixed, settings(texts), ...services, ...ingresses], options, { routes, streamNginx })
+  return new SimulatedCluster([...fixed, settingsConfigMap(texts), ...services, ...ingresses], options, {
+    routes,
+    streamNginx,
+  })
 }
 
 const configurationsOf = ({ baseConfig, outputs, streams }) => [
-  baseConfig.textWith([]),
-  outputs.classes
+  baseConfig.printWithClasses([]),
+  outputs.settingsClasses
     .entries()
     .map(([name]) => name)
     .sort(),
   streams.text,
 ]
-const dataOf = ({ outputs, streams }) => [new Map(outputs.data.backends.entries()), streams.tables]
+const dataOf = ({ outputs, streams }) => [new Map(outputs.sharedDictData.backends.entries()), streams.tables]
 
 it('EndpointSlice changes alter neither nginx.conf, and give the same data as a fresh start', () => {
   fc.assert(
     fc.property(worlds, fc.array(slices, { minLength: 4, maxLength: 6 }), (world, changes) => {
       const cluster = clusterOf(world)
-      const before = configurationsOf(cluster.updated())
+      const before = configurationsOf(cluster.updatePipeline())
       const { streams, passthrough } = cluster.pipeline.model().gateway
       expect([streams.length, passthrough.length]).toEqual([3, 1])
-      for (const slice of changes) expect(configurationsOf(cluster.put(slice).updated())).toEqual(before)
+      for (const slice of changes) expect(configurationsOf(cluster.put(slice).updatePipeline())).toEqual(before)
       const fresh = cluster.newPipeline()
       fresh.update()
       expect(dataOf(cluster.pipeline)).toEqual(dataOf(fresh))

@@ -3,9 +3,9 @@
 // hostname. A large entry is split into parts, so that a change rewrites only a few of them. Used by
 // gateway-route-stages.ts.
 //
-// The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirty` set.
-// A `graph.table` passes values between stages. `put` adds a value under a key, and `peek` lists the key's values.
-// `peek` does not make the stage run again when they change, so each table's `onChange` marks the key as dirty.
+// The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirtyKeys` set.
+// A `graph.table` passes values between stages. `put` adds a value under a key, and `getAllUntracked` lists the key's values.
+// `getAllUntracked` does not make the stage run again when they change, so each table's `onChange` marks the key as dirty.
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -14,14 +14,14 @@ import { renderRoute } from '../../generate/routing/gateway-rules.ts'
 import {
   challengeKeys,
   type EntrySource,
-  entryOf,
+  printEntry,
   type RouteMatches,
-  splitEntry,
+  splitEntryIntoParts,
 } from '../../generate/routing/gateway-table.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
-import type { PipelineSettings, StageParts } from './stage-parts.ts'
+import type { PipelineSettings, StageContext } from './stage-parts.ts'
 
 /**
  * The rendered matches of one route in an entry of the routing table, with the route's precedence. `classes` are its
@@ -32,59 +32,62 @@ interface EntryRoute extends RouteMatches {
 }
 
 /** Adds the stages, and returns the function that renders a route and adds it to its entries. */
-export function addEntryStages({ graph, outputs, settings }: StageParts): (served: ServedRoute) => void {
-  const entryRoutes = graph.table<EntryRoute>({ onChange: (key) => entryStage.dirty.add(key) })
+export function addRoutingEntryStages({ graph, outputs, settings }: StageContext): (served: ServedRoute) => void {
+  const entryRoutes = graph.table<EntryRoute>({ onChange: (key) => entryStage.dirtyKeys.add(key) })
   const entryParts = graph.table<EntrySource<EntryRoute>>({
     isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
-    onChange: (key) => partStage.dirty.add(key),
+    onChange: (key) => partStage.dirtyKeys.add(key),
   })
   const putEntry = (source: EntrySource<EntryRoute>): void => {
     const routes = source.routes.toSorted((a, b) => byRank(a.rank, b.rank))
-    outputs.data.routes.put(source.key, entryOf({ ...source, routes }))
+    outputs.sharedDictData.routes.put(source.key, printEntry({ ...source, routes }))
   }
   const entryStage = graph.stage('route-entries', (key) => {
-    if (entryRoutes.peek(key).length === 0) return
+    if (entryRoutes.getAllUntracked(key).length === 0) return
     // A small entry is written at once. The parts of a large one go to `partStage`, which rewrites only those that
     // changed.
-    for (const source of splitEntry(key, entryRoutes.peek(key)))
+    for (const source of splitEntryIntoParts(key, entryRoutes.getAllUntracked(key)))
       if (source.part === undefined) putEntry(source)
       else entryParts.put(source.key, source)
   })
-  const partStage = graph.stage('route-parts', (key) => entryParts.peek(key).forEach(putEntry))
+  const partStage = graph.stage('route-parts', (key) => entryParts.getAllUntracked(key).forEach(putEntry))
 
   return ({ route, listeners, features }) => {
-    // `split` divides the settings of a route's backend into a settings class and the values that differ per route.
-    const { render, splitTarget: split } = settings().routingOf(settings().model)
+    // `splitTarget` divides the settings of a route's backend into a settings class and the values that differ per route.
+    const { render, splitTarget } = settings().buildRouting(settings().baseModel)
     const gateway = { features, denied: denialReasonOf(settings()) }
-    const renderContext = { gateway, settings: render.model.settings, headers: render.headers, split }
+    const renderContext = { gateway, settings: render.model.settings, headers: render.requestHeaders, splitTarget }
     // Listeners with equal TLS and policy settings share one rendering of the route.
     for (const group of groupBy(listeners, renderingKey).values()) {
       const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
       const validatesClients = clientValidation !== undefined
       const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })
-      const keys = group.flatMap((listener) => entryKeysOf(route, listener))
+      const keys = group.flatMap((listener) => routingTableKeysOf(route, listener))
       if (keys.length === 0) continue
       // A route that solves ACME challenges also goes into separate entries that contain only such routes, so that no
       // other route can intercept a challenge.
       keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
       const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
-      // `shared` has the other table entries that the route's matches refer to, such as their filters and backends.
-      outputs.putRoutes(rendered.shared, rendered.classes)
+      // `sharedEntries` has the other table entries that the route's matches refer to, such as their filters and backends.
+      outputs.putRoutingEntries(rendered.sharedEntries, rendered.classes)
       for (const key of keys) entryRoutes.put(key, entryRoute)
     }
   }
 }
 
 /** Returns the keys of the routing table entries that contain a route on one listener. */
-export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: ServedListener): readonly string[] {
+export function routingTableKeysOf(
+  { hostnames }: ResolvedRoute,
+  { socket, hostname }: ServedListener,
+): readonly string[] {
   return hostnames.filter((name) => hostnamesIntersect(name, hostname)).map((name) => rulesKey(socket, hostname, name))
 }
 
 /**
  * Returns why every route must answer 503 (an access restriction in the main ConfigMap cannot be applied), or
- * `undefined`. To find out, `reader` parses an Ingress without annotations, whose settings all come from the ConfigMap.
+ * `undefined`. To find out, `ingressReader` parses an Ingress without annotations, whose settings all come from the ConfigMap.
  */
-const denialReasonOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
+const denialReasonOf = memoizeByIdentity(({ ingressReader }: PipelineSettings) => ingressReader({}).denialReason)
 
 function renderingKey({ clientPairFile, clientValidation, policy }: ServedListener): string {
   return `${clientPairFile} ${clientValidation?.caFile} ${policy?.source}`

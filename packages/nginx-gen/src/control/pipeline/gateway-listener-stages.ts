@@ -15,56 +15,66 @@
 import { printRef } from '@kubewire/kube-model'
 import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
 import {
+  type AttachableListener,
+  buildRouteResolverContext,
+  indexListenersByParent,
   listenerId,
-  listenersByParent,
-  type ParentListener,
-  resolveParents,
-  routeScope,
-  withAncestors,
+  policiesWithAncestors,
+  resolveClassesAndGateways,
 } from '@kubewire/kube-model/internal/gateway'
-import { gatewayFaults, ingressHostOf } from '../../generate/routing/gateway-problems.ts'
-import { closedListeners } from '../../generate/routing/gateway-table.ts'
-import { listenerClaimants, servesOthers } from '../../read/claims/gateway-claims.ts'
+import { findIngressHost, gatewayFaults } from '../../generate/routing/gateway-problems.ts'
+import { invalidSharedListeners } from '../../generate/routing/gateway-table.ts'
+import { buildListenerClaimants, isMultiTenant } from '../../read/claims/gateway-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
-import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
-import { Resources, resolveOptions, servesGateways, withGatewayParts } from '../../read/translate/gateway.ts'
-import { gatewayPorts } from '../../read/translate/gateway-ports.ts'
-import { gatewayPassthrough, gatewayStreams } from '../../read/translate/gateway-streams.ts'
+import { type GatewayModel, routerPortKey } from '../../read/model/gateway.ts'
+import {
+  buildResolverOptions,
+  GatewayResourceCollector,
+  servesGateways,
+  withGatewayParts,
+} from '../../read/translate/gateway.ts'
+import { buildGatewayHttpPorts } from '../../read/translate/gateway-ports.ts'
+import { buildGatewayPassthroughs, buildGatewayStreams } from '../../read/translate/gateway-streams.ts'
 import type { PipelineStage } from '../graph/graph.ts'
 import { diagnoseStreamRoutes } from './diagnostics.ts'
-import { emptyResolution, type GatewayStageParts, type GatewayTables, reportErrors } from './gateway-tables.ts'
+import { emptyResolution, type GatewayStageContext, type GatewayTables, reportGatewayErrors } from './gateway-tables.ts'
 import { byPrecedence } from './route-precedence.ts'
 
 /** Adds the stages and returns them. */
-export function addListenerStages(parts: GatewayStageParts): readonly PipelineStage[] {
+export function addListenerStages(parts: GatewayStageContext): readonly PipelineStage[] {
   const { graph } = parts
   return [
     graph.stage('gateway-scope', () => putScope(parts)),
     graph.stage('gateway-parents', () => putParents(parts)),
     graph.stage('gateway-ports', () => putPorts(parts)),
-    graph.stage('backend-policies', () => putPolicies(parts)),
+    graph.stage('backend-policies', () => putBackendTlsPolicies(parts)),
     graph.stage('stream-routes', () => putStreams(parts)),
   ]
 }
 
 /** Publishes the options and indexes for resolving routes, unless Gateway API is not served. */
-function putScope({ settings, tables }: GatewayStageParts): void {
-  const { context, reader, snapshot } = settings()
-  // `reader` parses annotations, with defaults from the main ConfigMap. The empty map is a new cache of the
+function putScope({ settings, tables }: GatewayStageContext): void {
+  const { context, ingressReader, snapshot } = settings()
+  // `ingressReader` parses annotations, with defaults from the main ConfigMap. The empty map is a new cache of the
   // ExtensionRef filters that it has parsed.
-  if (servesGateways(context)) tables.scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
+  if (servesGateways(context))
+    tables.routeScope.put(
+      '',
+      buildRouteResolverContext(snapshot, buildResolverOptions(context, ingressReader, new Map())),
+    )
 }
 
 /** Lists the listeners that routes may attach to, and records the host names that those on the shared address claim. */
-function putParents({ outputs, settings, tables }: GatewayStageParts): void {
-  const scope = tables.scopes.get('')
-  const gateways = scope ? resolveParents(scope).gateways : []
-  for (const [key, listeners] of listenersByParent(gateways)) tables.parents.put(key, listeners)
+function putParents({ outputs, settings, tables }: GatewayStageContext): void {
+  const scope = tables.routeScope.get('')
+  const gateways = scope ? resolveClassesAndGateways(scope).gateways : []
+  for (const [key, listeners] of indexListenersByParent(gateways)) tables.listenersByParent.put(key, listeners)
   for (const gateway of gateways) {
-    if (!sharesAddress(settings().model.options.gateway as GatewayOptions, gateway.object)) continue
-    // `servesOthers` says whether the Gateway accepts routes from other namespaces.
-    tables.sharedGateways.put(printRef(gateway.ref), { servesOthers: servesOthers(gateway.object) })
-    for (const claimant of listenerClaimants(gateway)) outputs.gatewayClaimants.put(printRef(claimant.ref), claimant)
+    if (!sharesAddress(settings().baseModel.options.gateway as GatewayOptions, gateway.object)) continue
+    // `isMultiTenant` says whether the Gateway accepts routes from other namespaces.
+    tables.sharedAddressGateways.put(printRef(gateway.ref), { isMultiTenant: isMultiTenant(gateway.object) })
+    for (const claimant of buildListenerClaimants(gateway))
+      outputs.gatewayClaimants.put(printRef(claimant.ref), claimant)
   }
 }
 
@@ -72,42 +82,45 @@ function putParents({ outputs, settings, tables }: GatewayStageParts): void {
  * Assigns the listeners to nginx's ports. It resolves the Gateways again, now without serving the listeners whose
  * hostname claim lost to another object (`takenListeners`).
  */
-function putPorts(parts: GatewayStageParts): void {
+function putPorts(parts: GatewayStageContext): void {
   const { outputs, settings, tables } = parts
-  const { context, model, reader } = settings()
-  const scope = tables.scopes.get('')
-  if (scope === undefined || model.options.gateway === undefined) return
-  const resolved = resolveParents({ ...scope, taken: (id) => outputs.takenListeners.all(id) })
+  const { context, baseModel, ingressReader } = settings()
+  const scope = tables.routeScope.get('')
+  if (scope === undefined || baseModel.options.gateway === undefined) return
+  const resolved = resolveClassesAndGateways({
+    ...scope,
+    listenerRejectionsOf: (id) => outputs.takenListeners.getAll(id),
+  })
   const resolution = { ...emptyResolution, ...resolved }
   // Collects the certificates, files and policy values that the ports need.
-  const resources = new Resources(context, reader, model)
-  const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
+  const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
+  const ports = buildGatewayHttpPorts(resolution.gateways, context.snapshot, baseModel.options.gateway, resources)
   // If an access restriction in the main ConfigMap cannot be applied, this says why every route must answer 503. It is
   // read from an Ingress without annotations, which has only what it inherits from the ConfigMap.
-  const { denied } = reader({})
+  const { denialReason } = ingressReader({})
   // This stage handles only listeners, so the result has no routes and no backends.
-  const gateway = { resolution, ports, features: resources.features, denied, loaded: [] }
-  const modelWithGateways = withGatewayParts(model, gateway, { ...resources, backends: [] })
-  tables.gateways.put('', gateway)
-  outputs.putResources(modelWithGateways)
-  reportErrors(parts, gatewayFaults(modelWithGateways))
+  const gateway = { resolution, ports, features: resources.features, denied: denialReason, loaded: [] }
+  const modelWithGateways = withGatewayParts(baseModel, gateway, { ...resources, backends: [] })
+  tables.gatewayModel.put('', gateway)
+  outputs.putCertificatesAndFiles(modelWithGateways)
+  reportGatewayErrors(parts, gatewayFaults(modelWithGateways))
   // An invalid listener is "closed": the hosts of its routes answer 503.
-  for (const listener of closedListeners(gateway))
+  for (const listener of invalidSharedListeners(gateway))
     tables.invalidListenerSockets.put(listenerId(listener), listener.socket)
   putServedListeners(tables, gateway)
 }
 
 /** Publishes each listener that nginx serves, together with the settings of its port. */
 function putServedListeners(tables: GatewayTables, { resolution, ports }: GatewayModel): void {
-  const listeners = [...listenersByParent(resolution.gateways).values()].flat()
+  const listeners = [...indexListenersByParent(resolution.gateways).values()].flat()
   const byId = new Map(listeners.map((listener) => [listener.id, listener]))
   for (const port of ports)
     for (const listener of port.listeners) {
       tables.servedListeners.put(listenerId(listener), {
-        ...(byId.get(listenerId(listener)) as ParentListener),
-        socket: socketName(port),
+        ...(byId.get(listenerId(listener)) as AttachableListener),
+        socket: routerPortKey(port),
         // Only a Gateway with its own address has a local port.
-        isShared: port.localPort === undefined,
+        isOnSharedAddress: port.localPort === undefined,
         clientPairFile: port.clientPairFile,
         policy: port.policy,
         clientValidation: port.clientValidation,
@@ -117,30 +130,30 @@ function putServedListeners(tables: GatewayTables, { resolution, ports }: Gatewa
 }
 
 /** Computes the status of each BackendTLSPolicy, which lists the Gateways whose routes use its Service. */
-function putPolicies(parts: GatewayStageParts): void {
+function putBackendTlsPolicies(parts: GatewayStageContext): void {
   const { tables } = parts
-  const scope = tables.scopes.get('')
-  const gateway = tables.gateways.get('')
+  const scope = tables.routeScope.get('')
+  const gateway = tables.gatewayModel.get('')
   if (scope === undefined || gateway === undefined) return
   const refs = gateway.resolution.gateways.map(({ ref }) => ref)
-  const policies = withAncestors(scope.policies, refs, (service) => tables.policyUsers.all(service))
-  tables.policies.put('', policies)
-  reportErrors(parts, resolutionFaults({ ...emptyResolution, policies }))
+  const policies = policiesWithAncestors(scope.tlsPolicies, refs, (service) => tables.gatewaysByService.getAll(service))
+  tables.backendTlsPolicies.put('', policies)
+  reportGatewayErrors(parts, resolutionFaults({ ...emptyResolution, policies }))
 }
 
 /**
  * Translates all TLS, TCP and UDP routes. If an Ingress and a TLSRoute on the shared address have the same host name,
  * the Ingress serves it.
  */
-function putStreams({ outputs, settings, tables }: GatewayStageParts): void {
+function putStreams({ outputs, settings, tables }: GatewayStageContext): void {
   const { slicesOf } = settings()
-  const gateways = tables.gateways.get('')?.resolution.gateways
+  const gateways = tables.gatewayModel.get('')?.resolution.gateways
   if (gateways === undefined) return
   const routesOf = (listener: ResolvedListener): readonly ResolvedRoute[] =>
-    tables.listenerRoutes.all(listenerId(listener)).toSorted(byPrecedence)
-  const isIngressHost = (name: string): boolean => ingressHostOf(outputs.hosts, name) !== undefined
-  const streams = gatewayStreams(gateways, settings(), slicesOf, routesOf)
-  const passthrough = gatewayPassthrough(gateways, settings(), slicesOf, routesOf, isIngressHost)
+    tables.listenerRoutes.getAll(listenerId(listener)).toSorted(byPrecedence)
+  const isIngressHost = (name: string): boolean => findIngressHost(outputs.ingressByHost, name) !== undefined
+  const streams = buildGatewayStreams(gateways, settings(), slicesOf, routesOf)
+  const passthrough = buildGatewayPassthroughs(gateways, settings(), slicesOf, routesOf, isIngressHost)
   tables.streams.put('', streams)
   tables.passthrough.put('', passthrough)
   outputs.putDiagnostics([...streams, ...passthrough].flatMap(diagnoseStreamRoutes))

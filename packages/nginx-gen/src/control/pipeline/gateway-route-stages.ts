@@ -1,5 +1,5 @@
 // Turns Gateway API routes into status and routing data, in two stages of the incremental pipeline (../graph/graph.ts).
-// A stage runs separately for each route, keyed by `KIND namespace/name`, and again when the key is marked `dirty`.
+// A stage runs separately for each route, keyed by `KIND namespace/name`, and again when the key is marked `dirtyKeys`.
 //
 // - `routes` attaches the route to its listeners and claims its host names.
 // - `served-routes` runs when the owners of all host names are known. It hands the route to the stages that compute its
@@ -19,46 +19,46 @@ import {
   wellFormed,
 } from '@kubewire/kube-model/gateway'
 import {
+  type AttachableListener,
   type AttachedRoute,
-  type ParentListener,
+  findListenerRejections,
   resolveRoute,
   type routeKinds,
-  takenListeners,
-  withLostHosts,
+  withShadowedByGateway,
 } from '@kubewire/kube-model/internal/gateway'
-import { withAccessConflicts, withShadowedHost } from '../../generate/routing/gateway-problems.ts'
-import { closedEntries } from '../../generate/routing/gateway-table.ts'
+import { withAccessConflicts, withShadowedCondition } from '../../generate/routing/gateway-problems.ts'
+import { rejectedHostEntries } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
-import { attachmentKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
-import { routeClaimant } from '../../read/claims/gateway-claims.ts'
-import { type RestrictedRoute, routeWithout, withForeignHosts } from '../../read/claims/without-claims.ts'
-import { type GatewayModel, regexesOf } from '../../read/model/gateway.ts'
-import { type Extensions, Resources, resolveOptions } from '../../read/translate/gateway.ts'
+import { attachmentKeys, withAcmeChallenges } from '../../generate/routing/solver-routes.ts'
+import { buildRouteClaimant } from '../../read/claims/gateway-claims.ts'
+import { type RestrictedRoute, routeWithoutRejectedHosts, withForeignHosts } from '../../read/claims/without-claims.ts'
+import { anchoredRouteRegexes, type GatewayModel } from '../../read/model/gateway.ts'
+import { buildResolverOptions, type ExtensionRefCache, GatewayResourceCollector } from '../../read/translate/gateway.ts'
 import type { PipelineStage } from '../graph/graph.ts'
-import { objectOf } from '../graph/inputs.ts'
-import { addEntryStages, entryKeysOf } from './gateway-entry-stages.ts'
-import { addStatusStage } from './gateway-status-stage.ts'
-import type { GatewayStageParts, ServedListener, ServedRoute } from './gateway-tables.ts'
-import { needsListingTestOf } from './ingress-stages.ts'
+import { getObjectByKey } from '../graph/inputs.ts'
+import { addRoutingEntryStages, routingTableKeysOf } from './gateway-entry-stages.ts'
+import { addRouteStatusStage } from './gateway-status-stage.ts'
+import type { GatewayStageContext, ServedListener, ServedRoute } from './gateway-tables.ts'
+import { serverNameListingTestOf } from './ingress-stages.ts'
 
 /** A route with the listeners that it attaches to and the ExtensionRef filters that it uses. */
 interface RouteWithListeners extends AttachedRoute {
-  readonly extensions: Extensions
+  readonly extensions: ExtensionRefCache
 }
 
 /** The inputs of the stages that follow `served-routes`. */
 interface RouteConsumers {
   readonly putStatus: (key: string, served: ServedRoute) => void
-  readonly putEntries: (served: ServedRoute) => void
+  readonly putRoutingEntries: (served: ServedRoute) => void
 }
 
 /** Adds the stages, and returns the stage `routes`, in which the pipeline marks each changed route as dirty. */
-export function addRouteStages(parts: GatewayStageParts): PipelineStage {
+export function addRouteStages(parts: GatewayStageContext): PipelineStage {
   const { graph } = parts
-  const consumers = { putStatus: addStatusStage(parts), putEntries: addEntryStages(parts) }
-  const attachedRoutes = graph.table<RouteWithListeners>({ onChange: (key) => servedStage.dirty.add(key) })
+  const consumers = { putStatus: addRouteStatusStage(parts), putRoutingEntries: addRoutingEntryStages(parts) }
+  const attachedRoutes = graph.table<RouteWithListeners>({ onChange: (key) => servedStage.dirtyKeys.add(key) })
   const servedStage = graph.stage('served-routes', (key) => {
-    const [attached] = attachedRoutes.peek(key)
+    const [attached] = attachedRoutes.getAllUntracked(key)
     if (attached !== undefined) serveRoute(parts, consumers, key, attached)
   })
   return graph.stage('routes', (key) => {
@@ -71,26 +71,26 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
  * Resolves a route against its parents, and records the host names that it claims. Returns undefined if the route is
  * deleted, malformed or in an unwatched namespace, or if Gateway API is not served.
  */
-function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
+function attachRoute(parts: GatewayStageContext, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
   const [kind, namespacedName] = key.split(' ') as [(typeof routeKinds)[number], string]
-  const found = objectOf(view.snapshot()[gatewayKinds[kind]], namespacedName)
+  const found = getObjectByKey(view.snapshot()[gatewayKinds[kind]], namespacedName)
   const [object] = wellFormed<GatewayRoute>(kind, found ? [found] : [])
   if (!object) return undefined
   // The scope has the options and indexes for resolving routes. It is absent if Gateway API is not served.
-  const scope = tables.scopes.get('')
+  const scope = tables.routeScope.get('')
   if (!scope) return undefined
   const isUnwatched = scope.options.watches?.(object.metadata?.namespace ?? '') === false
   if (isUnwatched) return undefined
-  const extensions: Extensions = new Map()
-  const options = resolveOptions(settings().context, settings().reader, extensions)
-  const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
+  const extensions: ExtensionRefCache = new Map()
+  const options = buildResolverOptions(settings().context, settings().ingressReader, extensions)
+  const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.listenersByParent.get(parent))
   claimHostnames(parts, key, attached)
   // The listeners that lose their hostname to another object.
-  for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
+  for (const listener of findListenerRejections(attached)) outputs.takenListeners.put(listener.listenerId, listener)
   // The regexes that nginx must compile. A regex's value names the Ingress that uses it, so it is empty for a route.
-  for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
-  if (scope.policies.all.length > 0) putPolicyUsers(parts, object, attached)
+  for (const pattern of anchoredRouteRegexes(attached.route.rules)) outputs.regexUses.put(pattern, {})
+  if (scope.tlsPolicies.resolvedPolicies.length > 0) putGatewaysByService(parts, object, attached)
   return { ...attached, extensions }
 }
 
@@ -98,40 +98,45 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
  * Records the host names that a route claims on the "shared address": the IP address at which the controller serves
  * Ingresses, and some Gateways too. There the route competes with Ingresses and with other namespaces.
  */
-function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, attached: AttachedRoute): void {
+function claimHostnames({ outputs, tables }: GatewayStageContext, key: string, attached: AttachedRoute): void {
   const sharedListeners = attached.listeners.flatMap((listener) => {
-    const gateway = tables.sharedGateways.get(printRef(listener.gateway))
+    const gateway = tables.sharedAddressGateways.get(printRef(listener.gateway))
     return gateway === undefined ? [] : { ...listener, ...gateway }
   })
   if (sharedListeners.length === 0) return
-  const claimant = routeClaimant(attached.route, sharedListeners)
+  const claimant = buildRouteClaimant(attached.route, sharedListeners)
   outputs.gatewayClaimants.put(key, claimant)
   // By attaching to a Gateway in another namespace, a route lets that namespace answer ACME challenges for its hosts.
   for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
 }
 
 /** Records which Gateways use each Service of a route, because the status of a BackendTLSPolicy lists them. */
-function putPolicyUsers({ tables }: GatewayStageParts, route: GatewayRoute, { listeners }: AttachedRoute): void {
+function putGatewaysByService(
+  { tables }: GatewayStageContext,
+  route: GatewayRoute,
+  { listeners }: AttachedRoute,
+): void {
   for (const { namespace, name } of routeServices(route))
-    for (const { gateway } of listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
+    for (const { gateway } of listeners) tables.gatewaysByService.put(`${namespace}/${name}`, gateway)
 }
 
 /**
  * Removes the host names that a route may not use, completes its status, and publishes what nginx needs to serve it.
  */
 function serveRoute(
-  parts: GatewayStageParts,
+  parts: GatewayStageContext,
   consumers: RouteConsumers,
   key: string,
   attached: RouteWithListeners,
 ): void {
   const { settings, tables } = parts
-  const { context, model, reader } = settings()
+  const { context, baseModel, ingressReader } = settings()
   const listeners = attached.listeners.flatMap(({ id }) => tables.servedListeners.get(id) ?? [])
   const route = withAllowedHosts(parts, attached.route, listeners)
-  for (const challenge of route.challenges ?? []) tables.challenges.put(`${challenge.host}${challenge.path}`, challenge)
+  for (const challenge of route.challenges ?? [])
+    tables.acmeChallenges.put(`${challenge.host}${challenge.path}`, challenge)
   // Collects the backends, files and filter values that the route needs.
-  const resources = new Resources(context, reader, model)
+  const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
   if (listeners.length > 0) resources.addRoute(route, attached.extensions)
   // `features` has the parsed values of the route's ExtensionRef filters.
   const { features } = resources
@@ -152,84 +157,94 @@ function serveRoute(
 }
 
 /** Adds a route to the routing table. If there is none, the stage `base-config` renders the route into nginx.conf. */
-function putInRoutingTable(parts: GatewayStageParts, consumers: RouteConsumers, served: ServedRoute): void {
+function putInRoutingTable(parts: GatewayStageContext, consumers: RouteConsumers, served: ServedRoute): void {
   const { outputs } = parts
   const { route, listeners } = served
   // The layout has the cluster-wide properties that decide whether a host can be served from the routing table.
   const layout = parts.layout.get('')
   if (!layout?.usesRoutingTable) return
-  consumers.putEntries(served)
+  consumers.putRoutingEntries(served)
   // Where a wildcard or regex server block would capture one of the route's host names, list that name in the
   // `server_name` of the server block that uses the routing table.
-  for (const { hostname, isShared } of listeners)
-    if (isShared) outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
+  for (const { hostname, isOnSharedAddress } of listeners)
+    if (isOnSharedAddress)
+      outputs.putListedServerNames(namesOfRoute(route.hostnames, hostname), serverNameListingTestOf(layout))
 }
 
 /** Removes the host names that other namespaces own, but keeps the ACME challenges that the route may answer there. */
 function withAllowedHosts(
-  { outputs, tables }: GatewayStageParts,
+  { outputs, tables }: GatewayStageContext,
   route: ResolvedRoute,
   listeners: readonly ServedListener[],
 ): RestrictedRoute {
   const rejected = outputs.rejectedClaims.get(printRef(route.ref)) ?? []
   // A route without hostnames matches every host, so it also gets the list of hosts that it must not receive.
-  const restricted = withForeignHosts(routeWithout(route, rejected), (namespace) => outputs.foreignHosts.get(namespace))
-  return withChallenges(restricted, {
-    hosts: outputs.hosts,
-    isAttached: (attachment) => tables.crossNamespaceAttachments.get(attachment) !== undefined,
-    listeners: () => listeners.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
+  const restricted = withForeignHosts(routeWithoutRejectedHosts(route, rejected), (namespace) =>
+    outputs.foreignHosts.get(namespace),
+  )
+  return withAcmeChallenges(restricted, {
+    ingressHosts: outputs.ingressByHost,
+    hasAttachment: (attachment) => tables.crossNamespaceAttachments.get(attachment) !== undefined,
+    listenerHostnames: () => listeners.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
   })
 }
 
 /** Adds the conditions for host names that the route has lost, and for settings that conflict with its listeners. */
 function withHostAndConflictConditions(
-  parts: GatewayStageParts,
+  parts: GatewayStageContext,
   attached: AttachedRoute,
   listeners: readonly ServedListener[],
   features: GatewayModel['features'],
 ): ResolvedRoute {
   const { outputs, settings, tables } = parts
   const sharedTlsListeners = attached.listeners.filter(
-    ({ object, gateway }) => object.protocol === 'TLS' && tables.sharedGateways.get(printRef(gateway)),
+    ({ object, gateway }) => object.protocol === 'TLS' && tables.sharedAddressGateways.get(printRef(gateway)),
   )
-  const sharedListeners = [...listeners.filter(({ isShared }) => isShared), ...sharedTlsListeners]
-  const allowed = withAllowedHosts(parts, withLostHosts(attached.route, listeners), listeners)
+  const sharedListeners = [...listeners.filter(({ isOnSharedAddress }) => isOnSharedAddress), ...sharedTlsListeners]
+  const allowed = withAllowedHosts(parts, withShadowedByGateway(attached.route, listeners), listeners)
   // On the shared address, a host name is "shadowed" if an Ingress serves it (`outputs.hosts`).
-  const route = withShadowedHost(allowed, sharedListeners, outputs.hosts)
-  return withAccessConflicts(route, listeners, features, settings().model.settings)
+  const route = withShadowedCondition(allowed, sharedListeners, outputs.ingressByHost)
+  return withAccessConflicts(route, listeners, features, settings().baseModel.settings)
 }
 
 /** If the listener is invalid and there is a routing table, makes the route's hosts answer 503 on its socket. */
 function putInvalidListenerHosts(
-  parts: GatewayStageParts,
+  parts: GatewayStageContext,
   route: RestrictedRoute,
-  { id, hostname }: ParentListener,
+  { id, hostname }: AttachableListener,
 ): void {
   const socket = parts.tables.invalidListenerSockets.get(id)
   if (socket === undefined) return
   const layout = parts.layout.get('')
   if (!layout?.usesRoutingTable) return
-  parts.outputs.putRoutes(closedEntries(route, { socket, hostname }), [])
-  parts.outputs.putTableNames(namesOfRoute(route.hostnames, hostname), needsListingTestOf(layout))
+  parts.outputs.putRoutingEntries(rejectedHostEntries(route, { socket, hostname }), [])
+  parts.outputs.putListedServerNames(namesOfRoute(route.hostnames, hostname), serverNameListingTestOf(layout))
 }
 
 /** Publishes the backends, files, filter values and hostnames of a route, and its access checks on each listener. */
 function putRouteResources(
-  { outputs, tables }: GatewayStageParts,
+  { outputs, tables }: GatewayStageContext,
   key: string,
   { route, listeners, features }: ServedRoute,
-  resources: Resources,
+  resources: GatewayResourceCollector,
 ): void {
   // `hasEndpoints: false` makes the stage `backends` look up the endpoints.
   for (const [name, backend] of resources.backends)
-    outputs.backendDefinitions.put(name, { backend, hasEndpoints: false })
+    outputs.backendDefinitions.put(name, { backend, hasResolvedEndpoints: false })
   for (const file of resources.files) outputs.files.put(file.name, file)
   // In `features`, `''` stands for a rule without ExtensionRef filters. Its values are already published elsewhere.
-  for (const [name, values] of Object.entries(features)) if (name !== '') tables.features.put(name, values)
+  for (const [name, values] of Object.entries(features)) if (name !== '') tables.filterFeatures.put(name, values)
   for (const name of route.hostnames) tables.hostnames.put(name, true)
   for (const listener of listeners) {
     const { socket, policy, clientValidation } = listener
-    for (const entryKey of entryKeysOf(route, listener))
-      outputs.attachments.put(`${entryKey} ${key}`, { route, features, socket, policy, clientValidation, entryKey })
+    for (const routingTableKey of routingTableKeysOf(route, listener))
+      outputs.routeAttachments.put(`${routingTableKey} ${key}`, {
+        route,
+        features,
+        socket,
+        policy,
+        clientValidation,
+        routingTableKey,
+      })
   }
 }

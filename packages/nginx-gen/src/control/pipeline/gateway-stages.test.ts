@@ -2,18 +2,27 @@ import { describe, expect, it } from 'vitest'
 import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { accept, problemsOf, wantedBy } from '../../testing/sync-checks.ts'
+import { acceptPipelineOutput, desiredNginxState, problemsOf } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gateway, gatewayBasics, httpRoute, settings, site, tlsPolicy } from '../../testing/sync-objects.ts'
-import { pendingChange, wholeData } from '../sync/pending.ts'
+import {
+  backend,
+  backendTlsPolicy,
+  gateway,
+  gatewayBaseObjects,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+} from '../../testing/sync-objects.ts'
+import { allDynamicData, unpushedDataChange } from '../sync/pending.ts'
 
 const ownAddress = { gateway: { controllerName: 'kubewire/ingress-ts', assumedClasses: [] } }
-const clusterOf = (objects, flags = {}, more = {}) => new SimulatedCluster([...gatewayBasics, ...objects], flags, more)
+const clusterOf = (objects, flags = {}, more = {}) =>
+  new SimulatedCluster([...gatewayBaseObjects, ...objects], flags, more)
 const ofKind = (kind, ...args) => ({ ...httpRoute(...args), kind })
 const sending = (more, name = 'tea') => ({ rules: [{ backendRefs: [{ name, port: 80 }], ...more }] })
 const onX = { hostnames: ['x.example'] }
 const tls = { protocol: 'TLS', port: 443, hostname: 'r.routes.example', tls: { mode: 'Passthrough' } }
-const routesOf = (cluster) => wholeData(cluster.updated().outputs).routes
+const routesOf = (cluster) => allDynamicData(cluster.updatePipeline().outputs).routes
 const ruleKeys = (cluster) =>
   Object.keys(routesOf(cluster))
     .filter((key) => key.startsWith('R'))
@@ -27,7 +36,7 @@ describe('the routing table entries of a route', () => {
     const cluster = clusterOf([gateway('shop/edge', [{ hostname: '*.tea.example' }]), route])
     const found = () => [
       ruleKeys(cluster),
-      JSON.stringify(cluster.pipeline.outputs.data.backends.values()).includes('10.20.3.4'),
+      JSON.stringify(cluster.pipeline.outputs.sharedDictData.backends.values()).includes('10.20.3.4'),
     ]
     expect(found()).toEqual([['Rhttp *.tea.example a.tea.example'], true])
     cluster.remove(route)
@@ -51,9 +60,9 @@ describe('the routing table entries of a route', () => {
     const routeAt = (name, value) =>
       httpRoute(name, { ...onX, ...sending({ matches: [{ path: { type: 'PathPrefix', value } }] }) })
     const cluster = clusterOf(Array.from({ length: 130 }, (_, at) => routeAt(`r${at}`, `/p${at}`)))
-    accept(cluster)
+    acceptPipelineOutput(cluster)
     const written = Object.values(
-      pendingChange(cluster.put(routeAt('r7', '/moved'), routeAt('new', '/new')).updated().outputs).routes,
+      unpushedDataChange(cluster.put(routeAt('r7', '/moved'), routeAt('new', '/new')).updatePipeline().outputs).routes,
     ).join()
     expect([written.includes('/moved'), written.includes('/new'), written.match(/"prefix":"/g).length < 40]).toEqual([
       true,
@@ -61,9 +70,11 @@ describe('the routing table entries of a route', () => {
       true,
     ])
     expect(new Set(sourcesOf(cluster)).size).toBe(131)
-    accept(cluster)
+    acceptPipelineOutput(cluster)
     const narrowed = sending({ matches: [{ path: { type: 'PathPrefix', value: '/p8' }, method: 'GET' }] })
-    const rewritten = pendingChange(cluster.put(httpRoute('r8', { ...onX, ...narrowed })).updated().outputs).routes
+    const rewritten = unpushedDataChange(
+      cluster.put(httpRoute('r8', { ...onX, ...narrowed })).updatePipeline().outputs,
+    ).routes
     expect(Object.keys(rewritten).filter((key) => /^[PR]/.test(key))).toEqual([expect.stringMatching(/^P/)])
   })
 
@@ -72,8 +83,8 @@ describe('the routing table entries of a route', () => {
     second.spec.tls = { backend: { clientCertificateRef: { name: 'cert' } } }
     const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
     const route = httpRoute('r', { ...onX, parentRefs: [{ name: 'edge' }, { name: 'second' }] })
-    const { text, data } = wantedBy(
-      clusterOf([second, pair, route, tlsPolicy(), configMap('shop/ca', { 'ca.crt': pem.certificate })]),
+    const { text, data } = desiredNginxState(
+      clusterOf([second, pair, route, backendTlsPolicy(), configMap('shop/ca', { 'ca.crt': pem.certificate })]),
     ).nginx
     const sendsCertificate = (key) =>
       text
@@ -87,7 +98,7 @@ describe('the routing table entries of a route', () => {
 describe('routes alongside Ingresses', () => {
   const objects = [gateway('shop/edge', [{}, tls]), httpRoute('web'), ofKind('TLSRoute', 'r')]
   const hosts = ['r.routes.example', 'web.routes.example']
-  const wildcard = site('w', { 'ssl-ciphers': 'HIGH', 'server-alias': '*.example' })
+  const wildcard = simpleIngress('w', { 'ssl-ciphers': 'HIGH', 'server-alias': '*.example' })
   const passed = ({ baseConfig }) =>
     baseConfig.model.gateway.passthrough.flatMap(({ hosts }) => hosts.map(({ hostname }) => hostname))
   const listed = ({ baseConfig }) => baseConfig.model.tableNames.map(({ name }) => name)
@@ -99,17 +110,17 @@ describe('routes alongside Ingresses', () => {
       [hosts[0]],
       [hosts[1]],
     ])
-    cluster.put(site('a', {}, { host: hosts }))
+    cluster.put(simpleIngress('a', {}, { host: hosts }))
     expect([problemsOf(cluster), passed(cluster.pipeline)]).toEqual([['NGX_GATEWAY r', 'NGX_GATEWAY web'], []])
   })
 
   it('have their TLS passthrough in acceptedState once nginx has accepted it', () => {
     const cluster = clusterOf(objects)
-    accept(cluster)
+    acceptPipelineOutput(cluster)
     expect(passed({ baseConfig: cluster.pipeline.acceptedState() })).toEqual([hosts[0]])
   })
 
-  const later = [site('bar/a', {}, { host: hosts, minute: 1 }), ...backend('bar/tea', '10.0.0.1')]
+  const later = [simpleIngress('bar/a', {}, { host: hosts, creationMinute: 1 }), ...backend('bar/tea', '10.0.0.1')]
 
   it('keep their hostnames against a newer Ingress of another namespace with --host-ownership', () => {
     const cluster = clusterOf([...objects, ...later], { hostOwnership: true })
@@ -119,28 +130,32 @@ describe('routes alongside Ingresses', () => {
   it('do not conflict with Ingress hosts, and are not listed in nginx.conf, if their Gateway has its own address', () => {
     const cluster = clusterOf([...objects, ...later], { ...ownAddress, hostOwnership: true })
     expect(problemsOf(cluster)).toEqual([])
-    expect(listed(clusterOf([...objects, wildcard], ownAddress).updated())).toEqual([])
+    expect(listed(clusterOf([...objects, wildcard], ownAddress).updatePipeline())).toEqual([])
   })
 
   it('are served from the routing table even if every Ingress host has a server block', () => {
-    const cluster = clusterOf([settings({ 'ssl-reject-handshake': 'true' }), httpRoute('b', onX), httpRoute('a', onX)])
-    expect([sourcesOf(cluster), cluster.pipeline.outputs.data.routes.all('Rhttp * x.example').length]).toEqual([
-      ['a', 'b'],
-      1,
+    const cluster = clusterOf([
+      settingsConfigMap({ 'ssl-reject-handshake': 'true' }),
+      httpRoute('b', onX),
+      httpRoute('a', onX),
     ])
+    expect([
+      sourcesOf(cluster),
+      cluster.pipeline.outputs.sharedDictData.routes.getAll('Rhttp * x.example').length,
+    ]).toEqual([['a', 'b'], 1])
   })
 })
 
 it('without --enable-gateway-api, Gateways and routes have no effect', () => {
-  const cluster = clusterOf([httpRoute('r'), tlsPolicy()], { gateway: undefined })
+  const cluster = clusterOf([httpRoute('r'), backendTlsPolicy()], { gateway: undefined })
   expect([ruleKeys(cluster), problemsOf(cluster), cluster.pipeline.model().gateway]).toEqual([[], [], undefined])
 })
 
 it('adding a route changes neither the Gateways nor nginx.conf', () => {
   const cluster = clusterOf([httpRoute('r')])
-  accept(cluster)
+  acceptPipelineOutput(cluster)
   const { baseConfig } = cluster.pipeline
-  expect(accept(cluster.put(httpRoute('s'))).haveGatewaysChanged).toBe(false)
+  expect(acceptPipelineOutput(cluster.put(httpRoute('s'))).haveGatewaysChanged).toBe(false)
   expect(cluster.pipeline.baseConfig).toBe(baseConfig)
 })
 
@@ -154,7 +169,7 @@ describe('a TCP listener', () => {
   const routeNames = ({ gateway }) => gateway.streams.flatMap(({ hosts }) => hosts.map(({ route }) => route.name))
 
   it('is enough to start the TCP/UDP nginx', () => {
-    expect(clusterOf(objects, ownAddress, { streamNginx }).updated().streams.hasStreams).toBe(true)
+    expect(clusterOf(objects, ownAddress, { streamNginx }).updatePipeline().streams.hasStreams).toBe(true)
   })
 
   it('serves its oldest route in the TCP/UDP nginx, and is in acceptedState only once that nginx has confirmed it', () => {
@@ -164,7 +179,7 @@ describe('a TCP listener', () => {
       { streamNginx },
     )
     const { pipeline } = cluster
-    accept(cluster)
+    acceptPipelineOutput(cluster)
     expect([routeNames(pipeline.baseConfig.model), pipeline.streams.hasStreams, pipeline.acceptedState()]).toEqual([
       [],
       true,
@@ -183,20 +198,20 @@ describe('a TCP listener', () => {
 describe('a BackendTLSPolicy', () => {
   const ancestorsOf = (cluster) =>
     cluster
-      .updated()
+      .updatePipeline()
       .model()
       .gateway.resolution.policies.map(({ ancestors }) => ancestors.map(({ name }) => name))
 
   it('lists as ancestors the Gateways whose routes use its Service, and is reported if its CA is missing', () => {
     const cluster = clusterOf([
-      tlsPolicy(),
+      backendTlsPolicy(),
       gateway('shop/idle', [{ hostname: 'idle.example' }]),
       httpRoute('r'),
       httpRoute('s', sending({}, 'milk')),
     ])
     expect([ancestorsOf(cluster), problemsOf(cluster).includes('NGX_GATEWAY tea')]).toEqual([[['edge']], true])
-    expect(accept(cluster).routes).toHaveLength(2)
-    expect(accept(cluster.put(httpRoute('r', sending({}, 'milk'))))).toMatchObject({
+    expect(acceptPipelineOutput(cluster).routes).toHaveLength(2)
+    expect(acceptPipelineOutput(cluster.put(httpRoute('r', sending({}, 'milk'))))).toMatchObject({
       routes: ['HTTPRoute shop/r'],
       haveGatewaysChanged: true,
     })
@@ -210,7 +225,7 @@ it('an ExtensionRef filter with basic authentication adds its password file and 
     configMap('shop/auth', { 'auth-type': 'basic', 'auth-secret': 'users' }),
     secret('shop/users', { auth: 'ann:hash' }),
   ]
-  const pipeline = clusterOf([...auth, httpRoute('r', sending({ filters }))]).updated()
+  const pipeline = clusterOf([...auth, httpRoute('r', sending({ filters }))]).updatePipeline()
   expect(pipeline.outputs.files.values().map(({ content }) => content)).toContainEqual(
     expect.stringContaining('ann:hash'),
   )
@@ -218,7 +233,7 @@ it('an ExtensionRef filter with basic authentication adds its password file and 
 })
 
 it('routes answer 503 if the global-auth-url of the ConfigMap is invalid', () => {
-  const cluster = clusterOf([settings({ 'global-auth-url': 'no URL' }), httpRoute('r', onX)])
+  const cluster = clusterOf([settingsConfigMap({ 'global-auth-url': 'no URL' }), httpRoute('r', onX)])
   expect(parseRulesEntry('Rhttp * x.example', routesOf(cluster)).routes[0].targets[0].action.status).toBe(503)
   expect(problemsOf(cluster)).toContain('NGX_GATEWAY edge')
 })
@@ -226,6 +241,9 @@ it('routes answer 503 if the global-auth-url of the ConfigMap is invalid', () =>
 it('a change to the status of a Gateway triggers a status check of the Gateways, but of no route', () => {
   const other = gateway('bar/other', [{ hostname: 'other.example' }])
   const cluster = clusterOf([other, httpRoute('r')])
-  accept(cluster)
-  expect(accept(cluster.put({ ...other, status: {} }))).toMatchObject({ routes: [], haveGatewaysChanged: true })
+  acceptPipelineOutput(cluster)
+  expect(acceptPipelineOutput(cluster.put({ ...other, status: {} }))).toMatchObject({
+    routes: [],
+    haveGatewaysChanged: true,
+  })
 })

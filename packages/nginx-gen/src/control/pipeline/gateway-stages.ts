@@ -7,11 +7,11 @@
 // entries that contain it.
 //
 // Cells publish their results in *pipeline tables*, which map a key to the values published under it. A cluster-wide
-// value has the key ''. `peek` returns the values of a key without making the caller depend on them.
+// value has the key ''. `getAllUntracked` returns the values of a key without making the caller depend on them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
-import { checkReferenceGrant, listenerId, withRoutes } from '@kubewire/kube-model/internal/gateway'
+import { checkReferenceGrant, listenerId, withAttachedRoutes } from '@kubewire/kube-model/internal/gateway'
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
@@ -20,7 +20,7 @@ import { addRouteStages } from './gateway-route-stages.ts'
 import { createGatewayTables, type GatewayTables } from './gateway-tables.ts'
 import type { HostLayout } from './ingress-stages.ts'
 import { byPrecedence } from './route-precedence.ts'
-import type { StageParts } from './stage-parts.ts'
+import type { StageContext } from './stage-parts.ts'
 
 /** The stages and tables that later stages and the status writer use. */
 export interface GatewayStages extends GatewayTables {
@@ -32,9 +32,9 @@ export interface GatewayStages extends GatewayTables {
    * Returns the settings that a rule's ExtensionRef filters define, if a served route uses them. `key` names the
    * filters, as `namespace/name1,name2`. The empty key gives the defaults for a rule without such filters.
    */
-  featuresOf(key: string): FeatureValues | undefined
+  filterFeaturesOf(key: string): FeatureValues | undefined
   /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
-  permits(route: ObjectRef, service: ObjectRef): boolean
+  isReferenceAllowed(route: ObjectRef, service: ObjectRef): boolean
   /**
    * Adds the routes to `gateway`, the model of all Gateways, which the listener stages build without routes. Each
    * listener gets its attached routes. `resolution`, the Gateway API objects with their status conditions, gets
@@ -43,14 +43,14 @@ export interface GatewayStages extends GatewayTables {
    * @param isSorted - whether to order each listener's routes by precedence. A status only counts them, and needs no
    * order.
    */
-  complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
+  withAttachedRoutes(gateway: GatewayModel, routes: readonly ResolvedRoute[], sortsByPrecedence: boolean): GatewayModel
 }
 
 /**
  * Adds the stages to the pipeline in `stageParts`. `layout` says whether there is a routing table, and which wildcard
  * or regex server blocks could capture the hosts in it.
  */
-export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<HostLayout>): GatewayStages {
+export function addGatewayStages(stageParts: StageContext, layout: PipelineTable<HostLayout>): GatewayStages {
   const tables = createGatewayTables(stageParts.graph)
   const parts = { ...stageParts, tables, layout }
   return {
@@ -58,31 +58,35 @@ export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<H
     clusterWideStages: addListenerStages(parts),
     routeStage: addRouteStages(parts),
     // The defaults for a rule without filters are stored in the model of all Gateways.
-    featuresOf: (key) => (key === '' ? tables.gateways.peek('')[0]?.features[''] : tables.features.peek(key)[0]),
-    // `scopes` has the indexes for the check, or no value if Gateway API is not served. The check returns an error, or
+    filterFeaturesOf: (key) =>
+      key === ''
+        ? tables.gatewayModel.getAllUntracked('')[0]?.features['']
+        : tables.filterFeatures.getAllUntracked(key)[0],
+    // `routeScope` has the indexes for the check, or no value if Gateway API is not served. The check returns an error, or
     // `undefined` if the reference is allowed.
-    permits: (route, service) =>
-      tables.scopes.peek('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),
-    complete: (gateway, routes, isSorted) => completeGateway(tables, gateway, routes, isSorted),
+    isReferenceAllowed: (route, service) =>
+      tables.routeScope.getAllUntracked('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),
+    withAttachedRoutes: (gateway, routes, sortsByPrecedence) =>
+      attachRoutesToModel(tables, gateway, routes, sortsByPrecedence),
   }
 }
 
-function completeGateway(
-  { listenerRoutes, features, policies }: GatewayTables,
+function attachRoutesToModel(
+  { listenerRoutes, filterFeatures, backendTlsPolicies }: GatewayTables,
   gateway: GatewayModel,
   routes: readonly ResolvedRoute[],
-  isSorted: boolean,
+  sortsByPrecedence: boolean,
 ): GatewayModel {
   const routesOf = (id: string): readonly ResolvedRoute[] =>
-    isSorted ? listenerRoutes.all(id).toSorted(byPrecedence) : listenerRoutes.all(id)
+    sortsByPrecedence ? listenerRoutes.getAll(id).toSorted(byPrecedence) : listenerRoutes.getAll(id)
   return {
     ...gateway,
-    features: { ...gateway.features, ...Object.fromEntries(features.entries()) },
+    features: { ...gateway.features, ...Object.fromEntries(filterFeatures.entries()) },
     resolution: {
       ...gateway.resolution,
-      gateways: withRoutes(gateway.resolution.gateways, routesOf),
+      gateways: withAttachedRoutes(gateway.resolution.gateways, routesOf),
       routes: routes.toSorted(byPrecedence),
-      policies: policies.get('') ?? [],
+      policies: backendTlsPolicies.get('') ?? [],
     },
     ports: gateway.ports.map((port) => ({
       ...port,

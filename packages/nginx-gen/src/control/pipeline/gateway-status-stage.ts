@@ -6,35 +6,35 @@
 // because their status depends on the HTTPRoutes with the same hostname.
 
 import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
-import { contendersOf, withLostTies } from '../../generate/routing/grpc-ties.ts'
-import { emptyResolution, type GatewayStageParts, reportErrors, type ServedRoute } from './gateway-tables.ts'
+import { competingMatchesOf, withLostTies } from '../../generate/routing/grpc-ties.ts'
+import { emptyResolution, type GatewayStageContext, reportGatewayErrors, type ServedRoute } from './gateway-tables.ts'
 import { byPrecedence } from './route-precedence.ts'
 
 /** Adds the stage. Returns the function to call for each route once its other status conditions are known. */
-export function addStatusStage(parts: GatewayStageParts): (key: string, served: ServedRoute) => void {
+export function addRouteStatusStage(parts: GatewayStageContext): (key: string, served: ServedRoute) => void {
   const { graph, tables } = parts
-  const grpcRoutes = graph.table<ServedRoute>({ onChange: (key) => tieStage.dirty.add(key) })
+  const grpcRoutes = graph.table<ServedRoute>({ onChange: (key) => tieStage.dirtyKeys.add(key) })
   const httpRoutesByHostname = graph.table<ServedRoute>()
   const publish = (key: string, route: ResolvedRoute): void => {
-    tables.routes.put(key, route)
+    tables.routesWithStatus.put(key, route)
     // `resolutionFaults` lists the errors in a whole set of Gateway API objects, so pass a set with only this route.
-    reportErrors(parts, resolutionFaults({ ...emptyResolution, routes: [route] }))
+    reportGatewayErrors(parts, resolutionFaults({ ...emptyResolution, routes: [route] }))
   }
   // A GRPCRoute and an HTTPRoute tie if both match a call with equal precedence. If the HTTPRoute wins such a tie, this
   // stage adds a `MatchConflict` condition to the GRPCRoute (`withLostTies`).
   const tieStage = graph.stage('grpc-ties', (key) => {
-    // `peek` reads without recording a dependency, because the table's `onChange` already schedules this stage.
-    const [served] = grpcRoutes.peek(key)
+    // `getAllUntracked` reads without recording a dependency, because the table's `onChange` already schedules this stage.
+    const [served] = grpcRoutes.getAllUntracked(key)
     if (served === undefined) return
     const listeners = served.listeners.map(({ id, ref, hostname }) => {
       // Returns the matches of this listener's HTTPRoutes for a hostname, which compete with those of the GRPCRoute.
-      const contenders = (name: string): ReturnType<typeof contendersOf> =>
+      const competingMatches = (name: string): ReturnType<typeof competingMatchesOf> =>
         httpRoutesByHostname
-          .all(name)
+          .getAll(name)
           .filter(({ listeners }) => listeners.some((listener) => listener.id === id))
           .sort((a, b) => byPrecedence(a.route, b.route))
-          .flatMap(({ route, features }) => contendersOf(route, features))
-      return { ref, hostname, contenders }
+          .flatMap(({ route, features }) => competingMatchesOf(route, features))
+      return { ref, hostname, competingMatches }
     })
     publish(key, withLostTies(served.route, listeners))
   })

@@ -11,10 +11,10 @@
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
-import type { ParentListener, RouteScope } from '@kubewire/kube-model/internal/gateway'
+import type { AttachableListener, RouteResolverContext } from '@kubewire/kube-model/internal/gateway'
 import { gatewayProblem } from '../../generate/routing/gateway-problems.ts'
 import type {
-  Challenge,
+  AcmeChallenge,
   GatewayModel,
   GatewayPassthrough,
   GatewayPolicy,
@@ -24,17 +24,17 @@ import type {
 import type { FeatureValues } from '../../read/model/location.ts'
 import type { Graph, PipelineTable } from '../graph/graph.ts'
 import type { HostLayout } from './ingress-stages.ts'
-import type { StageParts } from './stage-parts.ts'
+import type { StageContext } from './stage-parts.ts'
 
 /** A listener that nginx serves, with the settings of its port. */
-export interface ServedListener extends ParentListener {
+export interface ServedListener extends AttachableListener {
   /**
-   * The key of the listener's port in the Lua routing table: `http` or `https` if `isShared` is set, and otherwise the
+   * The key of the listener's port in the Lua routing table: `http` or `https` if `isOnSharedAddress` is set, and otherwise the
    * local port.
    */
   readonly socket: string
   /** Whether the listener is on the shared address. */
-  readonly isShared: boolean
+  readonly isOnSharedAddress: boolean
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
   /** The settings that the Gateway's `parametersRef` applies to all its routes. */
@@ -52,15 +52,15 @@ export interface ServedRoute {
 
 export interface GatewayTables {
   /** A single value: the options and indexes for resolving routes. Empty if Gateway API is not served. */
-  readonly scopes: PipelineTable<RouteScope>
+  readonly routeScope: PipelineTable<RouteResolverContext>
   /** The listeners of each Gateway or ListenerSet. */
-  readonly parents: PipelineTable<readonly ParentListener[]>
+  readonly listenersByParent: PipelineTable<readonly AttachableListener[]>
   /**
-   * The Gateways on the shared address. `servesOthers` says whether the Gateway accepts routes from other namespaces.
+   * The Gateways on the shared address. `isMultiTenant` says whether the Gateway accepts routes from other namespaces.
    */
-  readonly sharedGateways: PipelineTable<{ readonly servesOthers: boolean }>
+  readonly sharedAddressGateways: PipelineTable<{ readonly isMultiTenant: boolean }>
   /** A single value: all Gateways and their ports, without routes. */
-  readonly gateways: PipelineTable<GatewayModel>
+  readonly gatewayModel: PipelineTable<GatewayModel>
   /** The listeners that nginx serves, by `listenerId`. */
   readonly servedListeners: PipelineTable<ServedListener>
   /**
@@ -75,17 +75,17 @@ export interface GatewayTables {
    */
   readonly crossNamespaceAttachments: PipelineTable<true>
   /** The routes with all their status conditions, by `KIND namespace/name`. */
-  readonly routes: PipelineTable<ResolvedRoute>
+  readonly routesWithStatus: PipelineTable<ResolvedRoute>
   /** The parsed values of the ExtensionRef filters of served routes, by `extensionKey`. */
-  readonly features: PipelineTable<FeatureValues>
+  readonly filterFeatures: PipelineTable<FeatureValues>
   /** The set of hostnames that listeners and routes use. */
   readonly hostnames: PipelineTable<true>
   /** The ACME HTTP-01 challenges that routes answer on the hosts of Ingresses. */
-  readonly challenges: PipelineTable<Challenge>
+  readonly acmeChallenges: PipelineTable<AcmeChallenge>
   /** For each Service, the Gateways whose routes use it, for the status of BackendTLSPolicies. */
-  readonly policyUsers: PipelineTable<ObjectRef>
+  readonly gatewaysByService: PipelineTable<ObjectRef>
   /** A single value: the BackendTLSPolicies with their status. */
-  readonly policies: PipelineTable<GatewayResolution['policies']>
+  readonly backendTlsPolicies: PipelineTable<GatewayResolution['policies']>
   /** A single value: the ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
   readonly streams: PipelineTable<readonly GatewayStream[]>
   /** A single value: the TLS listeners that share a port with HTTPS, and their routes. */
@@ -93,7 +93,7 @@ export interface GatewayTables {
 }
 
 /** The dependencies of the functions that add Gateway API stages. */
-export interface GatewayStageParts extends StageParts {
+export interface GatewayStageContext extends StageContext {
   readonly tables: GatewayTables
   /** Says whether routes go into the Lua routing table, and which server blocks could capture their hosts. */
   readonly layout: PipelineTable<HostLayout>
@@ -104,26 +104,29 @@ export const emptyResolution: GatewayResolution = { classes: [], gateways: [], r
 export function createGatewayTables(graph: Graph): GatewayTables {
   const comparedByValue = <V>(): PipelineTable<V> => graph.table<V>({ isEqual: deepEqual })
   return {
-    scopes: graph.table(),
-    parents: comparedByValue(),
-    sharedGateways: comparedByValue(),
-    gateways: graph.table({ hasJournal: true }),
+    routeScope: graph.table(),
+    listenersByParent: comparedByValue(),
+    sharedAddressGateways: comparedByValue(),
+    gatewayModel: graph.table({ hasJournal: true }),
     servedListeners: comparedByValue(),
     invalidListenerSockets: graph.table(),
     listenerRoutes: graph.table(),
     crossNamespaceAttachments: graph.table(),
-    routes: graph.table({ hasJournal: true }),
-    features: graph.table(),
+    routesWithStatus: graph.table({ hasJournal: true }),
+    filterFeatures: graph.table(),
     hostnames: graph.table(),
-    challenges: comparedByValue(),
-    policyUsers: comparedByValue(),
-    policies: graph.table({ hasJournal: true }),
+    acmeChallenges: comparedByValue(),
+    gatewaysByService: comparedByValue(),
+    backendTlsPolicies: graph.table({ hasJournal: true }),
     streams: comparedByValue(),
     passthrough: comparedByValue(),
   }
 }
 
 /** Reports the errors of Gateway API objects as problems that belong to the cell that is now running. */
-export function reportErrors({ outputs, settings }: StageParts, errors: ReturnType<typeof resolutionFaults>): void {
-  outputs.putProblems(errors.map((error) => gatewayProblem(error, settings().model.options.gateway)))
+export function reportGatewayErrors(
+  { outputs, settings }: StageContext,
+  errors: ReturnType<typeof resolutionFaults>,
+): void {
+  outputs.putProblems(errors.map((error) => gatewayProblem(error, settings().baseModel.options.gateway)))
 }

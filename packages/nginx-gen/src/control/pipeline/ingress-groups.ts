@@ -11,11 +11,11 @@
 // are its parsed annotations.
 
 import { keyOf } from '@kubewire/kube-model'
-import { errorHandling, substitutePrefix } from '../../read/annotations/default-backend.ts'
+import { errorHandling, substituteBackendPrefix } from '../../read/annotations/default-backend.ts'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
-import { claimsOf } from '../../read/claims/claims.ts'
+import { listHostClaims } from '../../read/claims/claims.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
 
 /** Maintains the groups as Ingresses change. A group's name is the `namespace/name` of one of its members. */
@@ -38,14 +38,14 @@ export class IngressGroups {
   readonly hostsOf: (parsed: ParsedIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
-    // `claimsOf` lists every host name that the Ingress mentions. `oncePerObject` caches the result for each Ingress.
-    this.hostsOf = oncePerObject(({ ingress }: ParsedIngress) =>
-      claimsOf(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
+    // `listHostClaims` lists every host name that the Ingress mentions. `memoizeByIdentity` caches the result for each Ingress.
+    this.hostsOf = memoizeByIdentity(({ ingress }: ParsedIngress) =>
+      listHostClaims(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
     )
   }
 
   /** Returns the keys of the other Ingresses that share a host with this one. */
-  neighboursOf(parsed: ParsedIngress): readonly string[] {
+  ingressesSharingHosts(parsed: ParsedIngress): readonly string[] {
     const keys = new Set([...new Set(this.hostsOf(parsed))].flatMap((host) => this.#ingressesByHost.get(host) ?? []))
     return [...keys].filter((key) => key !== keyOf(parsed.ingress))
   }
@@ -59,13 +59,13 @@ export class IngressGroups {
   }
 
   /** Returns the key of any one Ingress that uses a host. All such Ingresses are in the same group. */
-  firstOnHost(host: string): string | undefined {
+  anyIngressOnHost(host: string): string | undefined {
     return this.#ingressesByHost.get(host)?.[0]
   }
 
   /** Returns the keys of all Ingresses in the groups that use these hosts. */
-  onHosts(hosts: readonly string[]): readonly string[] {
-    const ingresses = hosts.flatMap((host) => this.firstOnHost(host) ?? [])
+  membersOfHostGroups(hosts: readonly string[]): readonly string[] {
+    const ingresses = hosts.flatMap((host) => this.anyIngressOnHost(host) ?? [])
     const groups = new Set(ingresses.map((key) => this.#groupOf.get(key)))
     return [...groups].flatMap((group) => this.#members.get(group ?? '') ?? [])
   }
@@ -190,7 +190,7 @@ function backendsOf({ backendRefs, namespace, features }: ParsedIngress): readon
   )
   const { service } = featureOf(features, errorHandling)
   if (service !== undefined)
-    backends.push({ name: `${substitutePrefix}${namespace}-${service}`, service: `${namespace}/${service}` })
+    backends.push({ name: `${substituteBackendPrefix}${namespace}-${service}`, service: `${namespace}/${service}` })
   return backends
 }
 

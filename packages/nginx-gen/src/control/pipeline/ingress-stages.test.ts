@@ -1,10 +1,16 @@
 import { expect, it } from 'vitest'
-import { hostsIn, wantedBy } from '../../testing/sync-checks.ts'
+import { desiredNginxState, routingTableHosts } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  settingsConfigMap,
+  simpleIngress,
+  snippetSettings,
+  teaServiceObjects,
+} from '../../testing/sync-objects.ts'
 
 const named = (host, annotations = {}, more = {}) =>
-  site(host.replace('*', 'any') || 'all', annotations, { host, ...more })
+  simpleIngress(host.replace('*', 'any') || 'all', annotations, { host, ...more })
 const moved = (host, path) => named(host, {}, { path })
 const block = { 'ssl-ciphers': 'HIGH' }
 const www = { 'from-to-www-redirect': 'true' }
@@ -12,22 +18,22 @@ const passing = { 'ssl-passthrough': 'true' }
 const a = named('a.test')
 
 function started(objects, flags = {}, more = {}) {
-  const cluster = new SimulatedCluster([...tea, ...objects], flags, more)
-  cluster.updated()
+  const cluster = new SimulatedCluster([...teaServiceObjects, ...objects], flags, more)
+  cluster.updatePipeline()
   return cluster
 }
 
 /** Reports whether a change causes nginx.conf to be rendered again. */
 function rendersFor(cluster, ...objects) {
-  const { baseConfig } = cluster.updated()
-  return cluster.put(...objects).updated().baseConfig !== baseConfig
+  const { baseConfig } = cluster.updatePipeline()
+  return cluster.put(...objects).updatePipeline().baseConfig !== baseConfig
 }
 
 /** Returns the hosts in the routing table, and those that nginx.conf names. */
 function placesOf(cluster) {
-  const wanted = wantedBy(cluster)
+  const wanted = desiredNginxState(cluster)
   const names = wanted.nginx.text.match(/(?<=server_name )[\w.]+\.(?:test|example)(?=;)/g) ?? []
-  return { routed: hostsIn(wanted).join(' '), inText: names.sort().join(' ') }
+  return { routed: routingTableHosts(wanted).join(' '), inText: names.sort().join(' ') }
 }
 
 it('puts a host into the routing table, and lists it in nginx.conf only if a wildcard server block could capture it', () => {
@@ -45,8 +51,8 @@ it('puts a host into the routing table, and lists it in nginx.conf only if a wil
 })
 
 it('replaces the built-in default server with an Ingress that has no host', () => {
-  const cluster = started([a, named('b.test', {}, { minute: 1 })])
-  expect(rendersFor(cluster, site('all', {}, { host: ['', 'a.test'], path: '/all' }))).toBe(true)
+  const cluster = started([a, named('b.test', {}, { creationMinute: 1 })])
+  expect(rendersFor(cluster, simpleIngress('all', {}, { host: ['', 'a.test'], path: '/all' }))).toBe(true)
   const { servers } = cluster.pipeline.model()
   expect(servers.map(({ host, locations }) => [host, locations.some(({ route }) => route.path === '/all')])).toEqual([
     ['_', true],
@@ -57,7 +63,11 @@ it('replaces the built-in default server with an Ingress that has no host', () =
 
 it('renders nginx.conf for a passthrough host, and for every host once a wildcard host has passthrough', () => {
   const beside = (host) =>
-    site(`beside-${host.replace('*', 'any')}`, {}, { host: [host, `other.${host.slice(2)}`], path: '/b', minute: 1 })
+    simpleIngress(
+      `beside-${host.replace('*', 'any')}`,
+      {},
+      { host: [host, `other.${host.slice(2)}`], path: '/b', creationMinute: 1 },
+    )
   const cluster = started([a, named('*.example', block)])
   expect(rendersFor(cluster, named('p.test', passing), beside('p.test'))).toBe(true)
   cluster.put(named('p.example', { ...passing, ...block }))
@@ -67,8 +77,9 @@ it('renders nginx.conf for a passthrough host, and for every host once a wildcar
 })
 
 it('puts www redirects into nginx.conf if the ConfigMap has a server-snippet, and orders stream snippets by age', () => {
-  const streaming = (host, minute) => named(host, { 'stream-snippet': `server { listen ${minute}; }` }, { minute })
-  const snippet = settings({ ...withSnippets, 'server-snippet': 'gzip off;' })
+  const streaming = (host, minute) =>
+    named(host, { 'stream-snippet': `server { listen ${minute}; }` }, { creationMinute: minute })
+  const snippet = settingsConfigMap({ ...snippetSettings, 'server-snippet': 'gzip off;' })
   const cluster = started([
     snippet,
     named('c.test', www),
@@ -85,7 +96,7 @@ it('puts www redirects into nginx.conf if the ConfigMap has a server-snippet, an
 })
 
 it.each([
-  ['ssl-reject-handshake', [settings({ 'ssl-reject-handshake': 'true' })], {}],
+  ['ssl-reject-handshake', [settingsConfigMap({ 'ssl-reject-handshake': 'true' })], {}],
   ['--routes=static', [], { routes: 'static' }],
 ])('every host has a server block with %s', (_, objects, more) => {
   expect(placesOf(started([a, ...objects], {}, more))).toEqual({ routed: '', inText: 'a.test' })
@@ -96,16 +107,18 @@ it('tracks the endpoints of a default-backend Service that is set with a custom 
   const cluster = started([...backend('shop/milk', '10.20.3.6'), named('a.test', annotations), named('b.test')], {
     annotationsPrefix: 'own.example',
   })
-  const { data } = cluster.pipeline.outputs
-  expect([data.routes.all('b.test').length, data.routes.get('a.test').includes('milk')]).toEqual([1, true])
-  cluster.put(backend('shop/milk', '10.20.3.7')[1]).updated()
-  expect(data.backends.get('custom-default-backend-shop-milk')).toContain('10.20.3.7')
+  const { sharedDictData } = cluster.pipeline.outputs
+  expect([sharedDictData.routes.getAll('b.test').length, sharedDictData.routes.get('a.test').includes('milk')]).toEqual(
+    [1, true],
+  )
+  cluster.put(backend('shop/milk', '10.20.3.7')[1]).updatePipeline()
+  expect(sharedDictData.backends.get('custom-default-backend-shop-milk')).toContain('10.20.3.7')
 })
 
 it('lists each regex path, with its field, for nginx to compile', () => {
   const regex = named('b.test', { 'use-regex': 'true' }, { path: '/t.a' })
-  const { patterns } = started([moved('a.test', '/plain'), regex]).pipeline.outputs
-  expect(['^/t.a', '^/plain'].map((pattern) => patterns.all(pattern))).toEqual([
+  const { regexUses } = started([moved('a.test', '/plain'), regex]).pipeline.outputs
+  expect(['^/t.a', '^/plain'].map((pattern) => regexUses.getAll(pattern))).toEqual([
     [{ ingress: { key: 'shop/b.test', field: 'spec.rules[0].http.paths[0]' } }],
     [],
   ])

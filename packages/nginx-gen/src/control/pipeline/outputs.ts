@@ -8,21 +8,21 @@
 // server block. To *translate* an Ingress is to convert it into servers and backends.
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
-import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
+import type { ListenerRejection } from '@kubewire/kube-model/internal/gateway'
 import type { IngressHost } from '../../generate/routing/gateway-problems.ts'
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
 import { type DynamicData, dynamicData } from '../../generate/shared-memory/backends.ts'
 import { storedBytes } from '../../generate/shared-memory/dictionary-sizes.ts'
-import type { Claimant } from '../../read/claims/claims.ts'
+import type { HostClaimant } from '../../read/claims/claims.ts'
 import type { planOwnerRecord } from '../../read/claims/owner-record.ts'
 import type { RejectedClaim } from '../../read/claims/ownership.ts'
 import type { Backend } from '../../read/model/backend.ts'
-import type { Model, TableName } from '../../read/model/model.ts'
+import type { Model, RoutingTableHost } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { Certificate, NamedFile } from '../../read/model/tls.ts'
 import type { ParsedIngress } from '../../read/translate/drafts.ts'
-import type { IngressAge } from '../../read/translate/select.ts'
+import type { IngressSortKey } from '../../read/translate/select.ts'
 import type { RouteAttachment } from '../access/route-changes.ts'
 import type { Graph, PipelineTable } from '../graph/graph.ts'
 import type { IngressVersion } from '../quarantine/quarantine.ts'
@@ -37,13 +37,13 @@ export interface BackendDefinition {
    * The Ingress that sets the backend's load balancing, and whether it does so as `spec.defaultBackend`. Its age is
    * precomputed, because thousands of definitions may be compared.
    */
-  readonly origin?: (IngressAge & { readonly isFromDefaultBackend: boolean }) | undefined
+  readonly origin?: (IngressSortKey & { readonly isFromDefaultBackend: boolean }) | undefined
   /** Whether `backend` already has its endpoints. If not, the `backends` stage looks them up. */
-  readonly hasEndpoints: boolean
+  readonly hasResolvedEndpoints: boolean
 }
 
 /** Says where a path regex is used. `ingress` is absent if a Gateway API route uses it. */
-export interface PatternUse {
+export interface RegexUse {
   readonly ingress?: { readonly key: string; readonly field: string }
 }
 
@@ -52,70 +52,70 @@ export interface ServedIngress {
   /** The version that is served. If the current one is unusable, it is the last one that nginx accepted. */
   readonly ingress: Ingress
   /** The Ingress as it is in the cluster. */
-  readonly wanted: Ingress
+  readonly inCluster: Ingress
 }
 
 /** An Ingress, with the version of it that is translated. */
 export interface ChosenIngress {
   /** The Ingress as it is in the cluster. */
-  readonly wanted: Ingress
-  /** Which version was chosen: `wanted`, the last one that nginx accepted, or a replacement whose paths answer 503. */
+  readonly inCluster: Ingress
+  /** Which version was chosen: `inCluster`, the last one that nginx accepted, or a replacement whose paths answer 503. */
   readonly version: IngressVersion
   /** The chosen version, with its annotations parsed. */
   readonly parsed: ParsedIngress
 }
 
 /** The tables that all stages share. A table's comment says "as keys" if the keys are the data. */
-export class Outputs {
+export class PipelineOutputs {
   // What nginx receives
 
   /**
    * The contents of nginx's shared dictionaries (`lua_shared_dict`), as text by key. `backends` has the endpoints,
    * `servers` the certificate ID of each host, `certificates` the PEM of each ID, and `routes` the routing table.
    */
-  readonly data: { readonly [K in keyof DynamicData]: PipelineTable<string> }
+  readonly sharedDictData: { readonly [K in keyof DynamicData]: PipelineTable<string> }
   /** The bytes that each kind of data takes in its shared dictionary. */
-  readonly bytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
+  readonly sharedDictBytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
   /** The *settings classes* in use, by name. Each is an nginx named location, shared by paths with equal settings. */
-  readonly classes: PipelineTable<SettingsClass>
+  readonly settingsClasses: PipelineTable<SettingsClass>
   /** The files that nginx reads from disk, such as CA bundles, by file name. */
   readonly files: PipelineTable<NamedFile>
   /** The regexes in paths and route matches, as keys. They are pushed only once nginx has shown that they compile. */
-  readonly patterns: PipelineTable<PatternUse>
+  readonly regexUses: PipelineTable<RegexUse>
   /**
    * The host names of the routing table that a `server_name` must list, because a wildcard or regex server block would
    * otherwise take their requests.
    */
-  readonly tableNames: PipelineTable<TableName>
+  readonly listedServerNames: PipelineTable<RoutingTableHost>
 
   // Ingresses, by `namespace/name`
 
   /** The Ingresses that are served in their current or last good version. */
-  readonly served: PipelineTable<ServedIngress>
+  readonly servedIngresses: PipelineTable<ServedIngress>
   /**
-   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes the
+   * The Ingresses to translate, without the host names that they may not use. Unlike `servedIngresses`, it includes the
    * replacements that answer 503 in place of rejected Ingresses.
    */
-  readonly translated: PipelineTable<ChosenIngress>
-  /** Called when an entry of `translated` has changed. ingress-stages.ts sets it. */
-  onTranslated: (key: string, chosen: ChosenIngress | undefined) => void = () => {}
+  readonly ingressesToTranslate: PipelineTable<ChosenIngress>
+  /** Called when an entry of `ingressesToTranslate` has changed. ingress-stages.ts sets it. */
+  onIngressToTranslate: (key: string, chosen: ChosenIngress | undefined) => void = () => {}
 
   // The results of translation
 
   /**
-   * The servers, by lower-case host. The last committed values of this table and of `attachments` show which access
+   * The servers, by lower-case host. The last committed values of this table and of `routeAttachments` show which access
    * checks the running nginx applies.
    */
   readonly servers: PipelineTable<Server>
   /** Each Gateway API route as it is attached to a listener, by routing table key and route. */
-  readonly attachments: PipelineTable<RouteAttachment>
-  /** The parsed certificates, by ID. `data.certificates` has the text that nginx gets for them. */
+  readonly routeAttachments: PipelineTable<RouteAttachment>
+  /** The parsed certificates, by ID. `sharedDictData.certificates` has the text that nginx gets for them. */
   readonly certificates: PipelineTable<Certificate>
   /** All definitions of each backend, by backend name. Several Ingresses and routes may use the same Service port. */
   readonly backendDefinitions: PipelineTable<BackendDefinition>
   /** Called when the definitions of a backend have changed. backend-stages.ts sets it. */
   onBackendDefinition: (name: string) => void = () => {}
-  /** The chosen definition of each backend, with its endpoints. `data.backends` has the text that nginx gets for it. */
+  /** The chosen definition of each backend, with its endpoints. `sharedDictData.backends` has the text that nginx gets for it. */
   readonly backends: PipelineTable<Backend>
   /** The DNS names of ExternalName Services, as keys. The daemon must resolve them. */
   readonly externalNames: PipelineTable<true>
@@ -123,19 +123,19 @@ export class Outputs {
   // The ownership of host names. An object "claims" the names that it wants, and loses those that belong to another.
 
   /** The Ingress that serves each host name. */
-  readonly hosts: PipelineTable<IngressHost>
+  readonly ingressByHost: PipelineTable<IngressHost>
   /** The claims of Gateway API routes and listeners that are served on the same address as the Ingresses, by object. */
-  readonly gatewayClaimants: PipelineTable<Claimant>
+  readonly gatewayClaimants: PipelineTable<HostClaimant>
   /** The host names that each object may not use, by a reference such as `Ingress shop/web`. */
   readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
   /** The listeners whose hostname belongs to another object, by `listenerId`. */
-  readonly takenListeners: PipelineTable<TakenListener>
+  readonly takenListeners: PipelineTable<ListenerRejection>
   /**
    * For each namespace that has a route without hostnames, the hostnames whose requests that route must not receive.
    */
   readonly foreignHosts: PipelineTable<readonly string[]>
   /** With `--host-ownership`, the pending write to the ConfigMap that records the owners of host names. */
-  readonly ownerRecord: PipelineTable<NonNullable<ReturnType<typeof planOwnerRecord>>>
+  readonly hostOwnersWrite: PipelineTable<NonNullable<ReturnType<typeof planOwnerRecord>>>
 
   // Reports, each by its printed text
 
@@ -153,35 +153,35 @@ export class Outputs {
       graph.table({
         hasJournal: true,
         onChange: (key, before, after) => {
-          this.bytes[kind] += storedBytes(key, after) - storedBytes(key, before)
+          this.sharedDictBytes[kind] += storedBytes(key, after) - storedBytes(key, before)
         },
       })
-    this.data = {
+    this.sharedDictData = {
       backends: dataTableOf('backends'),
       servers: dataTableOf('servers'),
       certificates: dataTableOf('certificates'),
       routes: dataTableOf('routes'),
     }
-    this.classes = graph.table()
+    this.settingsClasses = graph.table()
     this.files = journaled()
     this.certificates = graph.table()
     this.backendDefinitions = graph.table({ onChange: (name) => this.onBackendDefinition(name) })
     this.backends = journaled()
     this.externalNames = journaled()
-    this.patterns = journaled()
-    this.served = journaled()
-    this.translated = graph.table({ onChange: (key, _, chosen) => this.onTranslated(key, chosen) })
-    this.gatewayClaimants = graph.table<Claimant>({ isEqual: deepEqual })
-    this.takenListeners = graph.table<TakenListener>({ isEqual: deepEqual })
+    this.regexUses = journaled()
+    this.servedIngresses = journaled()
+    this.ingressesToTranslate = graph.table({ onChange: (key, _, chosen) => this.onIngressToTranslate(key, chosen) })
+    this.gatewayClaimants = graph.table<HostClaimant>({ isEqual: deepEqual })
+    this.takenListeners = graph.table<ListenerRejection>({ isEqual: deepEqual })
     this.foreignHosts = graph.table<readonly string[]>({ isEqual: deepEqual })
-    this.ownerRecord = graph.table()
+    this.hostOwnersWrite = graph.table()
     this.rejectedClaims = graph.table<readonly RejectedClaim[]>({ isEqual: deepEqual })
-    this.tableNames = graph.table<TableName>({ isEqual: deepEqual })
-    this.hosts = graph.table<IngressHost>({ isEqual: deepEqual })
+    this.listedServerNames = graph.table<RoutingTableHost>({ isEqual: deepEqual })
+    this.ingressByHost = graph.table<IngressHost>({ isEqual: deepEqual })
     this.problems = journaled()
     this.diagnostics = journaled()
     this.servers = journaled()
-    this.attachments = journaled()
+    this.routeAttachments = journaled()
   }
 
   putProblems(problems: Iterable<Problem>): void {
@@ -192,24 +192,27 @@ export class Outputs {
     for (const problem of problems) this.diagnostics.put(printProblem(problem), problem)
   }
 
-  /** Adds to `tableNames` those of `names` that a `server_name` must list, as `needsListing` decides. */
-  putTableNames(names: readonly TableName[], needsListing: (name: TableName) => boolean): void {
-    for (const one of names) if (needsListing(one)) this.tableNames.put(JSON.stringify(one), one)
+  /** Adds to `listedServerNames` those of `names` that a `server_name` must list, as `needsListing` decides. */
+  putListedServerNames(names: readonly RoutingTableHost[], needsListing: (name: RoutingTableHost) => boolean): void {
+    for (const one of names) if (needsListing(one)) this.listedServerNames.put(JSON.stringify(one), one)
   }
 
   /** Adds entries to the routing table, together with the settings classes that they use. */
-  putRoutes(entries: Iterable<readonly [string, string]> | RouteTable, classes: Iterable<SettingsClass>): void {
+  putRoutingEntries(
+    entries: Iterable<readonly [string, string]> | RouteTable,
+    settingsClasses: Iterable<SettingsClass>,
+  ): void {
     const pairs = Symbol.iterator in entries ? entries : Object.entries(entries)
-    for (const [key, text] of pairs) this.data.routes.put(key, text)
-    for (const one of classes) this.classes.put(one.name, one)
+    for (const [key, text] of pairs) this.sharedDictData.routes.put(key, text)
+    for (const one of settingsClasses) this.settingsClasses.put(one.name, one)
   }
 
   /** Adds the certificates and files of a translation's result to their tables. */
-  putResources(model: Model): void {
+  putCertificatesAndFiles(model: Model): void {
     // Only the certificate data is needed here, so the backends are omitted.
     const { servers, certificates } = dynamicData({ ...model, backends: [] })
-    for (const [host, id] of Object.entries(servers)) this.data.servers.put(host, id)
-    for (const [id, pem] of Object.entries(certificates)) this.data.certificates.put(id, pem)
+    for (const [host, id] of Object.entries(servers)) this.sharedDictData.servers.put(host, id)
+    for (const [id, pem] of Object.entries(certificates)) this.sharedDictData.certificates.put(id, pem)
     for (const one of model.tls.certificates) this.certificates.put(one.id, one)
     for (const file of model.files) this.files.put(file.name, file)
   }

@@ -9,7 +9,7 @@
 // single cell uses the key `''`. Cells write their output to *tables*, whose values are *committed* once nginx has
 // received them. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
 //
-// The controller calls `note` for each changed object, which marks the cells that read it as dirty. It later calls
+// The controller calls `markChanged` for each changed object, which marks the cells that read it as dirty. It later calls
 // `update` to recompute them. At startup, and when the settings in the main ConfigMap change, every cell is marked.
 //
 // An Ingress or setting that nginx rejects is *quarantined* until it or its inputs change. Where possible, it is
@@ -20,23 +20,29 @@ import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import type { StreamNginxOptions } from '../../generate/nginx-conf/stream-nginx.ts'
-import { type Routing, routingOf } from '../../generate/routing/routing.ts'
+import { createRoutingContext, type RoutingContext } from '../../generate/routing/routing.ts'
 import type { NginxState } from '../../generate/shared-memory/changes.ts'
-import { type DictionarySizes, grownDictionaries } from '../../generate/shared-memory/dictionary-sizes.ts'
-import { type Claimant, claimsOf } from '../../read/claims/claims.ts'
-import { recordedOwners } from '../../read/claims/owner-record.ts'
-import { whyNotAdmitted } from '../../read/claims/ownership.ts'
+import { computeDictionarySizes, type DictionarySizes } from '../../generate/shared-memory/dictionary-sizes.ts'
+import { type HostClaimant, listHostClaims } from '../../read/claims/claims.ts'
+import { readRecordedOwners } from '../../read/claims/owner-record.ts'
+import { whyHostClaimsRejected } from '../../read/claims/ownership.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
-import { chooseForm } from '../../read/flags/form.ts'
+import { chooseConfigForm } from '../../read/flags/form.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
-import { createSelector } from '../../read/translate/select.ts'
+import { createIngressFilter } from '../../read/translate/select.ts'
 import { Graph, type PipelineStage, type PipelineTable } from '../graph/graph.ts'
-import { type ClusterView, inputName, objectOf, type PipelineChange, recordedInputs } from '../graph/inputs.ts'
+import {
+  type ClusterView,
+  createTrackedInputs,
+  getObjectByKey,
+  inputName,
+  type PipelineChange,
+} from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
-import { renewalErrorOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
-import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
+import { renewalErrorOf, withLastGoodKeyPairs } from '../quarantine/last-good-pairs.ts'
+import { Quarantine, type QuarantineEntry } from '../quarantine/quarantine.ts'
 import {
   mainConfigMap,
   type SettingTexts,
@@ -48,11 +54,11 @@ import type { SessionRules } from '../sessions/session-rules.ts'
 import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './base-config-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
-import { Outputs } from './outputs.ts'
-import { quarantineEntry } from './quarantine-entry.ts'
+import { PipelineOutputs } from './outputs.ts'
+import { buildQuarantineEntry } from './quarantine-entry.ts'
 import { createSessionRules } from './session-rules.ts'
 import type { PipelineSettings } from './stage-parts.ts'
-import type { WantedStreams } from './stream-stage.ts'
+import type { WantedStreamConfig } from './stream-stage.ts'
 import { addVersionStages, type VersionStages } from './version-stages.ts'
 
 /** The controller's options and file paths. */
@@ -63,7 +69,7 @@ export interface PipelineOptions extends Omit<StateRendererOptions, 'resolve'> {
 
 /** Computes nginx's configuration and data incrementally from a live view of the cluster. */
 export class Pipeline {
-  readonly outputs: Outputs
+  readonly outputs: PipelineOutputs
   /** The objects and settings that nginx has rejected, and the last good versions that replace them. */
   readonly quarantine: Quarantine
   readonly gateway: GatewayStages
@@ -73,7 +79,7 @@ export class Pipeline {
   /** The user's `--extension` module, which may add annotations (`families`) or edit nginx.conf (`transform`). */
   extension: NamedExtension | undefined
   /** The configuration that the TCP/UDP nginx has confirmed. The controller sets it. */
-  acceptedStreams: WantedStreams | undefined
+  acceptedStreams: WantedStreamConfig | undefined
   readonly #graph = new Graph()
   readonly #settingStage: PipelineStage
   /** The stages that choose which version of each Ingress is translated. */
@@ -99,16 +105,16 @@ export class Pipeline {
     const graph = this.#graph
     this.view = view
     this.options = options
-    this.outputs = new Outputs(graph)
+    this.outputs = new PipelineOutputs(graph)
     // When a quarantine entry changes, recompute the Ingress or the settings that it is about.
     this.quarantine = new Quarantine(graph, ({ kind, key }) =>
-      kind === 'ingress' ? this.#versions.ingresses.dirty.add(key) : this.#settingStage.dirty.add(''),
+      kind === 'ingress' ? this.#versions.ingressStage.dirtyKeys.add(key) : this.#settingStage.dirtyKeys.add(''),
     )
     const parts = { graph, view, outputs: this.outputs, quarantine: this.quarantine, settings: () => this.settings }
     this.#settingStage = graph.stage('settings', () => this.#readSettings())
     this.#versions = addVersionStages(parts)
     this.#ingress = addIngressStages(parts)
-    this.gateway = addGatewayStages(parts, this.#ingress.layout)
+    this.gateway = addGatewayStages(parts, this.#ingress.hostLayout)
     const stages = { ingress: this.#ingress, gateway: this.gateway }
     this.#baseConfigStages = addBaseConfigStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
     this.configure()
@@ -127,12 +133,12 @@ export class Pipeline {
   }
 
   /** The configuration that the TCP/UDP nginx should run. */
-  get streams(): WantedStreams | undefined {
+  get streams(): WantedStreamConfig | undefined {
     return this.#baseConfigStages.wantedStreams.get('')
   }
 
   /** Marks the cells that a change affects. Returns false if there are none, so that no `update` is needed. */
-  note(change: PipelineChange): boolean {
+  markChanged(change: PipelineChange): boolean {
     const { kind, key } = change
     // `names` means that the addresses of a DNS name have changed.
     if (kind !== 'endpointSlices' && kind !== 'names') {
@@ -144,8 +150,8 @@ export class Pipeline {
     // `kinds` means that a new kind of object is being watched.
     if (kind === 'kinds') this.configure()
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
-    if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
-    if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
+    if (kind === 'ingresses') this.#versions.ingressStage.dirtyKeys.add(key)
+    if (routeKind !== undefined) this.gateway.routeStage.dirtyKeys.add(`${routeKind} ${key}`)
     // A cell depends either on a single object or on all objects of a kind.
     const isObjectRead = this.#graph.invalidate(inputName(change))
     const isKindRead = this.#graph.invalidate(kind)
@@ -161,18 +167,18 @@ export class Pipeline {
     this.options = { ...this.options, options: { ...this.options.options, ...options } }
     this.extension = extension
     this.#settingsInputs = undefined
-    this.#settingStage.dirty.add('')
+    this.#settingStage.dirtyKeys.add('')
   }
 
   /** Recomputes the marked cells. It throws only if an extension throws. */
   update(): void {
     this.#model = undefined
-    // The session rules depend on these tables. The quarantine can change them without a call to `note`, so compare
+    // The session rules depend on these tables. The quarantine can change them without a call to `markChanged`, so compare
     // their versions before and after the run.
     const tables = [
-      this.outputs.translated,
-      this.gateway.routes,
-      this.gateway.gateways,
+      this.outputs.ingressesToTranslate,
+      this.gateway.routesWithStatus,
+      this.gateway.gatewayModel,
       this.#baseConfigStages.baseConfigs,
     ]
     const versions = tables.map(({ version }) => version)
@@ -181,10 +187,14 @@ export class Pipeline {
     if (this.#hasNewObjects || hasTableChanged) this.#sessionRules = undefined
     this.#hasNewObjects = false
     // If the data has outgrown nginx's shared dictionaries, render nginx.conf again with larger ones.
-    const sizes = grownDictionaries((kind) => this.outputs.bytes[kind], this.settings.model.settings, this.#sharedDicts)
+    const sizes = computeDictionarySizes(
+      (kind) => this.outputs.sharedDictBytes[kind],
+      this.settings.baseModel.settings,
+      this.#sharedDicts,
+    )
     if (!deepEqual(sizes, this.#sharedDicts)) {
       this.#sharedDicts = sizes
-      this.#baseConfigStages.baseConfigStage.dirty.add('')
+      this.#baseConfigStages.baseConfigStage.dirtyKeys.add('')
       this.#graph.run()
     }
     this.quarantine.forgetUnused()
@@ -194,11 +204,11 @@ export class Pipeline {
    * Returns why `--host-ownership` rejects an object in the admission webhook, or `undefined` if it may use its host
    * names.
    */
-  whyNotAdmitted(claimant: Claimant): string | undefined {
-    return whyNotAdmitted(
+  whyNotAdmitted(claimant: HostClaimant): string | undefined {
+    return whyHostClaimsRejected(
       claimant,
       this.#versions.claimants(),
-      recordedOwners(this.view.snapshot(), this.options.options),
+      readRecordedOwners(this.view.snapshot(), this.options.options),
     )
   }
 
@@ -206,16 +216,21 @@ export class Pipeline {
    * Returns a function that builds the quarantine entry for an Ingress that nginx has rejected. The function uses the
    * versions that are translated at the time of this call, even if the pipeline is updated later.
    */
-  quarantineEntryBuilder(): (key: string, reason: string) => readonly Quarantined[] {
-    const translated = new Map(this.outputs.translated.entries())
+  createQuarantineEntryBuilder(): (key: string, reason: string) => readonly QuarantineEntry[] {
+    const chosenIngresses = new Map(this.outputs.ingressesToTranslate.entries())
     const { quarantine } = this
     return (key, reason) =>
-      quarantineEntry(key, reason, { translated, quarantine, settings: this.settings, groups: this.#ingress.groups })
+      buildQuarantineEntry(key, reason, {
+        chosenIngresses,
+        quarantine,
+        settings: this.settings,
+        groups: this.#ingress.groups,
+      })
   }
 
   /** Reports whether any cell depends on an object. */
-  references(object: PipelineChange): boolean {
-    return this.#graph.isRead(inputName(object))
+  dependsOn(object: PipelineChange): boolean {
+    return this.#graph.hasReaders(inputName(object))
   }
 
   /**
@@ -245,13 +260,13 @@ export class Pipeline {
    * Returns a snapshot for the admission webhook. After the first `update`, it has no endpoints, and only the Ingresses
    * that could conflict with this one: those grouped with its hosts, and those changed since the last `update`.
    */
-  snapshotAround(ingress: Ingress): GatewaySnapshot {
+  admissionSnapshot(ingress: Ingress): GatewaySnapshot {
     const snapshot = this.view.snapshot()
     if (this.#settings === undefined) return snapshot
-    const names = claimsOf(ingress, this.options.options.annotationsPrefix).map(({ name }) => name)
-    const onHosts = this.#ingress.groups.onHosts(names)
-    const ingresses = [...onHosts, ...this.#versions.ingresses.dirty].flatMap(
-      (key) => objectOf(snapshot.ingresses, key) ?? [],
+    const names = listHostClaims(ingress, this.options.options.annotationsPrefix).map(({ name }) => name)
+    const onHosts = this.#ingress.groups.membersOfHostGroups(names)
+    const ingresses = [...onHosts, ...this.#versions.ingressStage.dirtyKeys].flatMap(
+      (key) => getObjectByKey(snapshot.ingresses, key) ?? [],
     )
     return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
   }
@@ -264,9 +279,9 @@ export class Pipeline {
   statusTables(): readonly PipelineTable<unknown>[] {
     return [
       this.#baseConfigStages.baseConfigs,
-      this.gateway.gateways,
-      this.gateway.routes,
-      this.gateway.policies,
+      this.gateway.gatewayModel,
+      this.gateway.routesWithStatus,
+      this.gateway.backendTlsPolicies,
     ] as PipelineTable<unknown>[]
   }
 
@@ -275,23 +290,23 @@ export class Pipeline {
    * there is one. `routeKeys` selects the routes (default: all).
    */
   acceptedState(routeKeys?: Iterable<string>): Pick<NginxState, 'model' | 'classes' | 'routed'> | undefined {
-    const { gateways, routes, complete } = this.gateway
+    const { gatewayModel, routesWithStatus, withAttachedRoutes } = this.gateway
     const baseConfig = this.#baseConfigStages.baseConfigs.committed('')
-    const gateway = gateways.committed('')
+    const gateway = gatewayModel.committed('')
     if (baseConfig === undefined || gateway === undefined) return undefined
     const hasStreamNginx = this.options.streamNginx !== undefined
     const streamModel = this.acceptedStreams?.model
     if (hasStreamNginx && streamModel === undefined) return undefined
-    const keys = routeKeys ?? routes.entries().map(([key]) => key)
-    const acceptedRoutes = [...keys].flatMap((key) => routes.committed(key) ?? [])
+    const keys = routeKeys ?? routesWithStatus.entries().map(([key]) => key)
+    const acceptedRoutes = [...keys].flatMap((key) => routesWithStatus.committed(key) ?? [])
     const { model, classes, routingTableHosts } = baseConfig
     // Merge the TCP and UDP ports of the HTTP nginx and of the TCP/UDP nginx. `stream` has the ports of the TCP and UDP
     // ConfigMaps, and `streams` those of Gateways.
     const stream = [...model.stream, ...(streamModel?.stream ?? [])]
     const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
     const passthrough = model.gateway?.passthrough ?? []
-    // `complete` attaches the routes to their listeners. A status only counts them, so they need no sorting.
-    const withRoutes = complete(gateway, acceptedRoutes, /* isSorted */ false)
+    // `withAttachedRoutes` attaches the routes to their listeners. A status only counts them, so they need no sorting.
+    const withRoutes = withAttachedRoutes(gateway, acceptedRoutes, /* isSorted */ false)
     return {
       model: { ...model, stream, gateway: { ...withRoutes, streams, passthrough } },
       classes,
@@ -310,45 +325,45 @@ export class Pipeline {
       ...(extension && { hasExtension: true }),
     }
     // A view of the cluster that records each read as a dependency of the running cell.
-    const recorded = recordedInputs(this.view, this.#graph)
+    const recorded = createTrackedInputs(this.view, this.#graph)
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
     // A Secret whose certificate and key have become unusable is replaced with its last good pair.
-    const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)
+    const secrets = withLastGoodKeyPairs(recorded.snapshot.secrets, quarantine.lastGood.tlsSecrets, options, report)
     const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
     const configMapKey = options.configMap as ObjectKey | undefined
     const { value: settingTexts, problems } = this.#usableSettings(inputs.snapshot, configMapKey)
     const base = translateBase(inputs.snapshot, options, settingTexts)
-    const { model } = base
+    const { baseModel } = base
     const ingressClasses = [...inputs.snapshot.ingressClasses].map((ingressClass) => [
       keyOf(ingressClass),
       (ingressClass as { spec?: unknown }).spec,
     ])
     this.outputs.putProblems([...problems, ...base.settingProblems, ...base.referenceProblems])
-    const settingsInputs = [settingTexts, model.global, model.tls, ingressClasses]
+    const settingsInputs = [settingTexts, baseModel.global, baseModel.tls, ingressClasses]
     if (deepEqual(settingsInputs, this.#settingsInputs)) return
     const { filesDir } = this.options
     // Only the file's name is needed here, so the fallback certificate's content is left empty.
-    const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
+    const defaultCertificate = `${filesDir}/${defaultCertificateFile(baseModel, '').name}`
     const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
     // The last result of `routingOf`, whose caches the next call reuses.
-    let routing: Routing | undefined
+    let routing: RoutingContext | undefined
     this.#settingsInputs = settingsInputs
     this.#settings = {
       ...base,
       ...inputs,
       context: {
         ...base.context,
-        rejectionOf: (content) => quarantine.reasonOf(content, settingTexts),
+        lookUpNginxError: (content) => quarantine.contentRejectionReason(content, settingTexts),
         renewalErrorOf: (secret) => renewalErrorOf(secret, recorded.snapshot.secrets, options),
       },
-      texts: settingTexts,
+      configMapData: settingTexts,
       extension,
-      isSelected: createSelector(inputs.snapshot, options),
-      // `form` decides whether hosts get server blocks or are looked up in the routing table in shared memory. An
+      isSelected: createIngressFilter(inputs.snapshot, options),
+      // `configForm` decides whether hosts get server blocks or are looked up in the routing table in shared memory. An
       // extension that edits nginx.conf expects a server block for each host, which `'static'` selects.
-      form: chooseForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
-      routingOf: (groupModel) => {
-        routing = routingOf(groupModel, paths, routing)
+      configForm: chooseConfigForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
+      buildRouting: (groupModel) => {
+        routing = createRoutingContext(groupModel, paths, routing)
         return routing
       },
     }
@@ -361,7 +376,7 @@ export class Pipeline {
    */
   #usableSettings(snapshot: GatewaySnapshot, configMapKey: ObjectKey | undefined): WithProblems<SettingTexts> {
     const { quarantine } = this
-    quarantine.noteSettings(mainConfigMap(snapshot, configMapKey)?.data)
+    quarantine.releaseIfSettingsChanged(mainConfigMap(snapshot, configMapKey)?.data)
     const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
     const lastGood = quarantine.lastGood.settings
     const withoutRejected = withoutLeftOut(snapshot, configMapKey, rejected, lastGood)
@@ -373,14 +388,15 @@ export class Pipeline {
     const snapshot = this.view.snapshot()
     this.#graph.invalidateAll()
     const clusterWideStages = [
-      this.#versions.ownership,
+      this.#versions.ownershipStage,
       this.#ingress.layoutStage,
       ...this.gateway.clusterWideStages,
       ...this.#baseConfigStages.clusterWideStages,
     ]
-    for (const { dirty } of clusterWideStages) dirty.add('')
-    for (const ingress of snapshot.ingresses) this.note({ kind: 'ingresses', key: keyOf(ingress) })
+    for (const { dirtyKeys } of clusterWideStages) dirtyKeys.add('')
+    for (const ingress of snapshot.ingresses) this.markChanged({ kind: 'ingresses', key: keyOf(ingress) })
     for (const kind of routeKinds)
-      for (const route of snapshot[gatewayKinds[kind]] ?? []) this.note({ kind: gatewayKinds[kind], key: keyOf(route) })
+      for (const route of snapshot[gatewayKinds[kind]] ?? [])
+        this.markChanged({ kind: gatewayKinds[kind], key: keyOf(route) })
   }
 }

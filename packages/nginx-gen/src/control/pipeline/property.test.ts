@@ -6,21 +6,21 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { withFullTranslation } from '../../testing/sync-checks.ts'
+import { incrementalAndFullOutputs } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   backend,
   gateway,
-  gatewayBasics,
+  gatewayBaseObjects,
   gatewayObject,
   httpRoute,
-  settings,
-  site,
-  tea,
+  settingsConfigMap,
+  simpleIngress,
+  teaServiceObjects,
 } from '../../testing/sync-objects.ts'
-import { faults, SyncSimulation } from '../../testing/sync-simulation.ts'
+import { crashKinds, SyncSimulation } from '../../testing/sync-simulation.ts'
 import { planGatewayStatuses } from '../status/gateway-status.ts'
-import { wholeData } from '../sync/pending.ts'
+import { allDynamicData } from '../sync/pending.ts'
 
 const runs = { numRuns: process.env.KUBEWIRE_THOROUGH ? 30 : 1, endOnFailure: true }
 const hosts = ['tea.example', 'www.tea.example', 'b.example.org', 'c.example.org', '*.tea.example']
@@ -60,14 +60,14 @@ function anIngress(mayBeRejected) {
       host: fc.constantFrom(...hosts, ''),
       path: fc.constantFrom('/', '/tea', '/tea/', '/a(b)', ...(mayBeRejected ? ['/(REJECTED)'] : [])),
       pathType: fc.constantFrom('Exact', 'Prefix', 'ImplementationSpecific'),
-      to: fc.constantFrom('tea', 'milk', 'none'),
-      tls: fc.constantFrom(undefined, 'cert', 'missing'),
+      serviceName: fc.constantFrom('tea', 'milk', 'none'),
+      tlsSecretName: fc.constantFrom(undefined, 'cert', 'missing'),
       fallback: fc.constantFrom(false, false, true, 'only'),
-      minute: minutes,
+      creationMinute: minutes,
       annotations: fc.constantFrom(...validAnnotations, ...rejected, ...rejected),
     })
     .map(({ key, annotations, pathType, fallback, ...options }) => {
-      const one = site(key, annotations, options)
+      const one = simpleIngress(key, annotations, options)
       const [path] = one.spec.rules[0].http.paths
       path.pathType = pathType
       if (fallback) one.spec.defaultBackend = path.backend
@@ -82,10 +82,10 @@ function anIngress(mayBeRejected) {
  */
 const aCanaryAndItsMain = fc
   .tuple(fc.constantFrom(...hosts), fc.constantFrom(...hosts), minutes)
-  .map(([host, other, minute]) => [
-    site('one', {}, { host: other }),
-    site('two', {}, { host, minute }),
-    site('three', { canary: 'true', 'canary-weight': '30' }, { host, to: 'milk', minute }),
+  .map(([host, other, creationMinute]) => [
+    simpleIngress('one', {}, { host: other }),
+    simpleIngress('two', {}, { host, creationMinute }),
+    simpleIngress('three', { canary: 'true', 'canary-weight': '30' }, { host, serviceName: 'milk', creationMinute }),
   ])
 
 function aRoute(mayBeRejected) {
@@ -105,9 +105,9 @@ function aRoute(mayBeRejected) {
         { filters: [{ type: 'RequestHeaderModifier', requestHeaderModifier: { set: [{ name: 'a', value: 'b' }] } }] },
       ),
       to: fc.constantFrom({ name: 'tea' }, { name: 'milk' }, { name: 'tea', namespace: 'shop' }),
-      minute: minutes,
+      creationMinute: minutes,
     })
-    .map(({ key, parent, hostnames, match, more, to, minute }) => {
+    .map(({ key, parent, hostnames, match, more, to, creationMinute: minute }) => {
       const rules = [{ matches: [match], backendRefs: [{ ...to, port: 80 }], ...more }]
       return httpRoute(key, { parentRefs: [parent], hostnames, rules }, minute)
     })
@@ -115,7 +115,7 @@ function aRoute(mayBeRejected) {
 
 const https = { protocol: 'HTTPS', port: 443, tls: { certificateRefs: [{ name: 'cert' }] } }
 const others = [
-  ...gatewayBasics,
+  ...gatewayBaseObjects,
   gateway('shop/edge', [{ hostname: '*.tea.example' }, https]),
   gateway('bar/edge', [{ hostname: 'b.example.org' }], 1),
   gateway('bar/edge', [{}], 1),
@@ -140,16 +140,16 @@ const others = [
   configMap('shop/ca', { 'ca.crt': pem.certificate }),
   configMap('shop/headers', { 'x-one': '1' }),
   configMap('shop/headers', { 'x-one': '2' }),
-  settings({ 'proxy-next-upstream-timeout': '61' }),
-  settings({ 'http-snippet': 'map $host $tier {}', hsts: 'false' }),
-  settings({ 'global-auth-url': 'http://auth.example.org/', 'custom-http-errors': '404' }),
-  settings({ 'global-allowed-response-headers': 'x-one' }),
-  settings({ 'ssl-reject-handshake': 'true' }),
-  settings({ 'server-snippet': 'add_header a b;' }),
+  settingsConfigMap({ 'proxy-next-upstream-timeout': '61' }),
+  settingsConfigMap({ 'http-snippet': 'map $host $tier {}', hsts: 'false' }),
+  settingsConfigMap({ 'global-auth-url': 'http://auth.example.org/', 'custom-http-errors': '404' }),
+  settingsConfigMap({ 'global-allowed-response-headers': 'x-one' }),
+  settingsConfigMap({ 'ssl-reject-handshake': 'true' }),
+  settingsConfigMap({ 'server-snippet': 'add_header a b;' }),
 ]
 
 function aChange(mayBeRejected) {
-  const rejected = mayBeRejected ? [settings({ 'client-body-timeout': '666', 'keep-alive': '70' })] : []
+  const rejected = mayBeRejected ? [settingsConfigMap({ 'client-body-timeout': '666', 'keep-alive': '70' })] : []
   const objects = fc.oneof(
     { weight: 3, arbitrary: anIngress(mayBeRejected) },
     { weight: 2, arbitrary: aRoute(mayBeRejected) },
@@ -168,13 +168,13 @@ it('the pipeline matches a full translation of the cluster after each random cha
   const flags = fc.constantFrom({}, {}, { maxServerBlocks: 1 })
   const changes = fc.array(aChange(false), { minLength: 8, maxLength: 30 })
   const property = fc.property(flags, changes, (options, all) => {
-    const world = new SimulatedCluster(gatewayBasics, options)
+    const world = new SimulatedCluster(gatewayBaseObjects, options)
     for (const one of all) {
-      const [found, wanted] = withFullTranslation(apply(world, one))
+      const [found, wanted] = incrementalAndFullOutputs(apply(world, one))
       expect(found).toEqual(wanted)
     }
     // Test ownership on a fresh cluster: owners depend on the order of changes, which a full translation cannot see.
-    const [found, wanted] = withFullTranslation(
+    const [found, wanted] = incrementalAndFullOutputs(
       new SimulatedCluster(world.objects(), { ...options, hostOwnership: true }),
     )
     expect(found).toEqual(wanted)
@@ -185,13 +185,13 @@ it('the pipeline matches a full translation of the cluster after each random cha
 it('the pipeline and a full translation report the same for a route with both HostnameOwned and HostnameConflict', () => {
   const parentRefs = [{ namespace: 'bar', name: 'edge' }]
   const objects = [
-    ...gatewayBasics,
+    ...gatewayBaseObjects,
     gateway('shop/edge', [{ hostname: '*.tea.example' }]),
     gateway('bar/edge', [{}], 1),
-    site('one', {}, { host: '*.tea.example' }),
+    simpleIngress('one', {}, { host: '*.tea.example' }),
     httpRoute('bar/two', { parentRefs, hostnames: ['b.example.org', '*.tea.example'], rules: [{}] }, 3),
   ]
-  const [found, wanted] = withFullTranslation(new SimulatedCluster(objects, { hostOwnership: true }))
+  const [found, wanted] = incrementalAndFullOutputs(new SimulatedCluster(objects, { hostOwnership: true }))
   expect(found.problems.join()).toMatch(/HostnameOwned.*HostnameConflict/)
   expect(found).toEqual(wanted)
 })
@@ -200,32 +200,32 @@ const step = fc.oneof(
   { weight: 6, arbitrary: aChange(true) },
   { weight: 6, arbitrary: fc.integer({ min: 1, max: 6 }).map((calls) => ({ calls })) },
   { weight: 2, arbitrary: fc.constant({ pushes: true }) },
-  { weight: 1, arbitrary: fc.constantFrom(...faults).map((fault) => ({ fault })) },
+  { weight: 1, arbitrary: fc.constantFrom(...crashKinds).map((fault) => ({ fault })) },
 )
 
 it('nginx ends in the same state as after a fresh start, after random changes, rejections and crashes', async () => {
   const property = fc.asyncProperty(fc.array(step, { minLength: 15, maxLength: 50 }), async (steps) => {
-    const world = await new SyncSimulation(gatewayBasics).settled()
+    const world = await new SyncSimulation(gatewayBaseObjects).runUntilIdle()
     for (const one of steps) {
       if (one.calls) await world.run(one.calls)
       else if (one.pushes) await world.runPushes()
-      else if (one.fault) await world.suffer(one.fault)
+      else if (one.fault) await world.injectCrash(one.fault)
       else apply(world, one)
     }
-    await world.settled()
+    await world.runUntilIdle()
     expect(world.violations).toEqual([])
     const { outputs, settings: used } = world.pipeline
-    const served = new Map(outputs.served.entries())
-    const fresh = await new SyncSimulation(world.objects()).settled()
+    const served = new Map(outputs.servedIngresses.entries())
+    const fresh = await new SyncSimulation(world.objects()).runUntilIdle()
     const isFaulty = (one) => /"13"|\$tier|REJECTED/.test(JSON.stringify(one))
-    for (const [key, { ingress }] of fresh.pipeline.outputs.served.entries())
+    for (const [key, { ingress }] of fresh.pipeline.outputs.servedIngresses.entries())
       if (!isFaulty(ingress)) expect(served.get(key)?.ingress, key).toBe(ingress)
     const lastGood = world.objects().flatMap((one) => {
-      if (one.kind === 'Ingress') return outputs.translated.get(keyOf(one))?.parsed.ingress ?? []
-      return keyOf(one) === 'shop/settings' ? settings(used.texts) : one
+      if (one.kind === 'Ingress') return outputs.ingressesToTranslate.get(keyOf(one))?.parsed.ingress ?? []
+      return keyOf(one) === 'shop/settings' ? settingsConfigMap(used.configMapData) : one
     })
-    const wanted = await new SyncSimulation(lastGood).settled()
-    expect(world.nginx.data).toEqual(wholeData(outputs))
+    const wanted = await new SyncSimulation(lastGood).runUntilIdle()
+    expect(world.nginx.data).toEqual(allDynamicData(outputs))
     expect(world.nginx.data).toEqual(wanted.nginx.data)
     expect(world.synchronizer.state.loaded.baseConfigId).toBe(wanted.pipeline.baseConfig.id)
     const statuses = (one) => [
@@ -236,20 +236,20 @@ it('nginx ends in the same state as after a fresh start, after random changes, r
   await fc.assert(property, runs)
 })
 
-it.each(faults)('a crash of the %s at any step loses no update', async (fault) => {
-  const before = [site('a'), site('b', { 'use-regex': 'true' })]
+it.each(crashKinds)('a crash of the %s at any step loses no update', async (fault) => {
+  const before = [simpleIngress('a'), simpleIngress('b', { 'use-regex': 'true' })]
   const after = [
-    site('a', { 'auth-url': 'http://auth.example.org/' }),
-    site('b', { 'use-regex': 'true' }, { path: '/x' }),
-    site('c', { 'proxy-next-upstream-timeout': '13' }),
+    simpleIngress('a', { 'auth-url': 'http://auth.example.org/' }),
+    simpleIngress('b', { 'use-regex': 'true' }, { path: '/x' }),
+    simpleIngress('c', { 'proxy-next-upstream-timeout': '13' }),
   ]
-  const wanted = await new SyncSimulation([...tea, ...after]).settled()
+  const wanted = await new SyncSimulation([...teaServiceObjects, ...after]).runUntilIdle()
   const stride = process.env.KUBEWIRE_THOROUGH ? 1 : 36
   for (let calls = 1, isBusy = true; isBusy; calls += stride) {
-    const world = await new SyncSimulation([...tea, ...before]).settled()
+    const world = await new SyncSimulation([...teaServiceObjects, ...before]).runUntilIdle()
     isBusy = await world.put(...after).run(calls)
-    await world.suffer(fault)
-    await world.settled()
+    await world.injectCrash(fault)
+    await world.runUntilIdle()
     expect([world.nginx.data, world.violations], `after ${calls} calls`).toEqual([wanted.nginx.data, []])
   }
 })

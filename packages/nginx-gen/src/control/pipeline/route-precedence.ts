@@ -3,7 +3,7 @@
 import { compareText, creationTimeMs, keyOf } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** The sort key of a route. */
 export interface RouteRank {
@@ -15,7 +15,7 @@ export interface RouteRank {
 }
 
 /** Returns the sort key of a route. The result is cached for each `ResolvedRoute` object. */
-export const rankOf: (route: ResolvedRoute) => RouteRank = oncePerObject(({ ref, object }: ResolvedRoute) => ({
+export const rankOf: (route: ResolvedRoute) => RouteRank = memoizeByIdentity(({ ref, object }: ResolvedRoute) => ({
   kind: (routeKinds as readonly string[]).indexOf(ref.kind),
   // A route without a creation time counts as the newest.
   createdMs: creationTimeMs(object) ?? Number.MAX_VALUE,

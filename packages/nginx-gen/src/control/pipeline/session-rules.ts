@@ -2,28 +2,28 @@
 // sessions such as WebSockets and TCP connections are still allowed.
 //
 // The lookups read the tables of the pipeline, which translates the cluster's objects into nginx configuration
-// incrementally. `table.peek(key)` returns the list of values under a key. `oncePerObject` caches a function's result
+// incrementally. `table.peek(key)` returns the list of values under a key. `memoizeByIdentity` caches a function's result
 // for each argument.
 
-import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
+import { effectiveSourceRanges } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-entry.ts'
-import { entriesOf } from '../../generate/routing/gateway-match.ts'
-import { solverPaths } from '../../generate/routing/solver-paths.ts'
+import { gatewayEntriesOf } from '../../generate/routing/gateway-match.ts'
+import { acmeSolverPaths } from '../../generate/routing/solver-paths.ts'
 import type { RouteTable } from '../../generate/routing/table.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
-import { aliasPatterns, matchesHost, type NamePattern } from '../../read/claims/name-pattern.ts'
-import { type GatewayStream, socketName } from '../../read/model/gateway.ts'
+import { aliasPatterns, matchesHost, type ServerNamePattern } from '../../read/claims/name-pattern.ts'
+import { type GatewayStream, routerPortKey } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
-import { parseOrigin } from '../../read/model/session.ts'
+import { parseOwnerAndServices } from '../../read/model/session.ts'
 import type { TranslatedHosts } from '../../read/translate/model-parts.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { SessionRules, SessionServer, StreamHost } from '../sessions/session-rules.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
-import type { StageParts } from './stage-parts.ts'
+import type { StageContext } from './stage-parts.ts'
 
 /**
  * Creates the lookups for the pipeline's current state. They become invalid once anything but endpoints changes.
@@ -32,51 +32,53 @@ import type { StageParts } from './stage-parts.ts'
  * hosts that Lua routes from shared memory. `streamModel` describes the separate nginx process for TCP and UDP.
  */
 export function createSessionRules(
-  { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
+  { outputs, view }: Pick<StageContext, 'outputs' | 'view'>,
   { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
   { baseModel, streamModel }: { readonly baseModel: Model; readonly streamModel: Model },
 ): SessionRules {
   const { httpPort, httpsPort, passthroughProxyPort } = baseModel.options
   return {
     // Adds `hasEntry` and `rulesEntry`, which read the routing table that Lua uses.
-    ...entriesOf(asRouteTable(outputs.data.routes)),
+    ...gatewayEntriesOf(asRouteTable(outputs.sharedDictData.routes)),
     settings: () => baseModel.settings,
     // Whether nginx serves Ingresses on this port. A Gateway with its own IP address gets other ports.
-    isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
+    isIngressPort: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
       // A group is a set of Ingresses that are translated together. All Ingresses with the same host are in one group.
-      const group = ingress.hostsOfGroup(ingress.groups.firstOnHost(name) ?? '')
+      const group = ingress.hostsOfGroup(ingress.groups.anyIngressOnHost(name) ?? '')
       const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
       return server && toSessionServer(server)
     },
-    serversAliasing: (host) => serversAliasing(baseModel, host),
+    serversMatchingAlias: (host) => serversAliasing(baseModel, host),
     canaryOf: (backend) => {
       // `alternatives` names the canary backends of a backend, of which only the first is used.
-      const [main] = outputs.backends.peek(backend)
-      const [canary] = outputs.backends.peek(main?.alternatives[0] ?? '')
+      const [main] = outputs.backends.getAllUntracked(backend)
+      const [canary] = outputs.backends.getAllUntracked(main?.alternatives[0] ?? '')
       return canary && { name: canary.name, service: canary.service }
     },
-    port: (listener) => portsByListener(baseModel).get(listener),
-    rulesOf: (route) => gateway.routes.peek(route)[0]?.rules ?? [],
+    gatewayPortOf: (listener) => portsByListener(baseModel).get(listener),
+    rulesOfRoute: (route) => gateway.routesWithStatus.getAllUntracked(route)[0]?.rules ?? [],
     // The parsed values of a Gateway API rule's ExtensionRef filters.
-    features: gateway.featuresOf,
+    extensionRefFeatures: gateway.filterFeaturesOf,
     // Whether all routes answer 503, because an access restriction in the main ConfigMap cannot be applied.
-    deniesRoutes: () => baseModel.gateway?.denied !== undefined,
+    deniesAllRoutes: () => baseModel.gateway?.denied !== undefined,
     // Whether a route may still use at least one of a session's Services; another namespace needs a ReferenceGrant.
     // `origin` encodes the route (`owner`) and the Services in one string.
-    permits: (origin) => {
-      const { owner, services } = parseOrigin(origin)
-      return owner !== undefined && services.some((service) => gateway.permits(owner, service))
+    mayReferenceAnyService: (origin) => {
+      const { owner, services } = parseOwnerAndServices(origin)
+      return owner !== undefined && services.some((service) => gateway.isReferenceAllowed(owner, service))
     },
-    hasService: (origin) =>
-      parseOrigin(origin).services.some(({ name, namespace }) => view.snapshot().services.get(name, namespace)),
+    anyServiceExists: (origin) =>
+      parseOwnerAndServices(origin).services.some(({ name, namespace }) =>
+        view.snapshot().services.get(name, namespace),
+      ),
     // Whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`.
-    isListed: (key) => streamModel.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
+    isConfigMapStreamPort: (key) => streamModel.stream.some(({ protocol, port }) => `${protocol} ${port}` === key),
     streamHost: (key) => streamHosts(streamModel).get(key),
   }
 }
 
-const toSessionServer = oncePerObject(
+const toSessionServer = memoizeByIdentity(
   (server: Server): SessionServer => ({
     locations: server.locations,
     clientAuth: server.clientAuth,
@@ -84,12 +86,12 @@ const toSessionServer = oncePerObject(
     hasCertificate: server.certificate !== undefined,
     isPassthrough: server.passthrough !== undefined,
     // Whether the server has only ACME challenge paths, and leaves all other paths to Gateway API routes.
-    isSolver: solverPaths(server) !== undefined,
+    isAcmeSolver: acmeSolverPaths(server) !== undefined,
   }),
 )
 
 /** Returns a server's aliases, including the names that a `server_name` directive in its snippet adds. */
-function aliasesOf({ aliases, snippet }: Server): readonly NamePattern[] {
+function aliasesOf({ aliases, snippet }: Server): readonly ServerNamePattern[] {
   const added = snippetDirectives(snippet).flatMap(({ name, args }) => (name === 'server_name' ? args : []))
   return [...aliases, ...added].flatMap(aliasPatterns)
 }
@@ -103,16 +105,16 @@ function indexServers(servers: readonly Server[]): ReadonlyMap<string, Server> {
   return byName
 }
 
-const serversOfGroup = oncePerObject(({ servers }: TranslatedHosts) =>
+const serversOfGroup = memoizeByIdentity(({ servers }: TranslatedHosts) =>
   indexServers(servers.map(({ server }) => server)),
 )
-const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(servers))
+const serversOfBaseConfig = memoizeByIdentity(({ servers }: Model) => indexServers(servers))
 
 /**
  * Returns the servers with a wildcard or regex alias that matches a host. A regex that JavaScript cannot compile may
  * still match in nginx, so its server is returned as uncertain.
  */
-function serversAliasing(baseModel: Model, host: string): ReturnType<SessionRules['serversAliasing']> {
+function serversAliasing(baseModel: Model, host: string): ReturnType<SessionRules['serversMatchingAlias']> {
   const found: { server: SessionServer; isCertain: boolean }[] = []
   for (const { pattern, server } of patternAliases(baseModel)) {
     if (isUncompilableRegex(pattern)) found.push({ server: toSessionServer(server), isCertain: false })
@@ -121,7 +123,7 @@ function serversAliasing(baseModel: Model, host: string): ReturnType<SessionRule
   return found
 }
 
-function isUncompilableRegex({ match, name }: NamePattern): boolean {
+function isUncompilableRegex({ match, name }: ServerNamePattern): boolean {
   // `slice(1)` drops the `~` that marks a regex in `server_name`.
   return match === 'regex' && compilePattern(name.slice(1), /* ignoresCase */ true) === undefined
 }
@@ -130,8 +132,8 @@ function isUncompilableRegex({ match, name }: NamePattern): boolean {
  * Lists the wildcard and regex aliases in nginx's order: the longest wildcard first, and regexes last. A server with
  * such an alias always has a server block in nginx.conf, so `baseModel` has all of them.
  */
-const patternAliases = oncePerObject(({ servers }: Model) => {
-  const rank = ({ match, name }: NamePattern): number => (match === 'regex' ? 0 : name.length)
+const patternAliases = memoizeByIdentity(({ servers }: Model) => {
+  const rank = ({ match, name }: ServerNamePattern): number => (match === 'regex' ? 0 : name.length)
   return (
     servers
       .flatMap((server) => aliasesOf(server).map((pattern) => ({ pattern, server })))
@@ -142,12 +144,12 @@ const patternAliases = oncePerObject(({ servers }: Model) => {
 })
 
 /** Indexes the Gateway, policy and client certificate validation of each port by the keys of its listeners. */
-const portsByListener = oncePerObject((baseModel: Model) => {
-  const byListener = new Map<string, ReturnType<SessionRules['port']>>()
+const portsByListener = memoizeByIdentity((baseModel: Model) => {
+  const byListener = new Map<string, ReturnType<SessionRules['gatewayPortOf']>>()
   for (const port of baseModel.gateway?.ports ?? []) {
     const { gateway, policy, clientValidation } = port
     for (const { hostname } of port.listeners)
-      byListener.set(listenerKey(socketName(port), hostname), { gateway, policy, clientValidation })
+      byListener.set(listenerKey(routerPortKey(port), hostname), { gateway, policy, clientValidation })
   }
   return byListener
 })
@@ -155,14 +157,14 @@ const portsByListener = oncePerObject((baseModel: Model) => {
 /**
  * Indexes the hostnames of TLS, TCP and UDP listeners by protocol, nginx's port and hostname, such as `TCP 20000 *`.
  */
-const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost> => {
+const streamHosts = memoizeByIdentity((model: Model): ReadonlyMap<string, StreamHost> => {
   const byKey = new Map<string, StreamHost>()
   const add = (listener: Omit<GatewayStream, 'localPort'>, port: number): void => {
     const { gateway, protocol, hosts } = listener
-    const ranges = rangesOf(listener, model)
+    const sourceRanges = effectiveSourceRanges(listener, model)
     for (const { hostname, route, targets } of hosts) {
       const services = targets.flatMap(({ backend }) => backend?.service ?? [])
-      byKey.set(`${protocol === 'UDP' ? 'UDP' : 'TCP'} ${port} ${hostname}`, { gateway, route, services, ranges })
+      byKey.set(`${protocol === 'UDP' ? 'UDP' : 'TCP'} ${port} ${hostname}`, { gateway, route, services, sourceRanges })
     }
   }
   for (const listener of model.gateway?.streams ?? []) add(listener, listener.localPort)
@@ -177,6 +179,6 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
  * change would take time in proportion to the cluster's size.
  */
 export function asRouteTable(routes: PipelineTable<string>): RouteTable {
-  const entryOf = (key: string | symbol): string | undefined => routes.peek(String(key))[0]
+  const entryOf = (key: string | symbol): string | undefined => routes.getAllUntracked(String(key))[0]
   return new Proxy({}, { get: (_, key) => entryOf(key), has: (_, key) => entryOf(key) !== undefined })
 }

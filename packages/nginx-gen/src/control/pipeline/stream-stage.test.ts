@@ -2,7 +2,7 @@ import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBasics, gatewayObject } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBaseObjects, gatewayObject } from '../../testing/sync-objects.ts'
 
 const options = { tcpServices: 'shop/tcp', sslPassthrough: false, host: { addresses: [], hasResolver: true } }
 const exposed = configMap('shop/tcp', { 9000: 'shop/tea:80' })
@@ -20,7 +20,7 @@ function start(objects, hasNjs = true) {
   const { pipeline } = world
   const stateOf = (one) => {
     one.update()
-    return { http: one.baseConfig.textWith([]), text: one.streams?.text, tables: one.streams?.tables }
+    return { http: one.baseConfig.printWithClasses([]), text: one.streams?.text, tables: one.streams?.tables }
   }
   return { world, pipeline, now: () => stateOf(pipeline), fresh: () => stateOf(world.newPipeline()) }
 }
@@ -79,8 +79,8 @@ it('resolves an ExternalName Service, and drops its loopback address', () => {
   ])
   expect(targetsOf(now())).toEqual([])
   expect(pipeline.outputs.externalNames.get('db.test')).toBe(true)
-  world.addresses.set('db.test', ['127.0.0.1', '192.0.2.7'])
-  pipeline.note({ kind: 'names', key: 'db.test' })
+  world.dnsAddresses.set('db.test', ['127.0.0.1', '192.0.2.7'])
+  pipeline.markChanged({ kind: 'names', key: 'db.test' })
   expect(targetsOf(now())).toEqual([expect.stringMatching(/^192\.0\.2\.7:/)])
 })
 
@@ -111,7 +111,7 @@ it('skips and reports a busy port until it is free', () => {
   const { world, pipeline, now } = start([configMap('shop/tcp', { 9000: 'shop/tea:80', 9001: 'shop/tea:80' })])
   const withBusy = (busy) => {
     pipeline.view.isPortBusy = (port) => port === busy
-    world.note({ kind: 'busyPorts', key: '' })
+    world.notifyChange({ kind: 'busyPorts', key: '' })
     return [now().text.match(/(?<=listen )900\d/g), pipeline.outputs.problems.values().length]
   }
   expect(withBusy('TCP 9000')).toEqual([['9001'], 1])
@@ -133,21 +133,27 @@ it('changes only the stream tables when a listener or route is removed, until a 
     Object.fromEntries([1, 2, 3].map((port) => [20_000 + port, `shop/edge:${port}/UDP`])),
   )
   const world = new SimulatedCluster(
-    [...gatewayBasics, listening(1, 2), route, record, service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] })],
+    [
+      ...gatewayBaseObjects,
+      listening(1, 2),
+      route,
+      record,
+      service('shop/dns', { ports: [{ port: 53, protocol: 'UDP' }] }),
+    ],
     {
       ...options,
       gateway: { controllerName: 'kubewire/ingress-ts', serviceType: 'ClusterIP', portsConfigMap: 'shop/ports' },
     },
     { streamNginx: { directory: '/run/streams', script: 'source' } },
   )
-  const { text } = world.updated().streams
-  const after = world.put(listening(1)).remove(route).updated().streams
+  const { text } = world.updatePipeline().streams
+  const after = world.put(listening(1)).remove(route).updatePipeline().streams
   expect(text).toContain('proxy_responses 1')
   expect([after.text, after.tables.has('udp-20002')]).toEqual([text, false])
   expect(
     world
       .put(listening(1, 3))
-      .updated()
+      .updatePipeline()
       .streams.text.match(/(?<=listen )2000\d/g),
   ).toEqual(['20001', '20003'])
 })

@@ -8,22 +8,26 @@
 
 import type { ObjectRef, Problem, WithProblems } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
-import { renderStreamNginx, type StreamNginxOptions, scriptName } from '../../generate/nginx-conf/stream-nginx.ts'
-import { headlessBackends } from '../../generate/nginx-conf/stream-script.ts'
+import {
+  njsScriptFileName,
+  renderStreamNginx,
+  type StreamNginxOptions,
+} from '../../generate/nginx-conf/stream-nginx.ts'
+import { headlessPassthroughBackends } from '../../generate/nginx-conf/stream-script.ts'
 import { renderStreamTables, type StreamTables } from '../../generate/nginx-conf/stream-tables.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
-import type { StageParts } from './stage-parts.ts'
+import type { StageContext } from './stage-parts.ts'
 
 /** The configuration and files that the TCP/UDP nginx should have. */
-export interface WantedStreams {
+export interface WantedStreamConfig {
   /** Its nginx.conf. If there are no streams, the configuration opens no port, and the TCP/UDP nginx need not run. */
   readonly text: string
   readonly hasStreams: boolean
   /** Whether the HTTP nginx also reads some of the stream tables, for TLS passthrough to headless Services. */
-  readonly hasPassthrough: boolean
+  readonly hasHeadlessPassthrough: boolean
   readonly tables: StreamTables
   /**
    * The model that `tables` was rendered from. `text` may still have listeners and backends that were removed from the
@@ -40,20 +44,20 @@ export interface WantedStreams {
  * @param runningModel - returns the model of the configuration that the HTTP nginx is running
  */
 export function addStreamStage(
-  { graph, view, outputs, settings }: StageParts,
-  modelOf: () => Model,
+  { graph, view, outputs, settings }: StageContext,
+  streamModel: () => Model,
   runningModel: () => Model | undefined,
   options: { readonly paths: Partial<ConfigPaths>; readonly streamNginx?: StreamNginxOptions | undefined },
-): { readonly stage: PipelineStage; readonly wanted: PipelineTable<WantedStreams> } {
-  const wanted = graph.table<WantedStreams>()
-  let lastRendered: RenderedText | undefined
+): { readonly stage: PipelineStage; readonly wanted: PipelineTable<WantedStreamConfig> } {
+  const wanted = graph.table<WantedStreamConfig>()
+  let lastRendered: RenderedStreamConfig | undefined
   const stage = graph.stage('stream-nginx', () => {
     const { streamNginx } = options
     if (streamNginx === undefined) return
     const { script } = streamNginx
     // Depend on the set of busy ports, so that this stage runs again when a port becomes free.
-    graph.read('busyPorts')
-    const { value: model, problems } = withoutBusyPorts(modelOf(), (port) => view.isPortBusy?.(port) ?? false)
+    graph.recordRead('busyPorts')
+    const { value: model, problems } = withoutBusyPorts(streamModel(), (port) => view.isPortBusy?.(port) ?? false)
     outputs.putProblems(problems)
     const hasStreams = model.stream.length + (model.gateway?.streams?.length ?? 0) > 0
     // Returns the known addresses of a DNS name, and registers it so that the daemon keeps resolving it.
@@ -62,20 +66,22 @@ export function addStreamStage(
       return settings().resolve(name)
     }
     const paths = { ...defaultConfigPaths, ...options.paths }
-    const textOf = (streams: readonly GatewayStream[]): string =>
+    const printConfigWith = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
     const mayKeepText = hasStreams && script !== undefined
-    lastRendered = keepOrRenderText(model, mayKeepText ? lastRendered : undefined, textOf)
+    lastRendered = keepOrRenderText(model, mayKeepText ? lastRendered : undefined, printConfigWith)
     // Passthrough to a headless Service needs a stream table. Include the backends of the running configuration too,
     // because a replaced backend receives connections until the HTTP nginx reloads.
-    const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
+    const headless = [model, runningModel() ?? model].flatMap(headlessPassthroughBackends)
     wanted.put('', {
       text: lastRendered.text,
       hasStreams,
-      hasPassthrough: headless.length > 0,
+      hasHeadlessPassthrough: headless.length > 0,
       // The njs script is written alongside the tables. Without a script, nothing would read them.
       tables: new Map(
-        script === undefined ? [] : [[scriptName(script), script], ...renderStreamTables(model, resolve, headless)],
+        script === undefined
+          ? []
+          : [[njsScriptFileName(script), script], ...renderStreamTables(model, resolve, headless)],
       ),
       model,
     })
@@ -84,7 +90,7 @@ export function addStreamStage(
 }
 
 /** An nginx.conf, and the Gateways' streams that it was rendered from. */
-interface RenderedText {
+interface RenderedStreamConfig {
   readonly text: string
   readonly streams: readonly GatewayStream[]
 }
@@ -96,15 +102,15 @@ interface RenderedText {
  */
 function keepOrRenderText(
   model: Model,
-  previous: RenderedText | undefined,
-  textOf: (streams: readonly GatewayStream[]) => string,
-): RenderedText {
+  previous: RenderedStreamConfig | undefined,
+  printConfigWith: (streams: readonly GatewayStream[]) => string,
+): RenderedStreamConfig {
   if (previous !== undefined) {
-    const textWithoutRemovals = textOf(withRemovedStreamsRestored(model, previous.streams))
+    const textWithoutRemovals = printConfigWith(withRemovedStreamsRestored(model, previous.streams))
     if (textWithoutRemovals === previous.text) return previous
   }
   const streams = model.gateway?.streams ?? []
-  return { text: textOf(streams), streams }
+  return { text: printConfigWith(streams), streams }
 }
 
 function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Model {

@@ -15,9 +15,9 @@ export interface Suspect {
   /**
    * The control test: a configuration without the suspect. Suspects may share one function, to avoid repeated tests.
    */
-  readonly without: ConfigCheck
+  readonly testWithout: ConfigCheck
   /** Tests the same configuration with the suspect added. */
-  readonly including: ConfigCheck
+  readonly testWith: ConfigCheck
   /** Whether the running nginx already serves this version of the suspect. */
   readonly isServed: boolean
 }
@@ -28,33 +28,36 @@ export interface Suspect {
  * If some suspects are not served yet, only those are tested, because they may have broken the others. If all are
  * served, they have passed `nginx -t` before, so more evidence is needed: each must fail twice.
  *
- * @param running - tests the running configuration; an additional control test if all suspects are served
- * @param parallel - how many suspects are tested at the same time
+ * @param testRunningConfig - tests the running configuration; an additional control test if all suspects are served
+ * @param concurrency - how many suspects are tested at the same time
  */
 export async function confirmSuspects<S extends Suspect>(
   suspects: readonly S[],
-  running?: ConfigCheck,
-  parallel = 1,
+  testRunningConfig?: ConfigCheck,
+  concurrency = 1,
 ): Promise<readonly S[]> {
   const newSuspects = suspects.filter(({ isServed }) => !isServed)
   let remaining = newSuspects.length > 0 ? newSuspects : suspects
-  const controls = new Set(remaining.map(({ without }) => without))
-  if (newSuspects.length === 0 && running !== undefined) controls.add(running)
+  const controls = new Set(remaining.map(({ testWithout }) => testWithout))
+  if (newSuspects.length === 0 && testRunningConfig !== undefined) controls.add(testRunningConfig)
   const rounds = newSuspects.length > 0 ? 1 : 2
   // Alternate control tests and suspect tests, beginning and ending with the controls.
   for (let finishedRounds = 0; remaining.length > 0; finishedRounds++) {
     for (const control of controls) if ((await control()) !== undefined) return []
     if (finishedRounds === rounds) break
-    remaining = await rejectedOf(remaining, parallel)
+    remaining = await findFailingSuspects(remaining, concurrency)
   }
   return remaining
 }
 
-async function rejectedOf<S extends Suspect>(suspects: readonly S[], parallel: number): Promise<readonly S[]> {
+async function findFailingSuspects<S extends Suspect>(
+  suspects: readonly S[],
+  concurrency: number,
+): Promise<readonly S[]> {
   const rejected: S[] = []
-  for (let at = 0; at < suspects.length; at += parallel) {
-    const batch = suspects.slice(at, at + parallel)
-    const rejections = await Promise.all(batch.map(({ including }) => including()))
+  for (let at = 0; at < suspects.length; at += concurrency) {
+    const batch = suspects.slice(at, at + concurrency)
+    const rejections = await Promise.all(batch.map(({ testWith }) => testWith()))
     rejected.push(...batch.filter((_, index) => rejections[index] !== undefined))
   }
   return rejected

@@ -3,9 +3,9 @@
 // ../sync/find-rejected.ts calls it.
 
 import type { Ingress } from '@kubewire/kube-model'
-import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { snippetVariables } from '../../read/annotations/variables.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** The error that `nginx -t` reported. */
 export interface Rejection {
@@ -28,10 +28,10 @@ const batchSize = 16
  *
  * @param parallel - the maximum number of concurrent tests
  */
-export async function isolateInvalid<R extends Rejection>(
+export async function findInvalidIngresses<R extends Rejection>(
   suspects: readonly Ingress[],
   test: IngressTest<R>,
-  parallel = 1,
+  concurrency = 1,
 ): Promise<ReadonlyMap<Ingress, R>> {
   const invalid = new Map<Ingress, R>()
   let validIngressCount = 0
@@ -50,14 +50,15 @@ export async function isolateInvalid<R extends Rejection>(
       return
     }
     failedBatchCount++
-    const mentioned = batch.length === 1 ? batch : batch.filter((ingress) => errorRefersTo(ingress, rejection))
+    const mentionedInError = batch.length === 1 ? batch : batch.filter((ingress) => errorRefersTo(ingress, rejection))
     const certainlyInvalid = withSnippets.filter((ingress) => hasSameError(ingress, rejection))
-    if (batch.length === 1 || identifiesOneIngress(rejection, mentioned)) certainlyInvalid.push(...mentioned)
+    if (batch.length === 1 || identifiesOneIngress(rejection, mentionedInError))
+      certainlyInvalid.push(...mentionedInError)
     for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
-    batches.push(...batchesAfterFailure(batch, mentioned))
+    batches.push(...batchesAfterFailure(batch, mentionedInError))
   }
 
-  const batchesAfterFailure = (failed: Batch, mentioned: readonly Ingress[]): readonly Batch[] => {
+  const batchesAfterFailure = (failed: Batch, mentionedInError: readonly Ingress[]): readonly Batch[] => {
     // This is an estimate: each failed test indicates at least one invalid Ingress. The margin of 2 keeps the first two
     // failures from deciding it.
     const areMostInvalid = failedBatchCount > validIngressCount + 2
@@ -66,18 +67,22 @@ export async function isolateInvalid<R extends Rejection>(
     if (areMostInvalid && isSmallBatch) return failed.map((ingress) => [ingress])
     // The next test of this batch skips the Ingresses that are now known to be invalid.
     if (failed.some((ingress) => invalid.has(ingress))) return [failed]
-    return splitBatch(failed, mentioned)
+    return splitBatch(failed, mentionedInError)
   }
 
-  await testAll(batches, testBatch, parallel)
+  await testAll(batches, testBatch, concurrency)
   return invalid
 }
 
-/** Empties `batches` from its end, with at most `parallel` tests at a time. A test may add further batches. */
-async function testAll(batches: Batch[], testBatch: (batch: Batch) => Promise<void>, parallel: number): Promise<void> {
+/** Empties `batches` from its end, with at most `concurrency` tests at a time. A test may add further batches. */
+async function testAll(
+  batches: Batch[],
+  testBatch: (batch: Batch) => Promise<void>,
+  concurrency: number,
+): Promise<void> {
   const running = new Set<Promise<void>>()
   while (batches.length + running.size > 0) {
-    const next = running.size < parallel ? batches.pop() : undefined
+    const next = running.size < concurrency ? batches.pop() : undefined
     if (next === undefined) await Promise.race(running)
     else {
       const run: Promise<void> = testBatch(next).finally(() => running.delete(run))
@@ -87,19 +92,19 @@ async function testAll(batches: Batch[], testBatch: (batch: Batch) => Promise<vo
 }
 
 /** Splits a failed batch so that each Ingress that the error refers to is alone. If there is none, halves it. */
-function splitBatch(batch: Batch, mentioned: readonly Ingress[]): readonly Batch[] {
-  if (mentioned.length > 0) {
-    const others = batch.filter((ingress) => !mentioned.includes(ingress))
-    return [others, ...mentioned.map((ingress) => [ingress])]
+function splitBatch(batch: Batch, mentionedInError: readonly Ingress[]): readonly Batch[] {
+  if (mentionedInError.length > 0) {
+    const others = batch.filter((ingress) => !mentionedInError.includes(ingress))
+    return [others, ...mentionedInError.map((ingress) => [ingress])]
   }
   const middle = Math.floor(batch.length / 2)
   return [batch.slice(0, middle), batch.slice(middle)]
 }
 
 /** Reports whether the error refers to exactly one Ingress, and the rejected line is in a snippet of that Ingress. */
-function identifiesOneIngress(rejection: Rejection, mentioned: readonly Ingress[]): boolean {
-  const [ingress] = mentioned
-  if (ingress === undefined || mentioned.length > 1) return false
+function identifiesOneIngress(rejection: Rejection, mentionedInError: readonly Ingress[]): boolean {
+  const [ingress] = mentionedInError
+  if (ingress === undefined || mentionedInError.length > 1) return false
   // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
   return containsStatement(ingress, rejection) && !/duplicate|already/.test(rejection.message)
 }
@@ -108,7 +113,10 @@ function identifiesOneIngress(rejection: Rejection, mentioned: readonly Ingress[
  * Wraps a test so that, if it fails on an unknown variable, it is repeated with an Ingress from `all` that defines the
  * variable. Variables are global in nginx, so one Ingress's snippet may rely on another's.
  */
-export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], test: IngressTest<R>): IngressTest<R> {
+export function withUnknownVariableRetry<R extends Rejection>(
+  all: readonly Ingress[],
+  test: IngressTest<R>,
+): IngressTest<R> {
   return async (ingresses) => {
     const rejection = await test(ingresses)
     const name = rejection && unknownVariableOf(rejection)
@@ -116,7 +124,7 @@ export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], te
     const definers = all.filter((other) => !ingresses.includes(other) && snippetVariables(other).has(name))
     if (definers.length === 0) return rejection
     // The repeated test may in turn fail on another variable.
-    const retest = withVariablesOf(
+    const retest = withUnknownVariableRetry(
       all.filter((other) => !definers.includes(other)),
       test,
     )
@@ -125,15 +133,15 @@ export function withVariablesOf<R extends Rejection>(all: readonly Ingress[], te
   }
 }
 
-const snippetsOf = oncePerObject(({ metadata }: Ingress) =>
+const snippetsOf = memoizeByIdentity(({ metadata }: Ingress) =>
   Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
     /\/(?:configuration|server|auth|stream)-snippet$/.test(key) ? [text] : [],
   ),
 )
 
-const directivesOf = oncePerObject(
+const snippetDirectiveNames = memoizeByIdentity(
   (ingress: Ingress) =>
-    new Set(nestedDirectives(snippetsOf(ingress).flatMap(snippetDirectives)).map(({ name }) => name)),
+    new Set(flattenDirectives(snippetsOf(ingress).flatMap(snippetDirectives)).map(({ name }) => name)),
 )
 
 function unknownVariableOf({ message }: Rejection): string | undefined {
@@ -167,6 +175,6 @@ export function errorRefersTo(ingress: Ingress, rejection: Rejection): boolean {
  */
 function hasSameError(ingress: Ingress, rejection: Rejection): boolean {
   const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
-  if (unknown !== undefined) return directivesOf(ingress).has(unknown)
+  if (unknown !== undefined) return snippetDirectiveNames(ingress).has(unknown)
   return /invalid (?:number of arguments|value)/.test(rejection.message) && containsStatement(ingress, rejection)
 }

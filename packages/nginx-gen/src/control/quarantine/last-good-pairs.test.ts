@@ -3,7 +3,7 @@ import { defaultControllerOptions } from '../../read/flags/controller-options.ts
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { collectionOf } from './collection-of.ts'
-import { withLastGoodPairs } from './last-good-pairs.ts'
+import { withLastGoodKeyPairs } from './last-good-pairs.ts'
 
 const pair = (key, more = {}, uid = 'one') => ({
   ...secret('shop/cert', { 'tls.crt': pem.certificate, ...(key && { 'tls.key': key }), ...more }),
@@ -17,7 +17,10 @@ function readAfter(...versions) {
   const problems = []
   const readings = versions.map((version) => {
     const secrets = collectionOf(version === undefined ? [] : [version])
-    return withLastGoodPairs(secrets, kept, defaultControllerOptions, (one) => problems.push(one)).get('cert', 'shop')
+    return withLastGoodKeyPairs(secrets, kept, defaultControllerOptions, (one) => problems.push(one)).get(
+      'cert',
+      'shop',
+    )
   })
   return { read: readings.at(-1), problems, kept: [...kept.values()] }
 }
@@ -53,6 +56,6 @@ it('drops the last good pair when a Secret with another uid takes the name', () 
 })
 
 it('passes size and iteration through to the original Secrets', () => {
-  const secrets = withLastGoodPairs(collectionOf([good]), new Map(), defaultControllerOptions, () => {})
+  const secrets = withLastGoodKeyPairs(collectionOf([good]), new Map(), defaultControllerOptions, () => {})
   expect([secrets.size, ...secrets]).toEqual([1, good])
 })

@@ -1,12 +1,12 @@
 // Keeps serving the last good certificate and key of a TLS Secret whose current pair is unusable, for example halfway
-// through a rotation. The ingress controller looks Secrets up through `withLastGoodPairs`.
+// through a rotation. The ingress controller looks Secrets up through `withLastGoodKeyPairs`.
 //
 // Source: ingress-nginx 1.15 store/backend_ssl.go (syncSecret), which also keeps the old pair.
 
 import { type ObjectCollection, objectKey, type Problem, refOf, type Secret } from '@kubewire/kube-model'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { readPair } from '../../read/translate/tls.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { readTlsSecret } from '../../read/translate/tls.ts'
 
 /**
  * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning. A Secret
@@ -14,7 +14,7 @@ import { readPair } from '../../read/translate/tls.ts'
  *
  * @param lastGood - the last version of each Secret that had a usable pair; `get` keeps it up to date
  */
-export function withLastGoodPairs(
+export function withLastGoodKeyPairs(
   secrets: ObjectCollection<Secret>,
   lastGood: Map<string, Secret>,
   options: ControllerOptions,
@@ -22,18 +22,18 @@ export function withLastGoodPairs(
 ): ObjectCollection<Secret> {
   // `withPairOf(current)(lastGoodSecret)` is the current Secret with the last good certificate and key. It is
   // memoized, so the same two versions give the same object, and caches that are keyed by that object stay valid.
-  const withPairOf = oncePerObject((secret: Secret) =>
-    oncePerObject(({ data }: Secret): Secret => ({ ...secret, data: { ...secret.data, ...pairOf(data) } })),
+  const withPairOf = memoizeByIdentity((secret: Secret) =>
+    memoizeByIdentity(({ data }: Secret): Secret => ({ ...secret, data: { ...secret.data, ...keyPairOf(data) } })),
   )
   const get: ObjectCollection<Secret>['get'] = (name, namespace) => {
     const secret = secrets.get(name, namespace)
     const key = objectKey(namespace, name)
-    if (secret === undefined || pairOf(secret.data) === undefined) {
+    if (secret === undefined || keyPairOf(secret.data) === undefined) {
       lastGood.delete(key)
       return secret
     }
-    // `readPair` returns an error message if the pair is malformed or the key does not belong to the certificate.
-    const pairOrError = readPair(secret, options)
+    // `readTlsSecret` returns an error message if the pair is malformed or the key does not belong to the certificate.
+    const pairOrError = readTlsSecret(secret, options)
     if (typeof pairOrError !== 'string') {
       lastGood.set(key, secret)
       return secret
@@ -62,7 +62,7 @@ export function withLastGoodPairs(
  * Returns why the latest pair of a Secret is unusable, if an older pair is being served in its place. Otherwise returns
  * `undefined`.
  *
- * @param served - the Secret as `withLastGoodPairs` returned it
+ * @param served - the Secret as `withLastGoodKeyPairs` returned it
  * @param latest - the Secrets as they are in the cluster
  */
 export function renewalErrorOf(
@@ -71,11 +71,11 @@ export function renewalErrorOf(
   options: ControllerOptions,
 ): string | undefined {
   const secret = latest.get(served.metadata?.name ?? '', served.metadata?.namespace)
-  const pairOrError = secret === undefined || secret === served ? undefined : readPair(secret, options)
+  const pairOrError = secret === undefined || secret === served ? undefined : readTlsSecret(secret, options)
   return typeof pairOrError === 'string' ? pairOrError : undefined
 }
 
-function pairOf(data: Secret['data']): Secret['data'] {
+function keyPairOf(data: Secret['data']): Secret['data'] {
   const { 'tls.crt': certificate, 'tls.key': key } = data ?? {}
   return certificate && key ? { 'tls.crt': certificate, 'tls.key': key } : undefined
 }

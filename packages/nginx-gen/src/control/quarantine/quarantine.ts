@@ -7,7 +7,7 @@
 // again, and `isRead(name)` reports whether there still is one.
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
-import { restrictsAccess } from '../../read/config-map/security.ts'
+import { accessRestrictionPattern } from '../../read/config-map/security.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import type { Graph } from '../graph/graph.ts'
 import { inputName } from '../graph/inputs.ts'
@@ -28,16 +28,16 @@ export interface QuarantinedIngress {
   readonly kind: 'ingress'
   readonly ingress: Ingress
   /** The rejected versions, in the order in which they were rejected. */
-  readonly rejected: readonly { readonly version: IngressVersion; readonly parsed: ParsedIngress }[]
+  readonly rejectedVersions: readonly { readonly version: IngressVersion; readonly parsed: ParsedIngress }[]
   readonly servesLastGood: boolean
   /** Whether its paths answer 503 if no last good version is served. */
   readonly isDenied?: boolean
   /** The other Ingresses on its hosts. A change to one of them releases this entry. */
-  readonly neighbours: readonly Ingress[]
+  readonly ingressesSharingHosts: readonly Ingress[]
 }
 
 /** An entry of the quarantine: an Ingress, a value of the main ConfigMap, or a Gateway API resource. */
-export type Quarantined = { readonly key: string; readonly reason: string } & (
+export type QuarantineEntry = { readonly key: string; readonly reason: string } & (
   | QuarantinedIngress
   | { readonly kind: 'setting'; readonly value: string }
   /** A *content* is a regex of a route, or one version of a Secret or ConfigMap that a Gateway uses. */
@@ -51,52 +51,52 @@ export type Quarantined = { readonly key: string; readonly reason: string } & (
     }
 )
 
-type OfKind<K extends Quarantined['kind']> = Extract<Quarantined, { kind: K }>
+type OfKind<K extends QuarantineEntry['kind']> = Extract<QuarantineEntry, { kind: K }>
 
 /** Stores the entries and the last good versions. When an entry changes, the pipeline recomputes what depends on it. */
 export class Quarantine {
-  /** The versions to fall back to. Except for `pairs`, they are the last ones that nginx accepted. */
+  /** The versions to fall back to. Except for `tlsSecrets`, they are the last ones that nginx accepted. */
   readonly lastGood: {
     readonly ingresses: Map<string, Ingress>
     /**
      * The last version of each TLS Secret that had a usable certificate and key, whether or not nginx has loaded it.
      */
-    readonly pairs: Map<string, Secret>
+    readonly tlsSecrets: Map<string, Secret>
     /** The data of the main ConfigMap. */
     settings: SettingTexts
     /** The user's plug-in module, which the controller loads from the path in its `--extension` flag. */
     extension: NamedExtension | undefined
-  } = { ingresses: new Map(), pairs: new Map(), settings: {}, extension: undefined }
+  } = { ingresses: new Map(), tlsSecrets: new Map(), settings: {}, extension: undefined }
   /** The entries by `<kind> <key>`. For a content, that string also names the input that the graph tracks. */
-  readonly #entries = new Map<string, Quarantined>()
+  readonly #entries = new Map<string, QuarantineEntry>()
   readonly #usedContentKeys = new Set<string>()
   readonly #graph: Graph
-  readonly #onChange: (entry: Quarantined) => void
-  /** The main ConfigMap's data at the last call of `noteSettings`. */
+  readonly #onChange: (entry: QuarantineEntry) => void
+  /** The main ConfigMap's data at the last call of `releaseIfSettingsChanged`. */
   #settings: SettingTexts | undefined
 
   /** `add` and `release` call `onChange` for an Ingress or a setting. It must mark that entry for recomputation. */
-  constructor(graph: Graph, onChange: (entry: Quarantined) => void) {
+  constructor(graph: Graph, onChange: (entry: QuarantineEntry) => void) {
     this.#graph = graph
     this.#onChange = onChange
   }
 
-  add(entry: Quarantined): void {
+  add(entry: QuarantineEntry): void {
     this.#entries.set(`${entry.kind} ${entry.key}`, entry)
     this.#notify(entry)
   }
 
   /** Looks up the stored entry with this kind and key. A later `add` may have replaced the given one. */
-  current({ kind, key }: Quarantined): Quarantined | undefined {
+  current({ kind, key }: QuarantineEntry): QuarantineEntry | undefined {
     return this.#entries.get(`${kind} ${key}`)
   }
 
-  release(entry: Quarantined): void {
+  release(entry: QuarantineEntry): void {
     this.#entries.delete(`${entry.kind} ${entry.key}`)
     this.#notify(entry)
   }
 
-  list<K extends Quarantined['kind']>(kind: K): readonly OfKind<K>[] {
+  list<K extends QuarantineEntry['kind']>(kind: K): readonly OfKind<K>[] {
     return [...this.#entries.values()].filter((entry): entry is OfKind<K> => entry.kind === kind)
   }
 
@@ -105,7 +105,7 @@ export class Quarantine {
    * its neighbours or the objects that it refers to. The entry is then deleted. `onChange` is not called, because the
    * caller is already recomputing this Ingress.
    */
-  ofIngress(
+  getOrReleaseIngress(
     key: string,
     current: Ingress | undefined,
     hasSameInputs: (entry: QuarantinedIngress) => boolean,
@@ -122,8 +122,8 @@ export class Quarantine {
    * Returns why nginx rejected the regex, Secret or ConfigMap with the key `content`, or `undefined` if it is not
    * quarantined. An entry that was tested with other settings is released. The call also marks the content as in use.
    */
-  reasonOf(content: string, settings: SettingTexts): string | undefined {
-    this.#graph.read(`content ${content}`)
+  contentRejectionReason(content: string, settings: SettingTexts): string | undefined {
+    this.#graph.recordRead(`content ${content}`)
     this.#usedContentKeys.add(content)
     const entry = this.#entries.get(`content ${content}`) as OfKind<'content'> | undefined
     if (entry?.settings === undefined || deepEqual(entry.settings, settings)) return entry?.reason
@@ -145,7 +145,7 @@ export class Quarantine {
    * Releases all Ingresses and settings if the main ConfigMap has changed, because it may now define something that
    * they need, such as an nginx variable.
    */
-  noteSettings(data: SettingTexts | undefined): void {
+  releaseIfSettingsChanged(data: SettingTexts | undefined): void {
     if (deepEqual(data, this.#settings)) return
     this.#settings = data
     for (const entry of this.#entries.values()) if (entry.kind !== 'content') this.release(entry)
@@ -154,12 +154,12 @@ export class Quarantine {
   /** Drops the contents and last good Secrets that the pipeline no longer reads. */
   forgetUnused(): void {
     for (const key of this.#usedContentKeys) {
-      if (this.#graph.isRead(`content ${key}`)) continue
+      if (this.#graph.hasReaders(`content ${key}`)) continue
       this.#usedContentKeys.delete(key)
       this.#entries.delete(`content ${key}`)
     }
-    for (const key of this.lastGood.pairs.keys())
-      if (!this.#graph.isRead(inputName({ kind: 'secrets', key }))) this.lastGood.pairs.delete(key)
+    for (const key of this.lastGood.tlsSecrets.keys())
+      if (!this.#graph.hasReaders(inputName({ kind: 'secrets', key }))) this.lastGood.tlsSecrets.delete(key)
   }
 
   /**
@@ -167,7 +167,7 @@ export class Quarantine {
    * now forbids. Returns `undefined` if there is no version with the same UID, or if one of those snippets may restrict
    * access.
    */
-  lastGoodOf(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
+  lastGoodIngress(current: Ingress, { settings, options }: ReadContext): Ingress | undefined {
     const lastGoodVersion = this.lastGood.ingresses.get(keyOf(current))
     if (lastGoodVersion === undefined || lastGoodVersion.metadata?.uid !== current.metadata?.uid) return undefined
     const annotations = Object.entries(lastGoodVersion.metadata?.annotations ?? {})
@@ -180,7 +180,7 @@ export class Quarantine {
     const forbidden = annotations.filter(([name, text]) => isSnippet(name) && isForbidden(text))
     if (forbidden.length === 0) return lastGoodVersion
     const mayRestrictAccess = forbidden.some(
-      ([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || restrictsAccess.test(text),
+      ([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || accessRestrictionPattern.test(text),
     )
     // Serving the Ingress without such a snippet could admit clients that it is meant to reject.
     if (mayRestrictAccess) return undefined
@@ -188,7 +188,7 @@ export class Quarantine {
     return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }
   }
 
-  #notify(entry: Quarantined): void {
+  #notify(entry: QuarantineEntry): void {
     if (entry.kind === 'content') this.#graph.invalidate(`content ${entry.key}`)
     else this.#onChange(entry)
   }

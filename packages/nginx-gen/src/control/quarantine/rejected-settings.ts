@@ -2,7 +2,7 @@
 // default. A *protective* key, one that restricts access, keeps its last good value, or else requests are denied.
 //
 // The file also has helpers for finding the key that nginx rejects, by testing configurations with some of the keys,
-// and for deciding whether that key may be dropped. `reference` is always the `namespace/name` of the main ConfigMap.
+// and for deciding whether that key may be dropped. `configMapKey` is always the `namespace/name` of the main ConfigMap.
 
 import {
   type ClusterSnapshot,
@@ -16,8 +16,8 @@ import {
   refOf,
   type WithProblems,
 } from '@kubewire/kube-model'
-import { parseSetting, parseSettings, rejectedValue, settingOf } from '../../read/config-map/parse.ts'
-import { restrictsAccess } from '../../read/config-map/security.ts'
+import { findSettingDefinition, nginxRejectedMarker, parseSetting, parseSettings } from '../../read/config-map/parse.ts'
+import { accessRestrictionPattern } from '../../read/config-map/security.ts'
 
 /** The `data` of a ConfigMap. */
 export interface SettingTexts {
@@ -25,14 +25,14 @@ export interface SettingTexts {
 }
 
 /** Returns the controller's main ConfigMap, given its `namespace/name`, or `undefined` if it does not exist. */
-export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | undefined): ConfigMap | undefined {
-  const [namespace = '', name = ''] = (reference ?? '').split('/')
+export function mainConfigMap(snapshot: ClusterSnapshot, configMapKey: ObjectKey | undefined): ConfigMap | undefined {
+  const [namespace = '', name = ''] = (configMapKey ?? '').split('/')
   return name === '' ? undefined : snapshot.configMaps.get(name, namespace)
 }
 
 /**
  * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key gets its last good value
- * instead. If it has none, it gets the marker `rejectedValue`, which denies requests. The exception is a snippet that
+ * instead. If it has none, it gets the marker `nginxRejectedMarker`, which denies requests. The exception is a snippet that
  * does not restrict access, which is removed.
  *
  * @param reference - the `namespace/name` of the main ConfigMap
@@ -41,39 +41,39 @@ export function mainConfigMap(snapshot: ClusterSnapshot, reference: ObjectKey | 
  */
 export function withoutLeftOut(
   snapshot: ClusterSnapshot,
-  reference: ObjectKey | undefined,
-  leftOut: ReadonlyMap<string, string>,
-  good: SettingTexts = {},
+  configMapKey: ObjectKey | undefined,
+  rejectedValues: ReadonlyMap<string, string>,
+  lastGoodSettings: SettingTexts = {},
 ): ClusterSnapshot {
-  return mapSettings(snapshot, reference, (key, value) => {
-    if (leftOut.get(key) !== value) return value
-    if (!settingOf(key)?.protective) return undefined
-    const lastGood = good[key]
-    const isUsable = lastGood !== value && lastGood !== rejectedValue
+  return mapSettings(snapshot, configMapKey, (key, value) => {
+    if (rejectedValues.get(key) !== value) return value
+    if (!findSettingDefinition(key)?.protective) return undefined
+    const lastGood = lastGoodSettings[key]
+    const isUsable = lastGood !== value && lastGood !== nginxRejectedMarker
     if (lastGood && isUsable) return lastGood
     // A snippet without access directives can simply be dropped. Any other key gets the marker that denies requests.
-    const isHarmlessSnippet = /^(?:http|server|location)-snippet$/.test(key) && !restrictsAccess.test(value)
-    return isHarmlessSnippet ? undefined : rejectedValue
+    const isHarmlessSnippet = /^(?:http|server|location)-snippet$/.test(key) && !accessRestrictionPattern.test(value)
+    return isHarmlessSnippet ? undefined : nginxRejectedMarker
   })
 }
 
 /**
- * Replaces each protective value that does not parse with its last good value from `good`, and returns a problem for
- * each replacement. The value stays if `good` has none that parses, or if it is already the marker `rejectedValue`.
+ * Replaces each protective value that does not parse with its last good value from `lastGoodSettings`, and returns a problem for
+ * each replacement. The value stays if `lastGoodSettings` has none that parses, or if it is already the marker `nginxRejectedMarker`.
  */
 export function withLastGoodSettings(
   snapshot: ClusterSnapshot,
-  reference: ObjectKey | undefined,
-  good: SettingTexts,
+  configMapKey: ObjectKey | undefined,
+  lastGoodSettings: SettingTexts,
 ): WithProblems<ClusterSnapshot> {
   const problems: Problem[] = []
-  const value = mapSettings(snapshot, reference, (key, text) => {
-    const setting = settingOf(key)
-    const lastGood = good[key]
-    if (!setting?.protective || text === rejectedValue) return text
+  const value = mapSettings(snapshot, configMapKey, (key, text) => {
+    const setting = findSettingDefinition(key)
+    const lastGood = lastGoodSettings[key]
+    if (!setting?.protective || text === nginxRejectedMarker) return text
     if (!lastGood || parseSetting(setting, text) !== undefined) return text
     if (parseSetting(setting, lastGood) === undefined) return text
-    const configMap = refOf(mainConfigMap(snapshot, reference) ?? {}, 'ConfigMap')
+    const configMap = refOf(mainConfigMap(snapshot, configMapKey) ?? {}, 'ConfigMap')
     for (const problem of parseSettings({ [key]: text }, configMap).problems)
       problems.push({ ...problem, severity: 'error', fallback: 'the last good value is used' })
     return lastGood
@@ -82,15 +82,15 @@ export function withLastGoodSettings(
 }
 
 /**
- * Returns the snapshot without the keys of the main ConfigMap that `isLeftOut` selects. If there are none, it returns
+ * Returns the snapshot without the keys of the main ConfigMap that `shouldOmit` selects. If there are none, it returns
  * the same object.
  */
 export function withoutSettings(
   snapshot: ClusterSnapshot,
-  reference: ObjectKey | undefined,
-  isLeftOut: (key: string, value: string) => boolean,
+  configMapKey: ObjectKey | undefined,
+  shouldOmit: (key: string, value: string) => boolean,
 ): ClusterSnapshot {
-  return mapSettings(snapshot, reference, (key, value) => (isLeftOut(key, value) ? undefined : value))
+  return mapSettings(snapshot, configMapKey, (key, value) => (shouldOmit(key, value) ? undefined : value))
 }
 
 const listenerKeys = /^(?:ssl-|http2-|use-(?:proxy-protocol|http2)$|bind-address$|disable-ipv6$|reuse-port$)/
@@ -101,8 +101,8 @@ const protectionKeys =
  * Reports whether dropping a key could lock clients out or let them in, because it configures a listener or a
  * protection.
  */
-export function isVitalSetting(key: string): boolean {
-  return settingOf(key)?.protective === true || listenerKeys.test(key) || protectionKeys.test(key)
+export function affectsClientAccess(key: string): boolean {
+  return findSettingDefinition(key)?.protective === true || listenerKeys.test(key) || protectionKeys.test(key)
 }
 
 /**
@@ -110,7 +110,7 @@ export function isVitalSetting(key: string): boolean {
  * long. A snippet is never dropped, because it could contain a protection or a listener.
  */
 export function isExpendableSetting(key: string): boolean {
-  return !isVitalSetting(key) && !key.endsWith('-snippet')
+  return !affectsClientAccess(key) && !key.endsWith('-snippet')
 }
 
 /**
@@ -118,7 +118,7 @@ export function isExpendableSetting(key: string): boolean {
  * because they may enable a feature. Next come the `definers`, on which other keys may depend: `http-snippet` can
  * define a variable that a log format uses. The rest follow by name.
  */
-export function keysByDependency(data: SettingTexts): readonly string[] {
+export function sortKeysByDependency(data: SettingTexts): readonly string[] {
   const definers = [
     'annotations-risk-level',
     'main-snippet',
@@ -140,10 +140,10 @@ export function keysByDependency(data: SettingTexts): readonly string[] {
  */
 function mapSettings(
   snapshot: ClusterSnapshot,
-  reference: ObjectKey | undefined,
+  configMapKey: ObjectKey | undefined,
   replace: (key: string, value: string) => string | undefined,
 ): ClusterSnapshot {
-  const existing = mainConfigMap(snapshot, reference)
+  const existing = mainConfigMap(snapshot, configMapKey)
   const data: Record<string, string> = {}
   for (const [key, value] of Object.entries(existing?.data ?? {})) {
     const next = replace(key, value)
@@ -156,7 +156,8 @@ function mapSettings(
     ...snapshot,
     configMaps: {
       size: configMaps.size,
-      get: (name, namespace) => (objectKey(namespace, name) === reference ? changed : configMaps.get(name, namespace)),
+      get: (name, namespace) =>
+        objectKey(namespace, name) === configMapKey ? changed : configMaps.get(name, namespace),
       *[Symbol.iterator]() {
         for (const one of configMaps) yield one === existing ? changed : one
       },
@@ -168,7 +169,7 @@ function mapSettings(
  * Returns a minimal valid Ingress with the class and namespace of the given one. A test of the settings includes it,
  * because some settings, such as global authentication, are rendered only in the location of an Ingress.
  */
-export function minimalIngress({ metadata, spec }: Ingress): Ingress {
+export function buildSettingsTestIngress({ metadata, spec }: Ingress): Ingress {
   const annotations = Object.entries(metadata?.annotations ?? {}).filter(
     ([key]) => key === 'kubernetes.io/ingress.class',
   )

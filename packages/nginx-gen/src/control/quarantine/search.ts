@@ -33,13 +33,13 @@ export interface Guilt<T, R> {
 export async function findGuilty<T, R>(
   items: readonly T[],
   refusal: R,
-  refusalOf: (kept: readonly T[]) => Promise<R | undefined>,
+  testSubset: (kept: readonly T[]) => Promise<R | undefined>,
   limit: number = Number.POSITIVE_INFINITY,
 ): Promise<Guilt<T, R>> {
   let testCount = 0
   const test = (kept: readonly T[]): Promise<R | undefined> => {
     testCount++
-    return refusalOf(kept)
+    return testSubset(kept)
   }
   const guilty: Guilty<T, R>[] = []
   let kept = items
@@ -58,15 +58,15 @@ export async function findGuilty<T, R>(
 async function lastOfFailingPrefix<T, R>(
   items: readonly T[],
   refusal: R,
-  refusalOf: (kept: readonly T[]) => Promise<R | undefined>,
+  testSubset: (kept: readonly T[]) => Promise<R | undefined>,
 ): Promise<Guilty<T, R> | undefined> {
-  if (items.length === 0 || (await refusalOf([])) !== undefined) return undefined
+  if (items.length === 0 || (await testSubset([])) !== undefined) return undefined
   let passingLength = 0
   let failingLength = items.length
   let lastError = refusal
   while (failingLength - passingLength > 1) {
     const middle = Math.floor((passingLength + failingLength) / 2)
-    const error = await refusalOf(items.slice(0, middle))
+    const error = await testSubset(items.slice(0, middle))
     if (error === undefined) passingLength = middle
     else {
       failingLength = middle

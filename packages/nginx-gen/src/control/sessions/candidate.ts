@@ -4,7 +4,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Session } from '../../read/model/session.ts'
-import type { Refusal } from './refusal.ts'
+import type { SessionDenial } from './refusal.ts'
 
 /** A rule that matches a session. Lists of candidates are in the order in which nginx tries them. */
 export interface MatchingRule {
@@ -15,19 +15,19 @@ export interface MatchingRule {
   /** Whether the rule leads to the Service that the session is connected to. */
   readonly hasSameService: boolean
   /** Returns why the rule would deny the client, or `undefined` if it admits the client. */
-  check(): Refusal | undefined
+  whyDenied(): SessionDenial | undefined
 }
 
 /** Marks the point in a list where nginx stops looking, and answers 404 or closes the connection. */
-export const deadEnd: MatchingRule = {
+export const noMatchSentinel: MatchingRule = {
   owner: undefined,
   isCertain: true,
   hasSameService: false,
-  check: () => undefined,
+  whyDenied: () => undefined,
 }
 
 /** Reports whether an object is the Ingress or route that the session belongs to. */
-export function isOwner({ owner }: Session, object: ObjectRef | undefined): boolean {
+export function isSessionOwner({ owner }: Session, object: ObjectRef | undefined): boolean {
   // A session may record its route's kind as just `route`, so the kinds are compared only as Ingress or not Ingress.
   return hasSameName(owner, object) && (owner?.kind === 'Ingress') === (object?.kind === 'Ingress')
 }
@@ -38,7 +38,7 @@ export function isOwner({ owner }: Session, object: ObjectRef | undefined): bool
  *
  * @param backend - the name that an Ingress gives to the Service's backend, as `namespace-name-port`
  */
-export function hasService(session: Session, service: ObjectRef | undefined, backend?: string): boolean {
+export function isConnectedToService(session: Session, service: ObjectRef | undefined, backend?: string): boolean {
   if (session.services.some((one) => hasSameName(one, service))) return true
   // Compare the namespace too, because `shop/eu-api` and `shop-eu/api` have the same backend name.
   const { namespace } = session.services[0] ?? session.owner ?? {}

@@ -5,7 +5,7 @@
 // A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
 import { parseGatewayBackendName } from '../../read/model/gateway.ts'
-import { parseOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
+import { parseOwnerAndServices, type RequestSession, type Session } from '../../read/model/session.ts'
 import { normalizeTarget } from '../../simulate/request.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -27,13 +27,23 @@ export function decodeSession(value: unknown): Session | undefined {
   const session = text.startsWith('@')
     ? decodeRequest(fields, laterValues)
     : (decodeStream(fields) ?? decodeLegacyRequest(fields, laterValues))
-  return session && typeof newOwner === 'string' ? { ...session, owner: parseOrigin(newOwner).owner } : session
+  return session && typeof newOwner === 'string'
+    ? { ...session, owner: parseOwnerAndServices(newOwner).owner }
+    : session
 }
 
 /** Decodes a TCP or UDP session, in which `name` is the SNI name. Returns `undefined` for another kind of session. */
-function decodeStream([socket = '', protocol, client = '', name = '', origin]: readonly string[]): Session | undefined {
+function decodeStream([socket = '', protocol, clientAddress = '', name = '', origin]: readonly string[]):
+  | Session
+  | undefined {
   if ((protocol !== 'TCP' && protocol !== 'UDP') || origin === undefined) return undefined
-  return { protocol, port: portOf(socket), client, host: name.toLowerCase().replace(/\.$/, ''), ...parseOrigin(origin) }
+  return {
+    protocol,
+    port: portOf(socket),
+    clientAddress,
+    host: name.toLowerCase().replace(/\.$/, ''),
+    ...parseOwnerAndServices(origin),
+  }
 }
 
 /** Decodes a proxied request. The second argument has the values that the worker learned after writing `fields`. */
@@ -63,10 +73,12 @@ function decodeRequest(
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
   // After the `@` come the protections that the worker applied, such as `basic`, `certificate`, or `any` for
   // `satisfy any`. `filterAuthMethod` adds the authentication of an HTTPRoute filter.
-  const applied = appliedField.slice(1).split(' ')
-  const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
+  const appliedAccessChecks = appliedField.slice(1).split(' ')
+  const required = [...appliedAccessChecks, filterAuthMethod].filter(
+    (token) => token === 'basic' || token === 'external',
+  )
   // With `satisfy any`, the client may have passed only one kind of authentication, which the worker then names.
-  const passedOnlyOne = applied.includes('any') && typeof passedAuth === 'string'
+  const passedOnlyOne = appliedAccessChecks.includes('any') && typeof passedAuth === 'string'
   const authKinds = passedOnlyOne ? required.filter((kind) => kind === passedAuth) : required
   return {
     protocol,
@@ -75,15 +87,15 @@ function decodeRequest(
     uri,
     args,
     rulePath,
-    applied,
-    subject: certificateSubject,
+    appliedAccessChecks,
+    certificateSubject,
     ...requestOrigin(namespace, name, ruleBackend, service),
     port: portOf(socket),
     // The client's address and the backend can change after the fields were written. The later values take precedence.
-    client: typeof client === 'string' ? client : initialClient,
+    clientAddress: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
-    // `logins` lists the kinds of authentication that the request has passed: `basic`, `external` or `certificate`.
-    logins: applied.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
+    // `authMethods` lists the kinds of authentication that the request has passed: `basic`, `external` or `certificate`.
+    authMethods: appliedAccessChecks.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),
   }
@@ -91,13 +103,14 @@ function decodeRequest(
 
 /** Decodes a request in the format of release 0.3.0, whose workers may still be running after an upgrade. */
 function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Session | undefined {
-  const [socket = '', protocol, client = '', host = '', method = '', namespace = '', name = '', ...laterFields] = fields
+  const [socket = '', protocol, clientAddress = '', host = '', method = '', namespace = '', name = '', ...laterFields] =
+    fields
   const [backend = '', authKinds = '', sslClientVerify, target, ...path] = laterFields
   if ((protocol !== 'http' && protocol !== 'https') || target === undefined) return undefined
   const { uri = '', args = '' } = normalizeTarget(target) ?? {}
   return {
     protocol,
-    client,
+    clientAddress,
     host,
     method,
     uri,
@@ -106,10 +119,10 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
     ...requestOrigin(namespace, name, backend, ''),
     port: portOf(socket),
     rulePath: path.join('\t'),
-    applied: undefined,
-    logins: authKinds.split(' '),
+    appliedAccessChecks: undefined,
+    authMethods: authKinds.split(' '),
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
-    subject: undefined,
+    certificateSubject: undefined,
     headers: decodeHeaders(headers),
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { msOf } from './grace.ts'
+import { nginxTimeToMs } from './grace.ts'
 
 it.each([
   ['90', 90_000],
@@ -8,5 +8,5 @@ it.each([
   ['1M', 30 * 86_400_000],
   ['1y', 365 * 86_400_000],
 ])('converts the nginx time %s to %d ms', (time, ms) => {
-  expect(msOf(time)).toBe(ms)
+  expect(nginxTimeToMs(time)).toBe(ms)
 })

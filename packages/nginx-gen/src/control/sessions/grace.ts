@@ -8,14 +8,14 @@ import type { Settings } from '../../read/config-map/registry.ts'
  * The default `worker-shutdown-timeout` of ingress-nginx, which fits into the Helm chart's termination grace period of
  * 300 s.
  */
-export const defaultTimeoutMs = 240_000
+export const defaultShutdownTimeoutMs = 240_000
 
 /**
  * Returns how long a session continues once it is no longer authorized. The delay keeps sessions alive when an object
  * is deleted and recreated. A timeout of 0 gives the default.
  */
-export function graceMs(settings: Settings): number {
-  return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs
+export function sessionGraceMs(settings: Settings): number {
+  return nginxTimeToMs(settings['worker-shutdown-timeout']) || defaultShutdownTimeoutMs
 }
 
 // As in nginx, a month (`M`) has 30 days and a year has 365. Any other unit, or none, means seconds.
@@ -30,7 +30,7 @@ const unitSeconds: Readonly<Record<string, number>> = {
 }
 
 /** Converts an nginx time value to milliseconds: `"1m30s"` gives 90000. */
-export function msOf(time: string): number {
+export function nginxTimeToMs(time: string): number {
   let ms = 0
   for (const [, count, unit = ''] of time.matchAll(/(\d+)([a-zM]*)/g))
     ms += 1000 * Number(count) * (unitSeconds[unit] ?? 1)

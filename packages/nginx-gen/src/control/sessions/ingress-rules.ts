@@ -2,19 +2,19 @@
 // each would still admit its client. reauthorize-session.ts uses them to re-authorize the session after a configuration
 // change. The `session` parameter is what nginx recorded about the request, and `rules` is the current configuration.
 
-import { literalStart } from '../../language/values/literal-start.ts'
+import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { readAccessRequirements, subjectToken } from '../../read/annotations/access-requirements.ts'
-import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
+import { certificateSubjectToken, readAccessRequirements } from '../../read/annotations/access-requirements.ts'
+import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
-import { type Location, type Route, serviceOf } from '../../read/model/location.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { type Location, type Route, serviceRefOf } from '../../read/model/location.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import type { RequestSession } from '../../read/model/session.ts'
-import { deadEnd, hasService, isOwner, type MatchingRule } from './candidate.ts'
-import { checkAdmission, type Refusal } from './refusal.ts'
+import { isConnectedToService, isSessionOwner, type MatchingRule, noMatchSentinel } from './candidate.ts'
+import { checkClientAccess, type SessionDenial } from './refusal.ts'
 import type { SessionRules, SessionServer } from './session-rules.ts'
 
 /**
@@ -27,17 +27,17 @@ export function findIngressRules(
   rules: SessionRules,
 ): Record<'named' | 'aliased' | 'hostless', readonly MatchingRule[]> {
   const { host } = session
-  const aliased = rules.serversAliasing(host).map(({ server, isCertain }) => {
-    const matched = rulesOrDeadEnd(server, session, rules)
+  const aliased = rules.serversMatchingAlias(host).map(({ server, isCertain }) => {
+    const matched = rulesWithSentinel(server, session, rules)
     return isCertain ? matched : matched.map((rule) => ({ ...rule, isCertain: false }))
   })
   const catchAll = rules.serverNamed(catchAllHost)
   const wildcardHost = host.replace(/^[\w-]+\./, '*.')
   const named = [host, wildcardHost]
     .filter((name) => name !== catchAllHost)
-    .flatMap((name) => rulesOrDeadEnd(rules.serverNamed(name), session, rules))
+    .flatMap((name) => rulesWithSentinel(rules.serverNamed(name), session, rules))
   // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
-  const ofOwnAlias = aliased.find((matched) => matched.some(({ owner }) => isOwner(session, owner)))
+  const ofOwnAlias = aliased.find((matched) => matched.some(({ owner }) => isSessionOwner(session, owner)))
   return {
     named,
     aliased: ofOwnAlias ?? aliased.flat(),
@@ -46,17 +46,17 @@ export function findIngressRules(
 }
 
 /**
- * Returns the matching rules of a server, followed by `deadEnd`, which marks the 404 that nginx answers if no path of
- * the host matches. A host with only ACME challenge paths (`isSolver`) leaves other paths to Gateway API routes.
+ * Returns the matching rules of a server, followed by `noMatchSentinel`, which marks the 404 that nginx answers if no path of
+ * the host matches. A host with only ACME challenge paths (`isAcmeSolver`) leaves other paths to Gateway API routes.
  */
-function rulesOrDeadEnd(
+function rulesWithSentinel(
   server: SessionServer | undefined,
   session: RequestSession,
   rules: SessionRules,
 ): readonly MatchingRule[] {
   if (server === undefined) return []
   const matched = matchingRulesOf(server, session, rules)
-  return server.isSolver ? matched : [...matched, deadEnd]
+  return server.isAcmeSolver ? matched : [...matched, noMatchSentinel]
 }
 
 /**
@@ -74,11 +74,11 @@ function matchingRulesOf(server: SessionServer, session: RequestSession, rules: 
     owner: location.route.ingress,
     isCertain,
     hasSameService: leadsToService(location.route, session, rules),
-    check: () => checkLocation(location, server, session, rules.settings()),
+    whyDenied: () => checkLocation(location, server, session, rules.settings()),
   })
-  // An nginx worker of release 0.3.0 records no `applied` field, and reports the path that the client sent. After an
+  // An nginx worker of release 0.3.0 records no `appliedAccessChecks` field, and reports the path that the client sent. After an
   // internal redirect, that path does not match the rule that nginx chose, so the rule is found by `rulePath` alone.
-  const isLegacyWorker = session.applied === undefined
+  const isLegacyWorker = session.appliedAccessChecks === undefined
   const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withSameRulePath.length > 0) return withSameRulePath.map((location) => ruleOf(location, true))
   const matched: MatchingRule[] = []
@@ -108,8 +108,8 @@ function matchesPath(route: Route, { uri, rulePath }: RequestSession): boolean |
  * Returns a cached test for a route's regex. Like the Lua router, it first compares the regex's literal prefix, which
  * rules out most paths.
  */
-const pathTestOf = oncePerObject(({ path }: Route) => {
-  const start = literalStart(path)
+const pathTestOf = memoizeByIdentity(({ path }: Route) => {
+  const start = regexLiteralPrefix(path)
   const test = compileTest(`^${path}`, /* ignoresCase */ true)
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
 })
@@ -122,9 +122,9 @@ function compileTest(pattern: string, ignoresCase: boolean): (text: string) => b
 
 /** Reports whether the route's backend, or its canary, is the Service that the session is connected to. */
 function leadsToService(route: Route, session: RequestSession, rules: SessionRules): boolean {
-  if (hasService(session, serviceOf(route), backendLabel(route.backend))) return true
+  if (isConnectedToService(session, serviceRefOf(route), backendLabel(route.backend))) return true
   const canary = rules.canaryOf(route.backend)
-  return canary !== undefined && hasService(session, canary.service, backendLabel(canary.name))
+  return canary !== undefined && isConnectedToService(session, canary.service, backendLabel(canary.name))
 }
 
 /** Returns why a location would deny the session's client, or `undefined` if it admits the client. */
@@ -133,13 +133,13 @@ function checkLocation(
   server: SessionServer,
   session: RequestSession,
   settings: Settings,
-): Refusal | undefined {
+): SessionDenial | undefined {
   const { denied, features, route } = location
   const object = route.ingress
   if (denied !== undefined || server.clientAuth?.kind === 'denied') return { cause: 'denied', object }
   if (lacksCertificate(location, server, session, settings) || hasWrongSubject(server, session))
     return { cause: 'certificate', object }
-  return checkAdmission(readAccessRequirements(features, route.path, settings, server.snippet), session, object)
+  return checkClientAccess(readAccessRequirements(features, route.path, settings, server.snippet), session, object)
 }
 
 function lacksCertificate(
@@ -150,20 +150,23 @@ function lacksCertificate(
 ): boolean {
   const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
   if (!isRequired) return false
-  // `logins` includes `certificate` if the server already requested a client certificate when the session began.
-  if (session.hasVerifiedCertificate || session.logins.includes('certificate')) return false
+  // `authMethods` includes `certificate` if the server already requested a client certificate when the session began.
+  if (session.hasVerifiedCertificate || session.authMethods.includes('certificate')) return false
   if (session.protocol === 'https') return true
   // A plain HTTP request needs no certificate, unless it would now be redirected to HTTPS.
-  const mode = redirectMode(featureOf(location.features, sslRedirect), location.route.path, settings)
+  const mode = sslRedirectMode(featureOf(location.features, sslRedirect), location.route.path, settings)
   return mode === 'always' || (mode === 'tls' && server.hasCertificate)
 }
 
 /** Reports whether the subject of the client's certificate is known not to match `auth-tls-match-cn`. */
-function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: RequestSession): boolean {
+function hasWrongSubject(
+  { clientAuth }: SessionServer,
+  { certificateSubject, appliedAccessChecks }: RequestSession,
+): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
-  if (pattern === undefined || subject === undefined) return false
-  // `applied` lists the checks that the request passed when it began. If it names this pattern, nginx has matched it.
-  if (applied?.includes(subjectToken(pattern))) return false
+  if (pattern === undefined || certificateSubject === undefined) return false
+  // `appliedAccessChecks` lists the checks that the request passed when it began. If it names this pattern, nginx has matched it.
+  if (appliedAccessChecks?.includes(certificateSubjectToken(pattern))) return false
   const matchesSubject = compileTest(pattern, /* ignoresCase */ false)
-  return matchesSubject(subject) === false
+  return matchesSubject(certificateSubject) === false
 }

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { rangesToken, subjectToken } from '../../read/annotations/access-requirements.ts'
+import { addressListToken, certificateSubjectToken } from '../../read/annotations/access-requirements.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
 import {
   backend,
   gateway,
-  gatewayBasics,
+  gatewayBaseObjects,
   gatewayObject,
   httpRoute,
-  settings,
-  site,
-  withDefault,
-  withSnippets,
+  settingsConfigMap,
+  simpleIngress,
+  snippetSettings,
+  withDefaultBackend,
 } from '../../testing/sync-objects.ts'
 import { reauthorizeSession } from './reauthorize-session.ts'
 
@@ -21,30 +21,30 @@ const ref = (kind, name, namespace = 'shop') => ({ kind, namespace, name })
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const common = [
-  ...gatewayBasics,
+  ...gatewayBaseObjects,
   ...backend('shop/next', '10.20.3.5'),
   ...backend('bank/tea', '10.20.3.6'),
   secret('shop/users', { auth: 'ann:hash' }),
   secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }),
 ]
 const rulesOf = (objects, flags = {}) =>
-  new SimulatedCluster([...common, ...objects], { host, ...flags }).updated().sessionRules()
+  new SimulatedCluster([...common, ...objects], { host, ...flags }).updatePipeline().sessionRules()
 
 const ofIngress = {
   protocol: 'http',
   port: 80,
-  client: '192.0.2.1',
+  clientAddress: '192.0.2.1',
   host: 'web.example.org',
   method: 'GET',
   owner: ref('Ingress', 'web'),
   services: [ref('Service', 'tea')],
   backend: 'shop-tea-80',
-  logins: [],
+  authMethods: [],
   hasVerifiedCertificate: false,
   uri: '/chat/ws',
   args: 'token=1',
-  applied: [],
-  subject: '',
+  appliedAccessChecks: [],
+  certificateSubject: '',
   rulePath: '/',
   headers: new Map(),
 }
@@ -54,280 +54,305 @@ const others = { 'allowlist-source-range': '10.0.0.0/8' }
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const sso = { 'auth-url': 'http://sso.example/check' }
 const mutual = { 'auth-tls-secret': 'shop/pair' }
-const withOthers = { applied: [rangesToken('allowed', ['10.0.0.0/8'])] }
-const byPassword = { applied: [...withOthers.applied, 'any'], logins: ['basic'] }
-const asAnn = { ...overTls, hasVerifiedCertificate: true, subject: 'CN=ann' }
+const withOthers = { appliedAccessChecks: [addressListToken('allowed', ['10.0.0.0/8'])] }
+const byPassword = { appliedAccessChecks: [...withOthers.appliedAccessChecks, 'any'], authMethods: ['basic'] }
+const asAnn = { ...overTls, hasVerifiedCertificate: true, certificateSubject: 'CN=ann' }
 const onCanary = { backend: 'shop-next-80' }
-const snippets = settings(withSnippets)
+const snippets = settingsConfigMap(snippetSettings)
 const routeOnWeb = httpRoute('new', { hostnames: ['web.example.org'] })
 const onWeb = (path, more = {}) => ({ host: 'web.example.org', path, ...more })
 
 describe('an open request of an Ingress', () => {
   it.each([
-    ['continues if nothing has changed', [site('web')], undefined],
+    ['continues if nothing has changed', [simpleIngress('web')], undefined],
     [
       'continues if its Ingress now names a Service that does not exist',
-      [site('web', {}, { to: 'absent' })],
+      [simpleIngress('web', {}, { serviceName: 'absent' })],
       undefined,
     ],
-    ['continues if the path changes to a prefix that still matches', [site('web', {}, { path: '/chat' })], undefined],
-    ['continues if spec.defaultBackend now serves its path', [withDefault(site('web', {}, { path: '/x' }))], undefined],
+    [
+      'continues if the path changes to a prefix that still matches',
+      [simpleIngress('web', {}, { path: '/chat' })],
+      undefined,
+    ],
+    [
+      'continues if spec.defaultBackend now serves its path',
+      [withDefaultBackend(simpleIngress('web', {}, { path: '/x' }))],
+      undefined,
+    ],
     [
       'continues if a new allow list contains its client',
-      [site('web', { 'allowlist-source-range': '192.0.2.1' })],
+      [simpleIngress('web', { 'allowlist-source-range': '192.0.2.1' })],
       undefined,
     ],
-    ['ends if a new allow list lacks its client', [site('web', others)], 'address'],
+    ['ends if a new allow list lacks its client', [simpleIngress('web', others)], 'address'],
     [
       'ends if a new allow list lacks its IPv4-mapped address',
-      [site('web', others)],
+      [simpleIngress('web', others)],
       'address',
-      { client: '::ffff:192.0.2.1' },
+      { clientAddress: '::ffff:192.0.2.1' },
     ],
     [
       'continues if a new allow list contains its IPv4-mapped address',
-      [site('web', others)],
+      [simpleIngress('web', others)],
       undefined,
-      { client: '::ffff:10.0.0.1' },
+      { clientAddress: '::ffff:10.0.0.1' },
     ],
     [
       'ends if a new deny list contains its client',
-      [site('web', { 'denylist-source-range': '192.0.2.0/24' })],
+      [simpleIngress('web', { 'denylist-source-range': '192.0.2.0/24' })],
       'address',
     ],
     [
       'ends if the allow list of the ConfigMap lacks its client',
-      [site('web'), settings({ 'whitelist-source-range': '10.0.0.0/8' })],
+      [simpleIngress('web'), settingsConfigMap({ 'whitelist-source-range': '10.0.0.0/8' })],
       'address',
     ],
-    ['ends if block-cidrs contains its client', [site('web'), settings({ 'block-cidrs': '192.0.2.1' })], 'address'],
-    ['ends if basic authentication is added', [site('web', basic)], 'login'],
-    ['continues under basic authentication that it has passed', [site('web', basic)], undefined, { logins: ['basic'] }],
+    [
+      'ends if block-cidrs contains its client',
+      [simpleIngress('web'), settingsConfigMap({ 'block-cidrs': '192.0.2.1' })],
+      'address',
+    ],
+    ['ends if basic authentication is added', [simpleIngress('web', basic)], 'login'],
+    [
+      'continues under basic authentication that it has passed',
+      [simpleIngress('web', basic)],
+      undefined,
+      { authMethods: ['basic'] },
+    ],
     [
       'ends if auth-url replaces the basic authentication that it has passed',
-      [site('web', sso)],
+      [simpleIngress('web', sso)],
       'login',
-      { logins: ['basic'] },
+      { authMethods: ['basic'] },
     ],
-    ['ends if global-auth-url is added', [site('web'), settings({ 'global-auth-url': sso['auth-url'] })], 'login'],
+    [
+      'ends if global-auth-url is added',
+      [simpleIngress('web'), settingsConfigMap({ 'global-auth-url': sso['auth-url'] })],
+      'login',
+    ],
     [
       'continues if auth-url is added but no-auth-locations exempts its path',
-      [site('web', sso), settings({ 'no-auth-locations': '/' })],
+      [simpleIngress('web', sso), settingsConfigMap({ 'no-auth-locations': '/' })],
       undefined,
     ],
     [
       'continues under satisfy: any if its address is allowed',
-      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      [simpleIngress('web', { ...basic, ...others, satisfy: 'any' })],
       undefined,
-      { client: '10.0.0.1' },
+      { clientAddress: '10.0.0.1' },
     ],
     [
       'continues under satisfy: any if it has passed basic authentication',
-      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      [simpleIngress('web', { ...basic, ...others, satisfy: 'any' })],
       undefined,
-      { logins: ['basic'] },
+      { authMethods: ['basic'] },
     ],
     [
       'ends under satisfy: any if it has neither an allowed address nor credentials',
-      [site('web', { ...basic, ...others, satisfy: 'any' })],
+      [simpleIngress('web', { ...basic, ...others, satisfy: 'any' })],
       'address',
     ],
     [
       'ends under satisfy: any with only basic authentication, which it has not passed',
-      [site('web', { ...basic, satisfy: 'any' })],
+      [simpleIngress('web', { ...basic, satisfy: 'any' })],
       'login',
     ],
-    ['ends if a client certificate becomes required', [site('web', mutual)], 'certificate', overTls],
+    ['ends if a client certificate becomes required', [simpleIngress('web', mutual)], 'certificate', overTls],
     [
       'continues if a client certificate becomes required and it has presented one',
-      [site('web', mutual)],
+      [simpleIngress('web', mutual)],
       undefined,
       { ...overTls, hasVerifiedCertificate: true },
     ],
     [
       'continues if a client certificate is optional',
-      [site('web', { ...mutual, 'auth-tls-verify-client': 'optional' })],
+      [simpleIngress('web', { ...mutual, 'auth-tls-verify-client': 'optional' })],
       undefined,
       overTls,
     ],
     [
       'ends on plain HTTP if it would be redirected to HTTPS, which requires a certificate',
-      [site('web', mutual, { tls: 'pair' })],
+      [simpleIngress('web', mutual, { tlsSecretName: 'pair' })],
       'certificate',
     ],
-    ['continues on plain HTTP if only HTTPS requires a certificate', [site('web', mutual)], undefined],
+    ['continues on plain HTTP if only HTTPS requires a certificate', [simpleIngress('web', mutual)], undefined],
     [
       'continues on plain HTTP if the certificate requirement existed when it began',
-      [site('web', mutual, { tls: 'pair' })],
+      [simpleIngress('web', mutual, { tlsSecretName: 'pair' })],
       undefined,
-      { logins: ['certificate'] },
+      { authMethods: ['certificate'] },
     ],
-    ['ends if the allow list is invalid', [site('web', { 'allowlist-source-range': 'office' })], 'denied'],
-    ['ends if the Secret of the client CA is missing', [site('web', { 'auth-tls-secret': 'shop/absent' })], 'denied'],
+    ['ends if the allow list is invalid', [simpleIngress('web', { 'allowlist-source-range': 'office' })], 'denied'],
+    [
+      'ends if the Secret of the client CA is missing',
+      [simpleIngress('web', { 'auth-tls-secret': 'shop/absent' })],
+      'denied',
+    ],
     ['ends if its Ingress is deleted', [], 'gone'],
-    ['continues if its Ingress is renamed', [site('other', {}, onWeb('/'))], undefined],
-    ['ends if its Ingress is renamed and denies its client', [site('other', others, onWeb('/'))], 'address'],
+    ['continues if its Ingress is renamed', [simpleIngress('other', {}, onWeb('/'))], undefined],
+    ['ends if its Ingress is renamed and denies its client', [simpleIngress('other', others, onWeb('/'))], 'address'],
     [
       'continues if a wildcard alias of another Ingress leads to its Service',
-      [site('other', { 'server-alias': '*.org' })],
+      [simpleIngress('other', { 'server-alias': '*.org' })],
       undefined,
     ],
     [
       'ends if its Ingress is replaced by one with another Service',
-      [site('other', {}, onWeb('/', { to: 'next' }))],
+      [simpleIngress('other', {}, onWeb('/', { serviceName: 'next' }))],
       'gone',
     ],
     [
       'ends if its Ingress is replaced by one with a Service of the same name in another namespace',
-      [site('bank/web')],
+      [simpleIngress('bank/web')],
       'gone',
     ],
     [
       'continues on a canary whose Service has become the main one',
-      [site('other', {}, onWeb('/', { to: 'next' }))],
+      [simpleIngress('other', {}, onWeb('/', { serviceName: 'next' }))],
       undefined,
       onCanary,
     ],
     [
       'continues if its Service has become the canary',
-      [site('a', {}, onWeb('/', { to: 'next' })), site('b', { canary: 'true' }, onWeb('/'))],
+      [simpleIngress('a', {}, onWeb('/', { serviceName: 'next' })), simpleIngress('b', { canary: 'true' }, onWeb('/'))],
       undefined,
     ],
     ['continues if an HTTPRoute to the same Service replaces its Ingress', [routeOnWeb], undefined],
     ['ends on HTTPS if the replacing HTTPRoute has no HTTPS listener', [routeOnWeb], 'gone', overTls],
     [
       'ends if another Ingress keeps the host from the replacing HTTPRoute',
-      [routeOnWeb, site('x', {}, onWeb('/x'))],
+      [routeOnWeb, simpleIngress('x', {}, onWeb('/x'))],
       'gone',
     ],
     [
       'continues under an allow list that nginx has already applied to it',
-      [site('web', others)],
+      [simpleIngress('web', others)],
       undefined,
       withOthers,
     ],
     [
       'ends if the allow list that nginx applied is changed and lacks its client',
-      [site('web', { 'allowlist-source-range': '10.0.0.0/9' })],
+      [simpleIngress('web', { 'allowlist-source-range': '10.0.0.0/9' })],
       'address',
       withOthers,
     ],
     [
       'ends if a deny list with its client is added to the allow list that nginx applied',
-      [site('web', { ...others, 'denylist-source-range': '192.0.2.1' })],
+      [simpleIngress('web', { ...others, 'denylist-source-range': '192.0.2.1' })],
       'address',
       withOthers,
     ],
     [
       'ends if satisfy: any is removed and it was admitted only by its password',
-      [site('web', { ...others, ...basic })],
+      [simpleIngress('web', { ...others, ...basic })],
       'address',
       byPassword,
     ],
     [
       'ends under satisfy: any if the authentication that admitted it is replaced',
-      [site('web', { ...others, ...sso, satisfy: 'any' })],
+      [simpleIngress('web', { ...others, ...sso, satisfy: 'any' })],
       'address',
       byPassword,
     ],
     [
       'continues if a snippet sets satisfy any and it has passed basic authentication',
-      [snippets, site('web', { ...others, ...basic, 'server-snippet': 'satisfy any;' })],
+      [snippets, simpleIngress('web', { ...others, ...basic, 'server-snippet': 'satisfy any;' })],
       undefined,
       byPassword,
     ],
     [
       'continues on a server name and port that a snippet adds',
-      [snippets, site('web', { 'server-snippet': 'listen 81; server_name x.test;' })],
+      [snippets, simpleIngress('web', { 'server-snippet': 'listen 81; server_name x.test;' })],
       undefined,
       { host: 'x.test', port: 81 },
     ],
     [
       'continues under a new allow list while its address is not known yet',
-      [site('web', others)],
+      [simpleIngress('web', others)],
       undefined,
-      { client: '' },
+      { clientAddress: '' },
     ],
     [
       'continues if auth-tls-match-cn matches its certificate',
-      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=ann' })],
+      [simpleIngress('web', { ...mutual, 'auth-tls-match-cn': 'CN=ann' })],
       undefined,
       asAnn,
     ],
     [
       'ends if auth-tls-match-cn no longer matches its certificate',
-      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
+      [simpleIngress('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
       'certificate',
       asAnn,
     ],
     [
       'continues under an auth-tls-match-cn that nginx has already applied to it',
-      [site('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
+      [simpleIngress('web', { ...mutual, 'auth-tls-match-cn': 'CN=bob' })],
       undefined,
-      { ...asAnn, applied: [subjectToken('CN=bob')] },
+      { ...asAnn, appliedAccessChecks: [certificateSubjectToken('CN=bob')] },
     ],
-    ['ends if its Ingress moves to another host', [site('web', {}, { host: 'new.example.org' })], 'gone'],
-    ['ends if its Ingress no longer has a matching path', [site('web', {}, { path: '/x' })], 'gone'],
+    ['ends if its Ingress moves to another host', [simpleIngress('web', {}, { host: 'new.example.org' })], 'gone'],
+    ['ends if its Ingress no longer has a matching path', [simpleIngress('web', {}, { path: '/x' })], 'gone'],
     [
       'ends if a new Ingress with a longer path denies its client',
-      [site('web'), site('chat', others, onWeb('/chat'))],
+      [simpleIngress('web'), simpleIngress('chat', others, onWeb('/chat'))],
       'address',
     ],
     [
       'continues if a new Ingress with a longer path admits its client',
-      [site('web', others), site('chat', {}, onWeb('/chat'))],
+      [simpleIngress('web', others), simpleIngress('chat', {}, onWeb('/chat'))],
       undefined,
     ],
     [
       'continues if a new Ingress denies its client on an unrelated path',
-      [site('web'), site('x', others, onWeb('/x'))],
+      [simpleIngress('web'), simpleIngress('x', others, onWeb('/x'))],
       undefined,
     ],
     [
       'ends if a new regex path matches it and denies its client',
-      [site('web'), site('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))],
+      [simpleIngress('web'), simpleIngress('x', { ...others, 'use-regex': 'true' }, onWeb('/C.*/ws'))],
       'address',
     ],
     [
       'continues after an internal redirect in a worker of 0.3.0',
-      [site('web', {}, { path: '/in' }), site('x', others, onWeb('/'))],
+      [simpleIngress('web', {}, { path: '/in' }), simpleIngress('x', others, onWeb('/'))],
       undefined,
-      { rulePath: '/in', applied: undefined },
+      { rulePath: '/in', appliedAccessChecks: undefined },
     ],
     [
       'continues if its host becomes a wildcard that covers it',
-      [site('web', {}, { host: '*.example.org' })],
+      [simpleIngress('web', {}, { host: '*.example.org' })],
       undefined,
     ],
     [
       'continues if its host becomes a regex alias that matches it',
-      [site('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })],
+      [simpleIngress('web', { 'server-alias': '~^web\\.' }, { host: 'main.example.org' })],
       undefined,
     ],
     [
       'ends on a wildcard host if a new exact host denies its client',
-      [site('web', {}, { host: '*.example.org' }), site('x', others, onWeb('/'))],
+      [simpleIngress('web', {}, { host: '*.example.org' }), simpleIngress('x', others, onWeb('/'))],
       'address',
     ],
     [
       'continues on the catch-all host if a new exact host has only an unrelated path',
-      [site('web', {}, { host: '' }), site('x', others, onWeb('/x'))],
+      [simpleIngress('web', {}, { host: '' }), simpleIngress('x', others, onWeb('/x'))],
       undefined,
     ],
     [
       'ends on the catch-all host if a new wildcard host denies its client',
-      [site('web', {}, { host: '' }), site('x', others, { host: '*.example.org' })],
+      [simpleIngress('web', {}, { host: '' }), simpleIngress('x', others, { host: '*.example.org' })],
       'address',
     ],
     [
       'continues on an exact host if a new wildcard host denies its client',
-      [site('web'), site('x', others, { host: '*.example.org' })],
+      [simpleIngress('web'), simpleIngress('x', others, { host: '*.example.org' })],
       undefined,
     ],
     ['continues if it went to the default backend', [], undefined, { owner: undefined }],
     [
       'ends if it went to the default backend and block-cidrs contains its client',
-      [settings({ 'block-cidrs': '192.0.2.1' })],
+      [settingsConfigMap({ 'block-cidrs': '192.0.2.1' })],
       'address',
       { owner: undefined },
     ],
@@ -338,7 +363,7 @@ describe('an open request of an Ingress', () => {
 
 describe('a request that matches an Exact and a Prefix path', () => {
   const rule = (name, pathType, annotations, path = '/chat/ws') => {
-    const ingress = site(name, annotations, onWeb(path))
+    const ingress = simpleIngress(name, annotations, onWeb(path))
     const [{ host, http }] = ingress.spec.rules
     return { ...ingress, spec: { rules: [{ host, http: { paths: [{ ...http.paths[0], pathType }] } }] } }
   }
@@ -378,8 +403,8 @@ describe('an open request of an HTTPRoute', () => {
   const byHeader = { matches: [{ headers: [{ name: 'X-Team', value: 'blue' }] }], filters }
   const inBank = { services: [ref('Service', 'tea', 'bank')] }
   const withParameters = {
-    ...gatewayBasics[1],
-    spec: { ...gatewayBasics[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
+    ...gatewayBaseObjects[1],
+    spec: { ...gatewayBaseObjects[1].spec, infrastructure: { parametersRef: filters[0].extensionRef } },
   }
 
   it.each([
@@ -409,7 +434,7 @@ describe('an open request of an HTTPRoute', () => {
       'continues under an ExternalAuth filter that it has passed',
       [route({ filters: asks })],
       undefined,
-      { logins: ['', 'external'] },
+      { authMethods: ['', 'external'] },
     ],
     [
       'ends if a rule that matches its header denies its client',
@@ -426,7 +451,7 @@ describe('an open request of an HTTPRoute', () => {
       'continues if a snippet has rewritten its path in a worker of 0.3.0',
       [route({ matches: [{ path: { value: '/in' } }] })],
       undefined,
-      { rulePath: '/in', applied: undefined },
+      { rulePath: '/in', appliedAccessChecks: undefined },
     ],
     ['ends if its route no longer has a matching path', [route({ matches: [{ path: { value: '/x' } }] })], 'gone'],
     ['continues if its route is renamed', [httpRoute('other', { hostnames: ['web.routes.example'] })], undefined],
@@ -437,7 +462,7 @@ describe('an open request of an HTTPRoute', () => {
     ],
     [
       'continues if an Ingress to the same Service replaces its route',
-      [site('x', {}, { host: 'web.routes.example' })],
+      [simpleIngress('x', {}, { host: 'web.routes.example' })],
       undefined,
     ],
     ['continues if a new method match fits', [route({ matches: [{ method: 'GET' }] })], undefined],
@@ -490,7 +515,7 @@ describe('an open request of an HTTPRoute', () => {
     ['continues if the ReferenceGrant for another backendRef is deleted', [route({ backendRefs: split })], undefined],
     [
       'ends if an Ingress takes its host and denies its client',
-      [route({}), site('x', others, { host: 'web.routes.example' })],
+      [route({}), simpleIngress('x', others, { host: 'web.routes.example' })],
       'address',
     ],
   ])('%s', (_, objects, cause, more?) => {
@@ -518,7 +543,7 @@ describe('an open TCP or UDP session', () => {
   const stream = {
     protocol: 'TCP',
     port: 20_000,
-    client: '192.0.2.1',
+    clientAddress: '192.0.2.1',
     host: '',
     owner: ref('TCPRoute', 'db'),
     services: [ref('Service', 'tea')],
@@ -534,7 +559,7 @@ describe('an open TCP or UDP session', () => {
     ['continues if its route now leads to another Service', [edge, route('db', [to('next')])], undefined],
     [
       'ends if block-cidrs contains its client',
-      [edge, route('db'), settings({ 'block-cidrs': '192.0.2.0/24' })],
+      [edge, route('db'), settingsConfigMap({ 'block-cidrs': '192.0.2.0/24' })],
       'address',
     ],
     [
@@ -583,12 +608,17 @@ describe('an open TCP or UDP session', () => {
   ])
   const tlsRoute = (backendRefs) => route('web', backendRefs, 'TLSRoute', { hostnames: ['web.example.org'] })
   it.each([
-    ['Ingress', 'still passes TLS through, and continues', [site('web', { 'ssl-passthrough': 'true' })], undefined],
-    ['Ingress', 'now terminates TLS, and ends', [site('web')], 'gone'],
+    [
+      'Ingress',
+      'still passes TLS through, and continues',
+      [simpleIngress('web', { 'ssl-passthrough': 'true' })],
+      undefined,
+    ],
+    ['Ingress', 'now terminates TLS, and ends', [simpleIngress('web')], 'gone'],
     [
       'Ingress',
       'has been replaced by one with another Service, and ends',
-      [site('other', { 'ssl-passthrough': 'true' }, onWeb('/', { to: 'next' }))],
+      [simpleIngress('other', { 'ssl-passthrough': 'true' }, onWeb('/', { serviceName: 'next' }))],
       'gone',
     ],
     ['Ingress', 'has become a TLSRoute, and continues', [tlsEdge, tlsRoute(split)], undefined],

@@ -3,13 +3,13 @@
 //
 // A session's *owner* is the Ingress or route that accepted it, or has since taken it over. In outline, a session
 // continues if nginx would still admit its client, and either would send it to the same Service or still has a matching
-// rule of the owner. A rule's `check()` returns why it denies the client, or `undefined` if it admits the client.
+// rule of the owner. A rule's `whyDenied()` returns why it denies the client, or `undefined` if it admits the client.
 
 import type { ObjectRef } from '@kubewire/kube-model'
-import { printOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
-import { deadEnd, isOwner, type MatchingRule } from './candidate.ts'
+import { printOwnerAndServices, type RequestSession, type Session } from '../../read/model/session.ts'
+import { isSessionOwner, type MatchingRule, noMatchSentinel } from './candidate.ts'
 import { findIngressRules } from './ingress-rules.ts'
-import { checkAdmission, type Refusal } from './refusal.ts'
+import { checkClientAccess, type SessionDenial } from './refusal.ts'
 import { findRouteRules } from './route-rules.ts'
 import type { SessionRules } from './session-rules.ts'
 import { findStreamRules } from './stream-rules.ts'
@@ -17,9 +17,9 @@ import { findStreamRules } from './stream-rules.ts'
 /** The decision on a session. It is empty if the session continues unchanged. */
 export interface SessionDecision {
   /** Why the session must end. */
-  readonly refusal?: Refusal | undefined
+  readonly refusal?: SessionDenial | undefined
   /** The Ingress or route that now serves the session in place of its original one. */
-  readonly heir?: ObjectRef | undefined
+  readonly newOwner?: ObjectRef | undefined
 }
 
 /** Decides whether a session may continue under the current rules. */
@@ -29,41 +29,41 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
   // Only an HTTP session has a `uri`.
   const matching = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
-  const { possible, chosen } = predictChoice(matching)
-  const ownRule = matching.find((rule) => isOwner(session, rule.owner))
+  const { possible, chosen } = predictChosenRule(matching)
+  const ownRule = matching.find((rule) => isSessionOwner(session, rule.owner))
 
   const sameServiceRules = possible.filter(({ hasSameService }) => hasSameService)
-  const admitting = sameServiceRules.find((rule) => rule.check() === undefined)
+  const admitting = sameServiceRules.find((rule) => rule.whyDenied() === undefined)
   if (admitting !== undefined) {
     // If no rule of the owner matches any more, the Ingress or route of the admitting rule becomes the new owner.
     const changesOwner = ownRule === undefined && admitting.isCertain
-    return changesOwner ? { heir: admitting.owner } : {}
+    return changesOwner ? { newOwner: admitting.owner } : {}
   }
   // Every rule in `sameServiceRules` denies the client, which ends the session. The exception is an owner that now
   // sends the request to another Service: its new rule decides below.
-  const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
-  if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
+  const ownerChangedService = !chosen.hasSameService && isSessionOwner(session, chosen.owner)
+  if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.whyDenied() }
 
   // Otherwise the owner must still have a matching rule.
   if (ownRule === undefined) return { refusal: { cause: 'gone', object: owner } }
   if (lacksReferenceGrant(session, owner, ownRule, rules))
     return { refusal: { cause: 'grant', object: session.services[0] } }
   // If nginx would now choose no rule, the owner's rule decides.
-  const decidingRule = chosen === deadEnd ? ownRule : chosen
-  return { refusal: decidingRule.check() }
+  const decidingRule = chosen === noMatchSentinel ? ownRule : chosen
+  return { refusal: decidingRule.whyDenied() }
 }
 
 /**
- * Predicts which rule nginx would choose now. `chosen` is the first certain match, or else `deadEnd`, which stands for
+ * Predicts which rule nginx would choose now. `chosen` is the first certain match, or else `noMatchSentinel`, which stands for
  * no rule: nginx answers 404 or closes the connection. A match is uncertain if it cannot be evaluated here, as with a
  * regex that only nginx supports. `possible` has the first certain match, if any, and the uncertain ones before it.
  */
-function predictChoice(matching: readonly MatchingRule[]): {
+function predictChosenRule(matching: readonly MatchingRule[]): {
   readonly chosen: MatchingRule
   readonly possible: readonly MatchingRule[]
 } {
   const chosen = matching.find(({ isCertain }) => isCertain)
-  if (chosen === undefined) return { chosen: deadEnd, possible: matching }
+  if (chosen === undefined) return { chosen: noMatchSentinel, possible: matching }
   return { chosen, possible: matching.slice(0, matching.indexOf(chosen) + 1) }
 }
 
@@ -75,7 +75,7 @@ function lacksReferenceGrant(
   rules: SessionRules,
 ): boolean {
   if (owner.kind === 'Ingress' || services.length === 0) return false
-  return !rules.permits(printOrigin(ownRule.owner ?? owner, services))
+  return !rules.mayReferenceAnyService(printOwnerAndServices(ownRule.owner ?? owner, services))
 }
 
 /** Lists the rules that match an HTTP session, in the order in which nginx and its Lua router (route.lua) try them. */
@@ -83,13 +83,14 @@ function findRequestRules(session: RequestSession, rules: SessionRules): readonl
   const port = String(session.port)
   // A shared port serves both Ingresses and Gateways. Any other belongs to one Gateway, so Ingress rules are skipped,
   // unless an Ingress owns the session: a snippet can make that Ingress's server listen on any port.
-  if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
+  if (session.owner?.kind !== 'Ingress' && !rules.isIngressPort(port))
+    return findRouteRules(session, port, rules).candidates
   // Routes on the shared ports are looked up by scheme instead of port number.
-  const { candidates: routeRules, isNamed } = findRouteRules(session, session.protocol, rules)
+  const { candidates: routeRules, matchesHostname } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
-  // Ingress rules for this host (`named`) come first. If a listener or route names the host (`isNamed`), the routes
+  // Ingress rules for this host (`named`) come first. If a listener or route names the host (`matchesHostname`), the routes
   // rank above Ingresses that match by `server-alias` or have no host. Otherwise they rank last.
-  if (isNamed) return [...named, ...routeRules, deadEnd, ...aliased, ...hostless]
+  if (matchesHostname) return [...named, ...routeRules, noMatchSentinel, ...aliased, ...hostless]
   return [...named, ...aliased, ...hostless, ...routeRules]
 }
 
@@ -97,9 +98,11 @@ function findRequestRules(session: RequestSession, rules: SessionRules): readonl
  * Checks a session that belongs to no Ingress or route: a request to the default backend, or a session of the TCP or
  * UDP ConfigMap.
  */
-function checkWithoutOwner(session: Session, rules: SessionRules): Refusal | undefined {
+function checkWithoutOwner(session: Session, rules: SessionRules): SessionDenial | undefined {
   if (!('uri' in session))
-    return rules.isListed(`${session.protocol} ${session.port}`) ? undefined : { cause: 'gone', object: undefined }
+    return rules.isConfigMapStreamPort(`${session.protocol} ${session.port}`)
+      ? undefined
+      : { cause: 'gone', object: undefined }
   const blocked = rules.settings()['block-cidrs']
-  return checkAdmission({ allowed: [], denied: [], blocked, logins: [], satisfiesAny: false }, session, undefined)
+  return checkClientAccess({ allowed: [], denied: [], blocked, logins: [], satisfiesAny: false }, session, undefined)
 }

@@ -4,18 +4,18 @@
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
   type AccessRequirements,
-  checkAddress,
-  type RangeList,
-  rangesToken,
+  type AddressListName,
+  addressListToken,
+  evaluateAddressLists,
 } from '../../read/annotations/access-requirements.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
-/** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */
-export const refusalCauses = ['address', 'login', 'certificate', 'gone', 'grant', 'denied'] as const
+/** The reasons for ending a session, which `describeDenialCause` spells out. They are also the values of a metric label. */
+export const denialCauses = ['address', 'login', 'certificate', 'gone', 'grant', 'denied'] as const
 
 /** Why a session is denied, and the object whose rule denies it. `undefined` stands for the controller's ConfigMap. */
-export interface Refusal {
-  readonly cause: (typeof refusalCauses)[number]
+export interface SessionDenial {
+  readonly cause: (typeof denialCauses)[number]
   readonly object: ObjectRef | undefined
 }
 
@@ -24,17 +24,17 @@ export interface Refusal {
  * `requirements.logins` has the kinds of authentication that the rule requires (`basic`, `external`), and
  * `session.logins` those that the client passed.
  */
-export function checkAdmission(
+export function checkClientAccess(
   requirements: AccessRequirements,
   session: RequestSession,
   object: ObjectRef | undefined,
-): Refusal | undefined {
+): SessionDenial | undefined {
   const addressResult = checkChangedRanges(requirements, session)
-  const passed = requirements.logins.filter((authMethod) => session.logins.includes(authMethod))
+  const passedAuthMethods = requirements.logins.filter((authMethod) => session.authMethods.includes(authMethod))
   // With nginx's `satisfy any`, an allowed address or one kind of authentication is enough.
-  if (requirements.satisfiesAny && (addressResult === 'allowed' || passed.length > 0)) return undefined
+  if (requirements.satisfiesAny && (addressResult === 'allowed' || passedAuthMethods.length > 0)) return undefined
   if (addressResult === 'denied') return { cause: 'address', object }
-  return passed.length < requirements.logins.length ? { cause: 'login', object } : undefined
+  return passedAuthMethods.length < requirements.logins.length ? { cause: 'login', object } : undefined
 }
 
 /**
@@ -43,25 +43,26 @@ export function checkAdmission(
  */
 function checkChangedRanges(
   requirements: AccessRequirements,
-  { client, logins, applied = [] }: RequestSession,
-): ReturnType<typeof checkAddress> {
+  { clientAddress, authMethods, appliedAccessChecks = [] }: RequestSession,
+): ReturnType<typeof evaluateAddressLists> {
   // A client certificate does not count, because it cannot replace the address check under `satisfy any`.
-  const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
-  // `applied` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
-  const wasSatisfyAny = applied.includes('any')
+  const hasAuthenticated = authMethods.some((authMethod) => authMethod !== 'certificate')
+  // `appliedAccessChecks` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
+  const wasSatisfyAny = appliedAccessChecks.includes('any')
   // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then
   // relied on only if it did not authenticate and the rule still has `satisfy any`.
   const isKnownToPassLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
-  const rangesIfChanged = (list: RangeList): readonly string[] => {
+  const rangesIfChanged = (list: AddressListName): readonly string[] => {
     // An unknown client address is not checked at all.
-    if (client === '') return []
+    if (clientAddress === '') return []
     // The token of an address list contains a hash of its ranges, so it is found only if the list is unchanged.
-    const isAlreadyPassed = isKnownToPassLists && applied.includes(rangesToken(list, requirements[list]))
+    const isAlreadyPassed =
+      isKnownToPassLists && appliedAccessChecks.includes(addressListToken(list, requirements[list]))
     return isAlreadyPassed ? [] : requirements[list]
   }
-  const addressResult = checkAddress(
+  const addressResult = evaluateAddressLists(
     { allowed: rangesIfChanged('allowed'), denied: rangesIfChanged('denied'), blocked: rangesIfChanged('blocked') },
-    client,
+    clientAddress,
   )
   // `unlisted` means that no checked list decided. If the rule has an allow list, that list was skipped, so the client
   // counts as allowed.
@@ -69,14 +70,14 @@ function checkChangedRanges(
 }
 
 /** Describes a denied session for logs and Events, with its client and host. */
-export function describeRefusal({ client, host, port }: Session, refusal: Refusal): string {
-  return `client ${client || 'unknown'} to ${host || `port ${port}`}: ${describeCause(refusal)}`
+export function describeDenial({ clientAddress, host, port }: Session, denial: SessionDenial): string {
+  return `client ${clientAddress || 'unknown'} to ${host || `port ${port}`}: ${describeDenialCause(denial)}`
 }
 
 /** Describes the cause alone, which is the same for many sessions. */
-export function describeCause({ cause, object }: Refusal): string {
+export function describeDenialCause({ cause, object }: SessionDenial): string {
   const subject = object === undefined ? 'the ConfigMap' : printRef(object)
-  const reasons: Record<Refusal['cause'], string> = {
+  const reasons: Record<SessionDenial['cause'], string> = {
     address: `the source ranges of ${subject} bar the client`,
     login: `${subject} requires a login that the session began without`,
     certificate: `${subject} requires a client certificate that the session began without`,

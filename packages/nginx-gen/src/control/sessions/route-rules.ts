@@ -9,13 +9,13 @@
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'
 import { listenerKey, type MatchEntry } from '../../generate/routing/gateway-entry.ts'
-import { type GatewayMatch, matchEntries } from '../../generate/routing/gateway-match.ts'
-import { serveTarget } from '../../generate/routing/target-features.ts'
+import { type GatewayMatch, matchGatewayEntries } from '../../generate/routing/gateway-match.ts'
+import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
 import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
-import { extensionKey } from '../../read/model/gateway.ts'
-import { printOrigin, type RequestSession } from '../../read/model/session.ts'
-import { hasService, isOwner, type MatchingRule } from './candidate.ts'
-import { checkAdmission, type Refusal } from './refusal.ts'
+import { extensionRefKey } from '../../read/model/gateway.ts'
+import { printOwnerAndServices, type RequestSession } from '../../read/model/session.ts'
+import { isConnectedToService, isSessionOwner, type MatchingRule } from './candidate.ts'
+import { checkClientAccess, type SessionDenial } from './refusal.ts'
 import type { SessionRules } from './session-rules.ts'
 
 /** A route's rule on one Gateway port, with the path of the match that selected it. */
@@ -23,18 +23,18 @@ interface RuleOnPort {
   readonly route: ObjectRef
   readonly rule: ResolvedRule
   readonly path: string
-  readonly port: NonNullable<ReturnType<SessionRules['port']>>
+  readonly port: NonNullable<ReturnType<SessionRules['gatewayPortOf']>>
 }
 
 /**
- * Returns the rules that may match the session's request on a socket (`http`, `https` or a port number). `isNamed` is
+ * Returns the rules that may match the session's request on a socket (`http`, `https` or a port number). `matchesHostname` is
  * true if the request's host matches a hostname of a listener or route, and false if they only accept every host.
  */
 export function findRouteRules(
   session: RequestSession,
   socket: string,
   rules: SessionRules,
-): { readonly candidates: readonly MatchingRule[]; readonly isNamed: boolean } {
+): { readonly candidates: readonly MatchingRule[]; readonly matchesHostname: boolean } {
   const { headers } = session
   // The worker records only some header values. A header that was sent but not recorded has the value `undefined`, and
   // a condition on it makes a match uncertain.
@@ -42,23 +42,25 @@ export function findRouteRules(
     if (headers === undefined) return true
     return headers.has(name) && headers.get(name) === undefined
   }
-  const found = matchEntries(rules, socket, session, isUnrecorded)
-  const port = found && rules.port(listenerKey(socket, found.listener))
-  if (found === undefined || port === undefined) return { candidates: [], isNamed: false }
-  const uncertain = findUncertainMatches(found, session)
-  const candidates = [...uncertain, ...found.matches].flatMap((match) => {
+  const gatewayMatch = matchGatewayEntries(rules, socket, session, isUnrecorded)
+  const port = gatewayMatch && rules.gatewayPortOf(listenerKey(socket, gatewayMatch.listenerHostname))
+  if (gatewayMatch === undefined || port === undefined) return { candidates: [], matchesHostname: false }
+  const uncertain = findUncertainMatches(gatewayMatch, session)
+  const candidates = [...uncertain, ...gatewayMatch.matches].flatMap((match) => {
     const route = routeOf(match)
     const [_kind, _namespace, _name, ruleIndex] = match.source
-    const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === ruleIndex)
+    const rule = rules.rulesOfRoute(printRef(route)).find(({ index }) => index === ruleIndex)
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
     const needsUnrecordedHeader = match.headers?.some(({ name }) => isUnrecorded(name))
     const isCertain = !uncertain.includes(match) && !needsUnrecordedHeader
     return toMatchingRule({ route, rule, path, port }, isCertain, session, rules)
   })
-  const listenerHasHostname = found.listener !== anyHostname
-  const isNamed = found.hostnames.some((routeHostname) => listenerHasHostname || routeHostname !== anyHostname)
-  return { candidates, isNamed }
+  const listenerHasHostname = gatewayMatch.listenerHostname !== anyHostname
+  const matchesHostname = gatewayMatch.routeHostnames.some(
+    (routeHostname) => listenerHasHostname || routeHostname !== anyHostname,
+  )
+  return { candidates, matchesHostname }
 }
 
 /**
@@ -69,17 +71,18 @@ export function findRouteRules(
  * - A regex cannot be evaluated outside nginx (`isUncertain`).
  */
 function findUncertainMatches(
-  { matches: satisfied, all: allMatches, isUncertain }: GatewayMatch,
+  { matches: satisfied, allMatches, isUncertain }: GatewayMatch,
   session: RequestSession,
 ): readonly MatchEntry[] {
   // `set` has the values of the nginx variables for a target (a backend of the rule). The last is the match's path.
   const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
-  const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
+  const isOfSessionRoute = (match: MatchEntry): boolean => isSessionOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
     pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
-  // `applied` lists the access rules that the worker applied. Workers of release 0.3.0 do not report it.
-  const isLegacyWorker = session.applied === undefined
-  if (isLegacyWorker && !satisfied.some(isOwn)) return allMatches().filter((match) => isOwn(match) && hasPath(match))
+  // `appliedAccessChecks` lists the access rules that the worker applied. Workers of release 0.3.0 do not report it.
+  const isLegacyWorker = session.appliedAccessChecks === undefined
+  if (isLegacyWorker && !satisfied.some(isOfSessionRoute))
+    return allMatches().filter((match) => isOfSessionRoute(match) && hasPath(match))
   if (!isUncertain) return []
   const unmatched = allMatches().filter((match) => !satisfied.includes(match))
   return unmatched.filter((match) => hasPath(match) && hasRegex(match))
@@ -103,13 +106,13 @@ function toMatchingRule(
   const { targets } = ruleOnPort.rule
   const sameServiceTargets = targets.filter((target) => leadsToService(target, session))
   const hasSameService = sameServiceTargets.length > 0
-  const check = (): Refusal | undefined => {
+  const whyDenied = (): SessionDenial | undefined => {
     const checkedTargets = hasSameService ? sameServiceTargets : targets
-    const refusals = checkedTargets.map((target) => checkTarget(ruleOnPort, target, session, rules))
-    const isAdmitted = refusals.includes(undefined)
-    return isAdmitted ? undefined : refusals[0]
+    const denials = checkedTargets.map((target) => checkTarget(ruleOnPort, target, session, rules))
+    const isAdmitted = denials.includes(undefined)
+    return isAdmitted ? undefined : denials[0]
   }
-  return { owner: ruleOnPort.route, isCertain, hasSameService, check }
+  return { owner: ruleOnPort.route, isCertain, hasSameService, whyDenied }
 }
 
 function leadsToService({ backend }: RuleTarget, session: RequestSession): boolean {
@@ -117,7 +120,7 @@ function leadsToService({ backend }: RuleTarget, session: RequestSession): boole
   const service = refOf(backend.service, 'Service')
   const ports = [backend.port.port, backend.port.name]
   // The last argument is the name that an Ingress gives to this backend, in case the session began on an Ingress.
-  return ports.some((port) => hasService(session, service, `${service.namespace}-${service.name}-${port}`))
+  return ports.some((port) => isConnectedToService(session, service, `${service.namespace}-${service.name}-${port}`))
 }
 
 /** Returns why a target would deny the session's client, or `undefined` if it admits the client. */
@@ -126,27 +129,30 @@ function checkTarget(
   target: RuleTarget,
   session: RequestSession,
   rules: SessionRules,
-): Refusal | undefined {
+): SessionDenial | undefined {
   const requiresCertificate = port.clientValidation?.isOptional === false
   if (requiresCertificate && !session.hasVerifiedCertificate) return { cause: 'certificate', object: port.gateway }
   const settings = rules.settings()
   // *Features* are parsed settings, such as source ranges, in the same form as the annotations of an Ingress. `key`
   // identifies the target's ExtensionRef filters, and the empty key gives the features of a rule without any.
-  const key = extensionKey(route.namespace, target.filters.extensions)
-  const defaultFeatures = rules.features('')
-  const ruleFeatures = rules.features(key)
-  // `deniesRoutes` is true if a protection in the main ConfigMap cannot be applied, so that all routes deny requests.
-  if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesRoutes())
+  const key = extensionRefKey(route.namespace, target.filters.extensions)
+  const defaultFeatures = rules.extensionRefFeatures('')
+  const ruleFeatures = rules.extensionRefFeatures(key)
+  // `deniesAllRoutes` is true if a protection in the main ConfigMap cannot be applied, so that all routes deny requests.
+  if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesAllRoutes())
     return { cause: 'denied', object: route }
   const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
-  // `served` has the features that apply to this target, and in `failure` the reason if it cannot be served.
-  const served = serveTarget(context, route.namespace, rule, target)
+  // `targetResult` has the features that apply to this target, and in `failure` the reason if it cannot be served.
+  const targetResult = resolveEffectiveTarget(context, route.namespace, rule, target)
   // Deleting the session's Service also causes a `failure`, but must not end the session, just as losing all endpoints
-  // does not. `printOrigin` formats the route and its Services as the key for `hasService`.
-  if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
+  // does not. `printOwnerAndServices` formats the route and its Services as the key for `hasService`.
+  if (
+    targetResult.target.failure !== undefined &&
+    rules.anyServiceExists(printOwnerAndServices(route, session.services))
+  )
     return { cause: 'denied', object: route }
-  const requirements = readAccessRequirements(served.features, path, settings)
-  if (target.filters.externalAuth === undefined) return checkAdmission(requirements, session, route)
+  const requirements = readAccessRequirements(targetResult.features, path, settings)
+  if (target.filters.externalAuth === undefined) return checkClientAccess(requirements, session, route)
   // `logins` lists the kinds of authentication that the client must have passed.
-  return checkAdmission({ ...requirements, logins: [...requirements.logins, 'external'] }, session, route)
+  return checkClientAccess({ ...requirements, logins: [...requirements.logins, 'external'] }, session, route)
 }

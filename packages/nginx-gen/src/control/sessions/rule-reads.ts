@@ -19,7 +19,7 @@ interface CachedLookup<Reader> {
  * Tracks which reader has made which lookups. In the controller, a reader is the set of sessions on one host and port
  * of one nginx worker.
  */
-export class RuleReads<Reader> {
+export class RuleLookupTracker<Reader> {
   /** The cached lookups, by method name and key. */
   readonly #lookups = new Map<string, CachedLookup<Reader>>()
   readonly #byReader = new Map<Reader, Set<CachedLookup<Reader>>>()
@@ -34,7 +34,7 @@ export class RuleReads<Reader> {
    * Switches to new rules. Returns the readers for which a lookup now gives a different result, and forgets their
    * lookups.
    */
-  follow(rules: SessionRules): ReadonlySet<Reader> {
+  switchRules(rules: SessionRules): ReadonlySet<Reader> {
     const affected = new Set<Reader>()
     if (rules === this.#rules) return affected
     for (const cached of this.#lookups.values()) {
@@ -48,8 +48,8 @@ export class RuleReads<Reader> {
     return affected
   }
 
-  /** Returns the current rules, wrapped so that every lookup is recorded for this reader. Call `follow` first. */
-  rulesFor(reader: Reader): SessionRules {
+  /** Returns the current rules, wrapped so that every lookup is recorded for this reader. Call `switchRules` first. */
+  trackedRulesFor(reader: Reader): SessionRules {
     const lookupsOfReader = this.#byReader.get(reader) ?? new Set()
     this.#byReader.set(reader, lookupsOfReader)
     const recordingLookup =

@@ -22,14 +22,14 @@ export interface SessionRules {
   /** Returns the settings of the controller's main ConfigMap. */
   settings(): Settings
   /** Reports whether a port number is one on which nginx serves Ingresses, rather than a Gateway's dedicated port. */
-  isShared(port: string): boolean
+  isIngressPort(gatewayPortOf: string): boolean
   /** Returns the server with exactly this host or alias. */
   serverNamed(name: string): SessionServer | undefined
   /**
    * Returns the servers with a wildcard or regex alias that may match a host, in the order in which nginx tries them.
    * `isCertain` is false for a regex that JavaScript cannot compile, but that may match in nginx.
    */
-  serversAliasing(host: string): readonly { readonly server: SessionServer; readonly isCertain: boolean }[]
+  serversMatchingAlias(host: string): readonly { readonly server: SessionServer; readonly isCertain: boolean }[]
   /** Returns the canary of an Ingress backend. */
   canaryOf(backend: string): { readonly name: string; readonly service: ObjectRef | undefined } | undefined
   /** Reports whether the routing table has an entry with this key. */
@@ -37,22 +37,22 @@ export interface SessionRules {
   /** Returns the routing table entry with this key, in parsed form. */
   rulesEntry(key: string): RulesEntry | undefined
   /** Returns the Gateway port of a listener, given its key in the routing table, such as `Lhttps shop.example`. */
-  port(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
+  gatewayPortOf(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
   /** Returns the rules of a route, given its kind and name as `printRef` formats them. */
-  rulesOf(route: string): readonly ResolvedRule[]
+  rulesOfRoute(route: string): readonly ResolvedRule[]
   /** Returns the parsed settings of a list of ExtensionRef filters, given as `NAMESPACE/NAME,NAME,…`. */
-  features(key: string): FeatureValues | undefined
+  extensionRefFeatures(key: string): FeatureValues | undefined
   /** Reports whether every route answers 503, because an access restriction in the main ConfigMap cannot be applied. */
-  deniesRoutes(): boolean
+  deniesAllRoutes(): boolean
   /**
    * Reports whether a route may refer to at least one of its Services; another namespace needs a ReferenceGrant.
    * `origin` names the route and the Services: `TLSRoute shop db shop postgres` is route shop/db with shop/postgres.
    */
-  permits(origin: string): boolean
-  /** Reports whether at least one Service in `origin` exists. The format is the same as for `permits`. */
-  hasService(origin: string): boolean
+  mayReferenceAnyService(origin: string): boolean
+  /** Reports whether at least one Service in `origin` exists. The format is the same as for `mayReferenceAnyService`. */
+  anyServiceExists(origin: string): boolean
   /** Reports whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`. */
-  isListed(port: string): boolean
+  isConfigMapStreamPort(gatewayPortOf: string): boolean
   /**
    * Returns the route, Services and source ranges of a TLS, TCP or UDP listener. `key` is the protocol, port and
    * hostname, such as `TCP 20000 *`.
@@ -65,12 +65,12 @@ export interface SessionServer extends Pick<Server, 'locations' | 'clientAuth' |
   readonly hasCertificate: boolean
   readonly isPassthrough: boolean
   /** Whether the server has only ACME challenge paths, and leaves all other paths to Gateway API routes. */
-  readonly isSolver: boolean
+  readonly isAcmeSolver: boolean
 }
 
 /** One hostname of a TLS, TCP or UDP listener, with its route, Services and source ranges. */
 export interface StreamHost extends Pick<GatewayStream, 'gateway'> {
   readonly route: ObjectRef | undefined
   readonly services: readonly ObjectRef[]
-  readonly ranges: Readonly<Record<'allowed' | 'denied', readonly string[]>>
+  readonly sourceRanges: Readonly<Record<'allowed' | 'denied', readonly string[]>>
 }

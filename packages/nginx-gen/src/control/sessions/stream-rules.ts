@@ -1,24 +1,24 @@
 // Finds the TLSRoutes, TCPRoutes, UDPRoutes and SSL passthrough Ingresses that match an open TCP connection or UDP flow
 // (a "session"). After a configuration change, reauthorize-session.ts uses them to decide whether it may stay open.
 //
-// Each match is a `MatchingRule`, or "candidate". Its `check` returns why the client would now be denied, or
+// Each match is a `MatchingRule`, or "candidate". Its `whyDenied` returns why the client would now be denied, or
 // `undefined` if it is admitted. `isCertain` is always true here, because no match depends on a header or a regex. The
-// special candidate `deadEnd` means that nginx closes the connection, without trying less specific hostnames.
+// special candidate `noMatchSentinel` means that nginx closes the connection, without trying less specific hostnames.
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
-import { checkAddress, unmapped } from '../../read/annotations/access-requirements.ts'
-import { serviceOf } from '../../read/model/location.ts'
+import { evaluateAddressLists, unmapIpv4Address } from '../../read/annotations/access-requirements.ts'
+import { serviceRefOf } from '../../read/model/location.ts'
 import type { StreamSession } from '../../read/model/session.ts'
-import { deadEnd, hasService, type MatchingRule } from './candidate.ts'
-import type { Refusal } from './refusal.ts'
+import { isConnectedToService, type MatchingRule, noMatchSentinel } from './candidate.ts'
+import type { SessionDenial } from './refusal.ts'
 import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts'
 
 /** Returns the matching rules, most specific hostname first. */
 export function findStreamRules(session: StreamSession, rules: SessionRules): readonly MatchingRule[] {
   const { protocol, port, host } = session
-  // `isShared` is true for a port that serves Ingresses, and false for that of a Gateway with its own address.
-  const portServesIngresses = protocol === 'TCP' && rules.isShared(String(port))
+  // `isIngressPort` is true for a port that serves Ingresses, and false for that of a Gateway with its own address.
+  const portServesIngresses = protocol === 'TCP' && rules.isIngressPort(String(port))
   return coveringHostnames(host).flatMap((name) => {
     const streamHost = rules.streamHost(`${protocol} ${port} ${name}`)
     if (streamHost !== undefined) return routeCandidate(streamHost, session, rules)
@@ -30,34 +30,35 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
 function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): MatchingRule {
   // SSL passthrough uses the backend of the `/` location, which sorts last.
   const root = locations.at(-1)?.route
-  if (!isPassthrough || root === undefined) return deadEnd
-  const hasSameService = hasService(session, serviceOf(root))
-  return { owner: root.ingress, isCertain: true, hasSameService, check: () => undefined }
+  if (!isPassthrough || root === undefined) return noMatchSentinel
+  const hasSameService = isConnectedToService(session, serviceRefOf(root))
+  return { owner: root.ingress, isCertain: true, hasSameService, whyDenied: () => undefined }
 }
 
 function routeCandidate(
-  { gateway, route, services, ranges }: StreamHost,
+  { gateway, route, services, sourceRanges }: StreamHost,
   session: StreamSession,
   rules: SessionRules,
 ): MatchingRule {
-  if (route === undefined) return deadEnd
-  const check = (): Refusal | undefined => {
+  if (route === undefined) return noMatchSentinel
+  const whyDenied = (): SessionDenial | undefined => {
     // All routes deny their clients while an access restriction in the controller's ConfigMap cannot be applied.
-    if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
-    // `ranges.denied` already includes `block-cidrs`, so `blocked` is empty. `unmapped` turns an IPv4-mapped IPv6
+    if (rules.deniesAllRoutes()) return { cause: 'denied', object: undefined }
+    // `sourceRanges.denied` already includes `block-cidrs`, so `blocked` is empty. `unmapIpv4Address` turns an IPv4-mapped IPv6
     // address into IPv4.
-    if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')
+    if (evaluateAddressLists({ ...sourceRanges, blocked: [] }, unmapIpv4Address(session.clientAddress)) === 'denied')
       return { cause: 'address', object: gateway }
     // A session may not name its Service: during an upgrade, nginx workers of kubewire 0.3.0 report none on an HTTPS
     // port. Such a session is refused if every backendRef of the route lacks a required ReferenceGrant.
-    const targets = session.services.length > 0 ? [] : rules.rulesOf(printRef(route)).flatMap((rule) => rule.targets)
-    const isUngranted = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
-    return isUngranted ? { cause: 'gone', object: route } : undefined
+    const targets =
+      session.services.length > 0 ? [] : rules.rulesOfRoute(printRef(route)).flatMap((rule) => rule.targets)
+    const lacksReferenceGrant = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
+    return lacksReferenceGrant ? { cause: 'gone', object: route } : undefined
   }
   return {
     owner: route,
     isCertain: true,
-    hasSameService: services.some((service) => hasService(session, service)),
-    check,
+    hasSameService: services.some((service) => isConnectedToService(session, service)),
+    whyDenied,
   }
 }

@@ -2,8 +2,15 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gatewayBasics, gatewayObject, httpRoute, settings, site } from '../../testing/sync-objects.ts'
-import { WorkerAnswers } from './worker-answers.ts'
+import {
+  backend,
+  gatewayBaseObjects,
+  gatewayObject,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+} from '../../testing/sync-objects.ts'
+import { WorkerQueryHandler } from './worker-answers.ts'
 import { decodeWorkerQuery } from './worker-query.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
@@ -16,12 +23,20 @@ const web = request('web.example.org')
 const barred = 'client 192.0.2.1 to web.example.org: the source ranges of Ingress shop/web bar the client'
 
 function start(...objects) {
-  const [cluster, answers] = [new SimulatedCluster([...gatewayBasics, ...objects], { host }), new WorkerAnswers()]
+  const [cluster, answers] = [
+    new SimulatedCluster([...gatewayBaseObjects, ...objects], { host }),
+    new WorkerQueryHandler(),
+  ]
   let sequence = 0
   const ask = (sessions = [], more = {}, hasTime = true) => {
     const question = decodeWorkerQuery({ pid: 7, sequence: ++sequence, sessions, ...more })
     const orders = { stop: false, endsShared: false }
-    const { answer, newDenials } = answers.answer(question, orders, cluster.updated().sessionRules(), () => hasTime)
+    const { answer, newDenials } = answers.answer(
+      question,
+      orders,
+      cluster.updatePipeline().sessionRules(),
+      () => hasTime,
+    )
     return { ...answer, newDenials }
   }
   return { cluster, answers, ask }
@@ -29,7 +44,7 @@ function start(...objects) {
 
 it('omits the query string from the reasons, and does not deny sessions that it cannot decode', () => {
   const sessions = [web, { text: 'socket 1\tTCP\t::1\t\tTCPRoute a b' }, { text: '@new' }, 5]
-  expect(start(site('web', others)).ask(sessions)).toMatchObject({
+  expect(start(simpleIngress('web', others)).ask(sessions)).toMatchObject({
     refusals: [barred, 'client ::1 to port 1: TCPRoute a/b no longer serves it', false, false],
     graceSeconds: 240,
     endsShared: false,
@@ -38,45 +53,45 @@ it('omits the query string from the reasons, and does not deny sessions that it 
 })
 
 it('uses worker-shutdown-timeout as the grace period, and denies nothing if end-refused-sessions is false', () => {
-  const { ask } = start(settings({ 'worker-shutdown-timeout': '2m', 'end-refused-sessions': 'false' }))
+  const { ask } = start(settingsConfigMap({ 'worker-shutdown-timeout': '2m', 'end-refused-sessions': 'false' }))
   expect(ask([web])).toMatchObject({ refusals: [false], graceSeconds: 120, timeoutSeconds: 120, endsShared: true })
 })
 
 it('decides on only one session when out of time, except for a worker of 0.3.0', () => {
-  const { ask } = start(site('web', others, { path: '/x' }))
+  const { ask } = start(simpleIngress('web', others, { path: '/x' }))
   const text = 'socket 80\thttp\t192.0.2.1\tweb.example.org\tGET\tshop\tweb\tshop-tea-80\t \tNONE\t//a/../%78?b\t/old'
   expect(ask([web, web], {}, false).refusals).toHaveLength(1)
   expect(ask([{ text }, { text }], { sequence: undefined }, false).refusals).toEqual([barred, barred])
 })
 
 it('reports the start of a grace period once, also for a request that was redirected to a denying rule', () => {
-  const { ask } = start(site('web', others), site('open'))
+  const { ask } = start(simpleIngress('web', others), simpleIngress('open'))
   const redirected = { ...request('open.example.org', 'open'), redirected: web }
   expect([web, { ...web, wasRefused: true }, redirected].map((one) => ask([one]).newDenials.length)).toEqual([1, 0, 1])
 })
 
 it('keeps a session whose Ingress is renamed and later gets another Service', () => {
-  const { cluster, ask } = start(site('new', {}, onWeb))
+  const { cluster, ask } = start(simpleIngress('new', {}, onWeb))
   const [{ heir }] = ask([web]).notes
-  cluster.put(site('new', {}, { ...onWeb, to: 'next' }))
+  cluster.put(simpleIngress('new', {}, { ...onWeb, serviceName: 'next' }))
   expect(ask([{ ...web, heir }, web]).notes.map(({ cause }) => cause)).toEqual([undefined, 'gone'])
 })
 
 it('lists a site as changed only when its own rules change, and again after a missed response', () => {
-  const { cluster, ask } = start(site('web'))
+  const { cluster, ask } = start(simpleIngress('web'))
   const [note] = ask([web]).notes
   const rules = cluster.pipeline.sessionRules()
-  expect(cluster.put(backend('shop/tea', '10.20.3.9')[1]).updated().sessionRules()).toBe(rules)
-  cluster.put(site('web'), site('other', others), httpRoute('other'))
+  expect(cluster.put(backend('shop/tea', '10.20.3.9')[1]).updatePipeline().sessionRules()).toBe(rules)
+  cluster.put(simpleIngress('web'), simpleIngress('other', others), httpRoute('other'))
   expect(ask().changed).toEqual([])
-  cluster.put(site('web', others))
+  cluster.put(simpleIngress('web', others))
   const changed = [3, 5, 6, 4, 6, 7].map((sequence) => ask([], { sequence }).changed)
   // A query that arrives out of order invalidates all decisions.
   expect(changed).toEqual([[note.site], [note.site], [], undefined, undefined, []])
 })
 
 it('drops the lookups of a site once every worker has left it or exited', () => {
-  const { answers, ask } = start(site('web'))
+  const { answers, ask } = start(simpleIngress('web'))
   const left = [ask([web]).notes[0].site]
   ask([web], { pid: 8 })
   ask([], { left, sequence: 2 })
@@ -94,10 +109,15 @@ it('gives the same decisions after random changes as a freshly started controlle
     })
   const from = [{ group: 'gateway.networking.k8s.io', kind: 'HTTPRoute', namespace: 'shop' }]
   const objects = [
-    ...[site('web'), site('web', others), site('any', {}, { host: '' }), site('alias', { 'server-alias': '*.org' })],
-    ...[route({}), route({ filters }), route({}, 'bank'), settings({ 'block-cidrs': '192.0.2.1' })],
+    ...[
+      simpleIngress('web'),
+      simpleIngress('web', others),
+      simpleIngress('any', {}, { host: '' }),
+      simpleIngress('alias', { 'server-alias': '*.org' }),
+    ],
+    ...[route({}), route({ filters }), route({}, 'bank'), settingsConfigMap({ 'block-cidrs': '192.0.2.1' })],
     ...[configMap('shop/rules', others), configMap('shop/rules', { 'proxy-read-timeout': '9' })],
-    ...[...gatewayBasics.slice(1), backend('bank/tea')[0]],
+    ...[...gatewayBaseObjects.slice(1), backend('bank/tea')[0]],
     gatewayObject('ReferenceGrant', 'bank/shop', { from, to: [{ group: '', kind: 'Service' }] }),
   ]
   const sessions = [
@@ -116,7 +136,7 @@ it('gives the same decisions after random changes as a freshly started controlle
       for (const [at, one] of sessions.entries())
         if (changed.includes(notes[at].site)) refusals[at] = ask([one]).refusals[0]
       const fresh = start()
-      fresh.cluster.remove(...gatewayBasics).put(...cluster.objects())
+      fresh.cluster.remove(...gatewayBaseObjects).put(...cluster.objects())
       expect(refusals).toEqual(fresh.ask(sessions).refusals)
     }
   })

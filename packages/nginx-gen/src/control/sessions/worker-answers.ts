@@ -8,11 +8,11 @@
 // A worker numbers its queries 1, 2, 3, … in `sequence`. Workers of release 0.3.0, which may still be running after an
 // upgrade, send no number. In the JSON, a *refusal* is the reason why the current rules deny a session.
 
-import { printOrigin, type Session } from '../../read/model/session.ts'
-import { graceMs, msOf } from './grace.ts'
+import { printOwnerAndServices, type Session } from '../../read/model/session.ts'
+import { nginxTimeToMs, sessionGraceMs } from './grace.ts'
 import { reauthorizeSession } from './reauthorize-session.ts'
-import { describeRefusal, type Refusal } from './refusal.ts'
-import { RuleReads } from './rule-reads.ts'
+import { describeDenial, type SessionDenial } from './refusal.ts'
+import { RuleLookupTracker } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
 import type { SubmittedSession, WorkerQuery } from './worker-query.ts'
 
@@ -25,7 +25,7 @@ export interface WorkerInstructions {
 }
 
 /** The response that is sent to the worker as JSON. */
-export interface WorkerAnswer extends WorkerInstructions {
+export interface WorkerResponse extends WorkerInstructions {
   /**
    * For each session, why it is denied, or false. The list is shorter if time ran out, and the worker then submits the
    * rest again.
@@ -48,14 +48,14 @@ export interface WorkerAnswer extends WorkerInstructions {
 }
 
 /** The response for a worker, and what the controller should log about it. */
-export interface AnsweredQuery {
-  readonly answer: WorkerAnswer
+export interface WorkerQueryResult {
+  readonly answer: WorkerResponse
   /** The denial of each session whose grace period begins now. It is empty for a worker of release 0.3.0. */
-  readonly newDenials: readonly Refusal[]
+  readonly newDenials: readonly SessionDenial[]
   /**
    * The reasons of the denied sessions that cannot be ended, because their HTTP/2 connection carries other requests.
    */
-  readonly stuck: readonly string[]
+  readonly stuckSessionReasons: readonly string[]
 }
 
 interface Worker {
@@ -63,9 +63,9 @@ interface Worker {
   sequence: number | undefined
   readonly sites: Map<string, Site>
   /** The sites whose rules have changed since the last response to this worker. */
-  readonly changed: string[]
+  readonly newlyChangedSites: string[]
   /** The `changed` list of the last response to this worker. `undefined` means all sites. */
-  lastChanged?: WorkerAnswer['changed']
+  lastSentChangedSites?: WorkerResponse['changed']
 }
 
 interface Site {
@@ -74,14 +74,14 @@ interface Site {
 }
 
 /** Answers the queries of all workers, and tracks which sites each must check again. */
-export class WorkerAnswers {
+export class WorkerQueryHandler {
   readonly #workers = new Map<number, Worker>()
   /** Records which rules each site has looked up, so that a change of the rules affects only those sites. */
-  readonly #reads = new RuleReads<Site>()
+  readonly #lookupTracker = new RuleLookupTracker<Site>()
 
   /** The number of cached rule lookups. */
   get size(): number {
-    return this.#reads.size
+    return this.#lookupTracker.size
   }
 
   /**
@@ -93,14 +93,14 @@ export class WorkerAnswers {
     instructions: WorkerInstructions,
     rules: SessionRules,
     hasTime: () => boolean,
-  ): AnsweredQuery {
+  ): WorkerQueryResult {
     this.#switchRules(rules)
     const worker = this.#updateWorker(query)
     // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
     const isLegacyWorker = query.sequence === undefined
     const refusals: (string | false)[] = []
-    const notes: WorkerAnswer['notes'][number][] = []
-    const newDenials: Refusal[] = []
+    const notes: WorkerResponse['notes'][number][] = []
+    const newDenials: SessionDenial[] = []
     for (const submitted of query.sessions) {
       const { site, refusal, reason, heir } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
@@ -110,36 +110,40 @@ export class WorkerAnswers {
       if (!hasTime()) break
     }
     const settings = rules.settings()
-    const timeoutMs = msOf(settings['worker-shutdown-timeout'])
+    const timeoutMs = nginxTimeToMs(settings['worker-shutdown-timeout'])
     const answer = {
       refusals,
       notes,
-      changed: worker.lastChanged,
-      graceSeconds: graceMs(settings) / 1000,
+      changed: worker.lastSentChangedSites,
+      graceSeconds: sessionGraceMs(settings) / 1000,
       stop: instructions.stop,
       endsShared: instructions.endsShared || timeoutMs > 0,
       ...(timeoutMs > 0 && { timeoutSeconds: timeoutMs / 1000 }),
     }
-    return { answer, newDenials, stuck: query.stuck.flatMap((entry) => whyStuck(entry, rules) ?? []) }
+    return {
+      answer,
+      newDenials,
+      stuckSessionReasons: query.stuck.flatMap((entry) => describeStuckSession(entry, rules) ?? []),
+    }
   }
 
   /** Drops the state that is kept for a worker. */
   forget(pid: number): void {
-    for (const site of this.#workers.get(pid)?.sites.values() ?? []) this.#reads.forget(site)
+    for (const site of this.#workers.get(pid)?.sites.values() ?? []) this.#lookupTracker.forget(site)
     this.#workers.delete(pid)
   }
 
   /** Switches to the current rules, and marks each site for which a lookup now gives a different result. */
   #switchRules(rules: SessionRules): void {
-    for (const { name, worker } of this.#reads.follow(rules)) {
+    for (const { name, worker } of this.#lookupTracker.switchRules(rules)) {
       worker.sites.delete(name)
-      worker.changed.push(name)
+      worker.newlyChangedSites.push(name)
     }
   }
 
   /**
    * Updates a worker's state for a new query, and forgets the sites that the worker reports as closed. Its
-   * `lastChanged` then has the sites that the response must list.
+   * `lastSentChangedSites` then has the sites that the response must list.
    */
   #updateWorker({ pid, sequence, closedSites }: WorkerQuery): Worker {
     const lastSequence = this.#workers.get(pid)?.sequence
@@ -147,15 +151,15 @@ export class WorkerAnswers {
     // The state starts empty if the worker is unknown, sends no numbers, or is a new process with the same pid.
     const startsOver = sequenceStep < 1
     if (startsOver) this.forget(pid)
-    const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
+    const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), newlyChangedSites: [] }
     this.#workers.set(pid, worker)
     for (const site of closedSites.flatMap((name) => worker.sites.get(name) ?? [])) {
-      this.#reads.forget(site)
+      this.#lookupTracker.forget(site)
       worker.sites.delete(site.name)
     }
-    const newlyChanged = worker.changed.splice(0)
+    const newlyChanged = worker.newlyChangedSites.splice(0)
     const followsLastQuery = sequenceStep === 1
-    worker.lastChanged = sitesToResubmit(newlyChanged, followsLastQuery ? [] : worker.lastChanged)
+    worker.lastSentChangedSites = sitesToResubmit(newlyChanged, followsLastQuery ? [] : worker.lastSentChangedSites)
     worker.sequence = sequence
     return worker
   }
@@ -165,15 +169,15 @@ export class WorkerAnswers {
     const name = `${session.protocol} ${session.port} ${session.host}`
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
-    const rules = this.#reads.rulesFor(site)
-    const { heir, refusal: originalRefusal } = reauthorizeSession(session, rules)
+    const rules = this.#lookupTracker.trackedRulesFor(site)
+    const { newOwner, refusal: originalRefusal } = reauthorizeSession(session, rules)
     // After an internal redirect, both the original request and the redirected one must still be admitted.
     const refusal = originalRefusal ?? (redirected && reauthorizeSession(redirected, rules).refusal)
     return {
       site: name,
       refusal,
-      reason: refusal && describeRefusal(session, refusal),
-      heir: heir && printOrigin(heir),
+      reason: refusal && describeDenial(session, refusal),
+      heir: newOwner && printOwnerAndServices(newOwner),
     }
   }
 }
@@ -185,7 +189,10 @@ export class WorkerAnswers {
  * sites of the last response, which may have been lost. Repeating them is cheaper than having the worker submit all its
  * sessions again. It is `undefined`, meaning all sites, if the worker's state starts empty.
  */
-function sitesToResubmit(newlyChanged: readonly string[], missed: WorkerAnswer['changed']): WorkerAnswer['changed'] {
+function sitesToResubmit(
+  newlyChanged: readonly string[],
+  missed: WorkerResponse['changed'],
+): WorkerResponse['changed'] {
   return missed === undefined ? undefined : [...new Set([...missed, ...newlyChanged])]
 }
 
@@ -193,7 +200,7 @@ function sitesToResubmit(newlyChanged: readonly string[], missed: WorkerAnswer['
 interface DescribedDecision {
   readonly site?: string
   /** Why the session is denied. `reason` says the same as text. */
-  readonly refusal?: Refusal | undefined
+  readonly refusal?: SessionDenial | undefined
   readonly reason?: string | undefined
   /** The Ingress or route that has taken over the session. */
   readonly heir?: string | undefined
@@ -203,8 +210,8 @@ interface DescribedDecision {
  * Returns why a session that cannot be ended is denied. A worker of release 0.3.0 sends the session instead of the
  * reason.
  */
-function whyStuck(stuck: string | Session, rules: SessionRules): string | undefined {
+function describeStuckSession(stuck: string | Session, rules: SessionRules): string | undefined {
   if (typeof stuck === 'string') return stuck
   const { refusal } = reauthorizeSession(stuck, rules)
-  return refusal && describeRefusal(stuck, refusal)
+  return refusal && describeDenial(stuck, refusal)
 }

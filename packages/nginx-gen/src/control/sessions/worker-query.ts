@@ -6,7 +6,7 @@
 
 import type { Session } from '../../read/model/session.ts'
 import { decodeSession, fieldsOf } from './decode-session.ts'
-import { type Refusal, refusalCauses } from './refusal.ts'
+import { denialCauses, type SessionDenial } from './refusal.ts'
 
 /** A session to re-authorize. `session` is `undefined` if this release cannot decode it; such a session continues. */
 export interface SubmittedSession {
@@ -33,7 +33,7 @@ export interface WorkerQuery {
   /** The number of the worker's sessions that are denied but still open. */
   readonly refusedCount: number
   /** The number of sessions that the worker has ended since its last query, by cause of denial. */
-  readonly ended: readonly (readonly [Refusal['cause'], number])[]
+  readonly endedCountsByCause: readonly (readonly [SessionDenial['cause'], number])[]
 }
 
 /** Decodes a parsed line of JSON. Returns `undefined` if it has no numeric `pid`. */
@@ -48,7 +48,7 @@ export function decodeWorkerQuery(value: unknown): WorkerQuery | undefined {
     closedSites: listOf(left).map(String),
     stuck: listOf(stuck).flatMap((entry) => decodeStuck(entry) ?? []),
     refusedCount: countOf(refusedCount),
-    ended: refusalCauses.map((cause) => [cause, countOf(fieldsOf(ended)[cause])]),
+    endedCountsByCause: denialCauses.map((cause) => [cause, countOf(fieldsOf(ended)[cause])]),
   }
 }
 

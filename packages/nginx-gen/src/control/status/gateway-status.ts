@@ -16,11 +16,11 @@ import {
   type ResolvedGateway,
   type StatusUpdate,
 } from '@kubewire/kube-model/gateway'
-import { withShadowedHosts } from '../../generate/routing/gateway-problems.ts'
+import { withAllShadowedConditions } from '../../generate/routing/gateway-problems.ts'
 import { hasCatchAllIngress } from '../../generate/routing/gateway-servers.ts'
 import { whyNoGateways } from '../../generate/routing/gateway-snippets.ts'
 import type { NginxState } from '../../generate/shared-memory/changes.ts'
-import { budgets } from '../../read/flags/budgets.ts'
+import { resourceLimits } from '../../read/flags/budgets.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
@@ -68,37 +68,37 @@ export function planGatewayStatuses(
   // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. Returns `undefined` if the Gateway shares
   // an address that is not known yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
-    const isShared = sharesAddress(options, resolved.object)
-    const whyNoService = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
+    const usesSharedAddress = sharesAddress(options, resolved.object)
+    const whyNoService = usesSharedAddress ? undefined : whyNoOwnService(resolved, snapshot, options)
     if (whyNoService !== undefined)
       return { addresses: [], fault: { reason: 'AddressNotAssigned', message: whyNoService } }
 
-    const assigned = isShared ? sharedAddresses : addressesOf(serviceOf(resolved, snapshot))
-    if (assigned === undefined) return undefined
-    const addresses = assigned.flatMap(toGatewayAddress)
+    const assignedAddresses = usesSharedAddress ? sharedAddresses : addressesOf(ownServiceOf(resolved, snapshot))
+    if (assignedAddresses === undefined) return undefined
+    const addresses = assignedAddresses.flatMap(toGatewayAddress)
     if (!hasRoutingTable && gatewayModel.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return { addresses, fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` } }
 
     const fault =
       denialFault ??
-      addressFault(resolved.object, addresses) ??
-      pendingServiceFault(resolved, gatewayModel, snapshot, options)
+      checkAddressesAssigned(resolved.object, addresses) ??
+      checkOwnServiceReady(resolved, gatewayModel, snapshot, options)
     // `notices` are additional, informational conditions. A Gateway that is shared although `--shared-gateways`
     // (`options.shared`) is empty gets one, because it may be more public than its owner expects.
-    const sharesByDefault = isShared && !options.shared?.length
+    const sharesByDefault = usesSharedAddress && !options.shared?.length
     return {
       addresses,
       fault,
-      notices: sharesByDefault ? [sharedAddressCondition] : lastGoodNotice(resolved, gatewayModel),
+      notices: sharesByDefault ? [sharedAddressCondition] : lastGoodParametersCondition(resolved, gatewayModel),
     }
   }
 
   // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
   // block, it takes every request for an unlisted host. Routes without hostnames then get no requests, so
-  // `withShadowedHosts` gives them a `HostnameConflict` condition.
+  // `withAllShadowedConditions` gives them a `HostnameConflict` condition.
   const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = hasCatchAllBlock
-    ? withShadowedHosts(gatewayModel.resolution, gatewayModel.ports, model, hasCatchAllBlock)
+    ? withAllShadowedConditions(gatewayModel.resolution, gatewayModel.ports, model, hasCatchAllBlock)
     : gatewayModel.resolution
   return gatewayStatusUpdates(resolution, snapshot, {
     controllerName: options.controllerName,
@@ -117,7 +117,10 @@ function toGatewayAddress({ ip, hostname }: LoadBalancerIngress): GatewayProgres
  * Returns a condition for a Gateway whose GatewayClass is no longer accepted, if the Gateway is still accepted with the
  * last valid parameters of that class.
  */
-function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }: GatewayModel): readonly Condition[] {
+function lastGoodParametersCondition(
+  { object, conditions }: ResolvedGateway,
+  { resolution }: GatewayModel,
+): readonly Condition[] {
   const name = object.spec?.gatewayClassName
   const [accepted] = resolution.classes.find(({ ref }) => ref.name === name)?.conditions ?? []
   if (accepted?.status !== 'False' || !isTrue(conditions, 'Accepted')) return []
@@ -125,7 +128,7 @@ function lastGoodNotice({ object, conditions }: ResolvedGateway, { resolution }:
   return [{ type: 'kubewire/LastGoodParameters', status: 'True', reason: 'InvalidParameters', message }]
 }
 
-function serviceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
+function ownServiceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
   return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)
 }
 
@@ -137,7 +140,7 @@ function whyNoOwnService(
 ): string | undefined {
   if (options.serviceType === undefined)
     return 'the Gateway is not listed in --shared-gateways, and without --gateway-service-type it gets no Service'
-  const service = serviceOf(resolved, snapshot)
+  const service = ownServiceOf(resolved, snapshot)
   if (service === undefined) return "the Gateway's Service has not been created yet"
   if (isGatewayService(service, options, snapshot)) return undefined
   return `Service ${keyOf(service)} exists and does not belong to this Gateway`
@@ -150,7 +153,7 @@ function addressesOf(service: Service | undefined): readonly LoadBalancerIngress
 }
 
 /** Returns a fault if an address requested in `spec.addresses` is not assigned, or if the Gateway has no address. */
-function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
+function checkAddressesAssigned({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
   const unusable = spec?.addresses?.find(({ value }) => value && !addresses.some((one) => one.value === value))
   if (unusable !== undefined)
     return { reason: 'AddressNotUsable', message: `the load balancer has not assigned ${unusable.value}` }
@@ -158,20 +161,20 @@ function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']
 }
 
 /** Returns a `Pending` reason while a Gateway's own Service lacks one of its listeners' ports, or has no endpoints. */
-function pendingServiceFault(
+function checkOwnServiceReady(
   resolved: ResolvedGateway,
   gatewayModel: GatewayModel,
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
 ): Fault | undefined {
   if (sharesAddress(options, resolved.object)) return undefined
-  const areAllPortsOpen = hasAllPorts(serviceOf(resolved, snapshot), resolved, gatewayModel)
+  const areAllPortsOpen = hasAllPorts(ownServiceOf(resolved, snapshot), resolved, gatewayModel)
   const name = gatewayServiceName(resolved.ref.name)
   const hasEndpoints = ['ipv4', 'ipv6'].some(
     (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
   )
   if (!areAllPortsOpen) {
-    const message = `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`
+    const message = `a new port is being opened, unless the namespace already has ${resourceLimits.gatewayPortsPerNamespace}`
     return { reason: 'Pending', message }
   }
   if (hasEndpoints) return undefined

@@ -26,14 +26,14 @@ export interface AddressSources {
  * Returns the addresses for the status of an Ingress, without duplicates, sorted by hostname and then by IP address.
  */
 export function statusAddresses(sources: AddressSources): readonly LoadBalancerIngress[] {
-  const found = addressesOf(sources)
+  const found = collectAddresses(sources)
   const unique = new Map(found.map((one) => [`${one.hostname ?? ''} ${one.ip ?? ''}`, one] as const))
   return [...unique.values()].sort(
     (a, b) => compareText(a.hostname ?? '', b.hostname ?? '') || compareText(a.ip ?? '', b.ip ?? ''),
   )
 }
 
-function addressesOf(sources: AddressSources): readonly LoadBalancerIngress[] {
+function collectAddresses(sources: AddressSources): readonly LoadBalancerIngress[] {
   if (sources.published !== '') return sources.published.split(',').map((one) => ipOrHostname(one.trim()))
   if (sources.service !== undefined) return serviceAddresses(sources.service)
   return sources.pods.flatMap((pod) => {
@@ -57,8 +57,8 @@ function serviceAddresses({ spec, status }: Service): readonly LoadBalancerIngre
         ...(ip ? { ip } : {}),
         ...(hostname ? { hostname } : {}),
       }))
-      const known = new Set(loadBalancerAddresses.map((one) => one.ip))
-      return [...loadBalancerAddresses, ...external.filter(({ ip }) => !known.has(ip))]
+      const loadBalancerIps = new Set(loadBalancerAddresses.map((one) => one.ip))
+      return [...loadBalancerAddresses, ...external.filter(({ ip }) => !loadBalancerIps.has(ip))]
     }
     case 'NodePort':
       return external.length > 0 ? external : clusterAddress(spec.clusterIP)

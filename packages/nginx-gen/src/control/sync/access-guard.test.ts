@@ -6,8 +6,15 @@ import { candidateRoutes } from '../../generate/routing/path-index.ts'
 import { FailingMachine } from '../../testing/failing-machine.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { answerOf } from '../../testing/sync-checks.ts'
-import { gateway, httpRoute, settings, site, withBasics, withSnippets } from '../../testing/sync-objects.ts'
+import { describeRouteFor } from '../../testing/sync-checks.ts'
+import {
+  gateway,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+  snippetSettings,
+  withBaseObjects,
+} from '../../testing/sync-objects.ts'
 
 const basic = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const external = { 'auth-url': 'http://auth.example.org/' }
@@ -18,9 +25,11 @@ const newClass = { 'proxy-next-upstream-timeout': '61' }
 const secrets = [secret('shop/users', { auth: 'a:b' }), secret('shop/ca', { 'ca.crt': pem.certificate })]
 
 async function failingAfter(before, after, outage = 'fork') {
-  const world = await new FailingMachine(withBasics([...secrets, settings(withSnippets), ...before])).pass(2)
-  world.failing.add(outage)
-  return world.put(...after).pass(5)
+  const world = await new FailingMachine(
+    withBaseObjects([...secrets, settingsConfigMap(snippetSettings), ...before]),
+  ).advanceSeconds(2)
+  world.activeOutages.add(outage)
+  return world.put(...after).advanceSeconds(5)
 }
 
 function denial(world, name, uri = '/') {
@@ -53,7 +62,7 @@ it.each([
   ['client certificates', {}, certificates, 'https'],
   ['client certificates and a redirect', {}, { ...certificates, 'force-ssl-redirect': 'true' }, 'all'],
 ])('denies an Ingress that gains %s', async (_, before, after, schemes) => {
-  const world = await failingAfter([site('a', before), site('b')], [site('a', after)])
+  const world = await failingAfter([simpleIngress('a', before), simpleIngress('b')], [simpleIngress('a', after)])
   expect([denial(world, 'a.example.org'), denial(world, 'b.example.org')]).toEqual([schemes, undefined])
   expect(pending(world)).toEqual(['a denied'])
 })
@@ -69,7 +78,10 @@ it.each([
   ['another auth-url', external, { 'auth-url': 'http://auth.example.org/v2', ...newClass }, ['a kept']],
   ['another allow list', { ...block, ...office }, { ...block, 'allowlist-source-range': '10.1.0.0/16' }, ['a kept']],
 ])('keeps serving an Ingress whose change is %s', async (_, before, after, reports) => {
-  const world = await failingAfter([site('a', before)], [site('a', after), site('b', newClass)])
+  const world = await failingAfter(
+    [simpleIngress('a', before)],
+    [simpleIngress('a', after), simpleIngress('b', newClass)],
+  )
   expect([world.nginx.data.routes.Denied, pending(world)]).toEqual([undefined, reports])
 })
 
@@ -78,24 +90,30 @@ it.each([
   { 'whitelist-source-range': '10.0.0.0/8' },
   { 'global-auth-url': 'not a URL' },
 ])('denies only the Ingress with its own new protection while the ConfigMap gains %o', async (data) => {
-  const before = [site('a'), site('b', block), site('c'), httpRoute('r')]
-  const world = await failingAfter(before, [settings(data), site('b', { ...block, ...newClass }), site('c', basic)])
+  const before = [simpleIngress('a'), simpleIngress('b', block), simpleIngress('c'), httpRoute('r')]
+  const world = await failingAfter(before, [
+    settingsConfigMap(data),
+    simpleIngress('b', { ...block, ...newClass }),
+    simpleIngress('c', basic),
+  ])
   const { hosts, rules } = JSON.parse(world.nginx.data.routes.Denied)
   expect([Object.keys({ ...hosts, ...rules }), pending(world)]).toEqual([['c.example.org'], ['c denied']])
 })
 
 it('denies an Ingress that stops opting out of global authentication', async () => {
   const before = [
-    settings({ 'global-auth-url': 'http://auth.example.org/' }),
-    site('a', { 'enable-global-auth': 'false' }),
+    settingsConfigMap({ 'global-auth-url': 'http://auth.example.org/' }),
+    simpleIngress('a', { 'enable-global-auth': 'false' }),
   ]
-  expect(pending(await failingAfter(before, [site('a', newClass), site('new', newClass)]))).toEqual(['a denied'])
+  expect(pending(await failingAfter(before, [simpleIngress('a', newClass), simpleIngress('new', newClass)]))).toEqual([
+    'a denied',
+  ])
 })
 
 it('denies a new protected path under an unprotected one, but not under one with the same protection', async () => {
   const admin = (host) =>
-    site(`${host}-admin`, { ...basic, ...newClass }, { host: `${host}.example.org`, path: '/admin' })
-  const world = await failingAfter([site('a'), site('b', basic)], [admin('a'), admin('b')])
+    simpleIngress(`${host}-admin`, { ...basic, ...newClass }, { host: `${host}.example.org`, path: '/admin' })
+  const world = await failingAfter([simpleIngress('a'), simpleIngress('b', basic)], [admin('a'), admin('b')])
   expect(['/', '/admin/x'].map((uri) => denial(world, 'a.example.org', uri))).toEqual([undefined, 'all'])
   expect(pending(world)).toEqual(['a-admin denied', 'b-admin kept'])
 })
@@ -115,36 +133,41 @@ it('denies the routes of a Gateway that gains authentication in its parametersRe
   const edge = gateway('shop/edge')
   const infrastructure = { parametersRef: { group: '', kind: 'ConfigMap', name: 'auth' } }
   const guarded = { ...edge, spec: { ...edge.spec, infrastructure } }
-  const world = await failingAfter([httpRoute('r'), site('a')], [configMap('shop/auth', basic), guarded])
+  const world = await failingAfter([httpRoute('r'), simpleIngress('a')], [configMap('shop/auth', basic), guarded])
   expect([denial(world, 'r.routes.example'), pending(world)]).toEqual(['all', ['r denied']])
 })
 
 it('denies an Ingress that loses and regains authentication during the outage', async () => {
-  const world = await failingAfter([site('a', basic), site('b')], [site('a'), site('c', newClass)])
-  await world.put(site('a', { ...basic, ...newClass })).pass(1)
+  const world = await failingAfter(
+    [simpleIngress('a', basic), simpleIngress('b')],
+    [simpleIngress('a'), simpleIngress('c', newClass)],
+  )
+  await world.put(simpleIngress('a', { ...basic, ...newClass })).advanceSeconds(1)
   expect(denial(world, 'a.example.org')).toBe('all')
 })
 
 it.each(['fork', 'disk', 'memory'])(
   'reports a denied Ingress once during a %s outage, and serves it again afterwards',
   async (outage) => {
-    const world = await (await failingAfter([site('a')], [site('a', basic)], outage)).pass(40)
+    const world = await (await failingAfter([simpleIngress('a')], [simpleIngress('a', basic)], outage)).advanceSeconds(
+      40,
+    )
     expect([denial(world, 'a.example.org'), pending(world)]).toEqual(['all', ['a denied']])
-    world.failing.clear()
-    await world.pass(35)
+    world.activeOutages.clear()
+    await world.advanceSeconds(35)
     expect([world.nginx.data.routes.Denied, world.synchronizer.state.phase]).toEqual([undefined, 'idle'])
   },
 )
 
 it('serves an Ingress again when its new protection is removed, although reloads still fail', async () => {
-  const world = await failingAfter([site('a')], [site('a', basic), site('b', newClass)])
-  expect((await world.put(site('a')).pass(1)).nginx.data.routes.Denied).toBeUndefined()
+  const world = await failingAfter([simpleIngress('a')], [simpleIngress('a', basic), simpleIngress('b', newClass)])
+  expect((await world.put(simpleIngress('a')).advanceSeconds(1)).nginx.data.routes.Denied).toBeUndefined()
 })
 
 it('denies nothing while nginx -t takes a minute without failing', async () => {
-  const world = await new FailingMachine(withBasics([...secrets, site('a')])).pass(2)
+  const world = await new FailingMachine(withBaseObjects([...secrets, simpleIngress('a')])).advanceSeconds(2)
   world.port.test = () => new Promise(() => {})
-  await world.put(site('a', basic)).pass(60)
+  await world.put(simpleIngress('a', basic)).advanceSeconds(60)
   expect([world.synchronizer.state.phase, world.nginx.data.routes.Denied]).toEqual(['testing', undefined])
 })
 
@@ -154,8 +177,8 @@ it.each([
 ])(
   '%s a quarantined Ingress with basic authentication whose last good annotations are %o',
   async (_, before, answer) => {
-    const world = await new FailingMachine(withBasics([...secrets, site('a', before)])).pass(2)
-    await world.put(site('a', { ...basic, 'proxy-next-upstream-timeout': '13' })).pass(5)
-    expect([world.quarantined(), answerOf(world, 'a.example.org')]).toEqual([['shop/a'], answer])
+    const world = await new FailingMachine(withBaseObjects([...secrets, simpleIngress('a', before)])).advanceSeconds(2)
+    await world.put(simpleIngress('a', { ...basic, 'proxy-next-upstream-timeout': '13' })).advanceSeconds(5)
+    expect([world.quarantinedKeys(), describeRouteFor(world, 'a.example.org')]).toEqual([['shop/a'], answer])
   },
 )

@@ -8,8 +8,8 @@ import { hasLua } from '../../read/flags/form.ts'
 import { deniedPathsKey } from '../access/denied-paths.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import { findPendingAccess } from './pending-access.ts'
-import type { SyncPort } from './sync-port.ts'
+import { findAccessAwaitingReload } from './pending-access.ts'
+import type { SyncEffects } from './sync-port.ts'
 
 /**
  * How long reloads must have been failing before paths are denied. Within this time a reload usually succeeds, on a
@@ -25,30 +25,30 @@ export class AccessGuard {
   /** Translates cluster objects into nginx's configuration, and tracks which changes nginx has not applied yet. */
   readonly #pipeline: Pipeline
   /** The interface for side effects: the clock, pushes to nginx, and reports. */
-  readonly #port: SyncPort
+  readonly #effects: SyncEffects
   #failingSinceMs: number | undefined
-  /** Whether `update` has brought nginx's list up to date since the last `release`, even if no path was denied. */
-  #isActive = false
+  /** Whether `denyPendingPaths` has brought nginx's list up to date since the last `clearDeniedPaths`, even if no path was denied. */
+  #hasUpdatedList = false
   /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
-  #pushed: string | null | undefined = null
+  #pushedDeniedPaths: string | null | undefined = null
   /** The objects whose changes have already been reported as waiting for a reload. */
-  #reported: ReadonlySet<string> = new Set()
+  #reportedObjectKeys: ReadonlySet<string> = new Set()
 
-  constructor(pipeline: Pipeline, port: SyncPort) {
+  constructor(pipeline: Pipeline, effects: SyncEffects) {
     this.#pipeline = pipeline
-    this.#port = port
+    this.#effects = effects
   }
 
   /** Records that updating nginx has failed, or that nginx has rejected a configuration. */
   noteFailure(): void {
-    this.#failingSinceMs ??= this.#port.nowMs()
+    this.#failingSinceMs ??= this.#effects.nowMs()
     // A reload that was reported as failed may still have replaced the routing table.
-    if (this.#pushed !== null) this.#pushed = undefined
+    if (this.#pushedDeniedPaths !== null) this.#pushedDeniedPaths = undefined
   }
 
-  /** Reports whether `update` is needed: the grace period is over, and the list is not pushed yet or may be lost. */
-  isDue(): boolean {
-    return this.#isOverdue() && (!this.#isActive || this.#pushed === undefined)
+  /** Reports whether `denyPendingPaths` is needed: the grace period is over, and the list is not pushed yet or may be lost. */
+  needsUpdate(): boolean {
+    return this.#isGracePeriodOver() && (!this.#hasUpdatedList || this.#pushedDeniedPaths === undefined)
   }
 
   /**
@@ -58,36 +58,36 @@ export class AccessGuard {
    *
    * @param running - the configuration that nginx has loaded
    */
-  async update(running: WantedBaseConfig): Promise<void> {
-    if (!this.#isOverdue()) return
-    const { objects, denied } = findPendingAccess(this.#pipeline, running)
+  async denyPendingPaths(running: WantedBaseConfig): Promise<void> {
+    if (!this.#isGracePeriodOver()) return
+    const { objects, denied } = findAccessAwaitingReload(this.#pipeline, running)
     const canDeny = hasLua(running.model.options)
     await this.#push(denied && canDeny ? JSON.stringify(denied) : null)
-    this.#isActive = true
-    // `hasGained` is true if a path of the object has gained an access check, and false if one was only edited.
-    const pendingByKey = new Map(objects.map((one) => [`${printRef(one.object)} ${one.hasGained}`, one]))
-    for (const [key, { object, hasGained }] of pendingByKey)
-      if (!this.#reported.has(key))
-        this.#port.report({ kind: 'access-pending', object, isDenied: hasGained && canDeny })
-    this.#reported = new Set(pendingByKey.keys())
+    this.#hasUpdatedList = true
+    // `hasNewAccessCheck` is true if a path of the object has gained an access check, and false if one was only edited.
+    const pendingByKey = new Map(objects.map((one) => [`${printRef(one.object)} ${one.hasNewAccessCheck}`, one]))
+    for (const [key, { object, hasNewAccessCheck }] of pendingByKey)
+      if (!this.#reportedObjectKeys.has(key))
+        this.#effects.report({ kind: 'access-pending', object, isDenied: hasNewAccessCheck && canDeny })
+    this.#reportedObjectKeys = new Set(pendingByKey.keys())
   }
 
   /** Removes the list of denied paths. Call it once no change is waiting for a reload. */
-  async release(): Promise<void> {
+  async clearDeniedPaths(): Promise<void> {
     await this.#push(null)
     this.#failingSinceMs = undefined
-    this.#isActive = false
-    this.#reported = new Set()
+    this.#hasUpdatedList = false
+    this.#reportedObjectKeys = new Set()
   }
 
-  #isOverdue(): boolean {
-    return this.#failingSinceMs !== undefined && this.#port.nowMs() - this.#failingSinceMs >= graceMs
+  #isGracePeriodOver(): boolean {
+    return this.#failingSinceMs !== undefined && this.#effects.nowMs() - this.#failingSinceMs >= graceMs
   }
 
   async #push(text: string | null): Promise<void> {
-    if (text === this.#pushed) return
-    this.#pushed = undefined
-    await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes: { [deniedPathsKey]: text } })
-    this.#pushed = text
+    if (text === this.#pushedDeniedPaths) return
+    this.#pushedDeniedPaths = undefined
+    await this.#effects.pushChange({ backends: {}, servers: {}, certificates: {}, routes: { [deniedPathsKey]: text } })
+    this.#pushedDeniedPaths = text
   }
 }

@@ -18,32 +18,32 @@
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/confirm-suspects.ts'
-import { errorRefersTo, isolateInvalid, type Rejection, withVariablesOf } from '../quarantine/isolate.ts'
+import { errorRefersTo, findInvalidIngresses, type Rejection, withUnknownVariableRetry } from '../quarantine/isolate.ts'
 import {
+  affectsClientAccess,
+  buildSettingsTestIngress,
   isExpendableSetting,
-  isVitalSetting,
-  keysByDependency,
   mainConfigMap,
-  minimalIngress,
   type SettingTexts,
+  sortKeysByDependency,
 } from '../quarantine/rejected-settings.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
-import { type RetestableEntry, retestOf, retestOfIngress } from './retries.ts'
+import { createIngressRetest, createRetest, type RetestableEntry } from './retries.ts'
 import { type ClusterSubset, SubsetRenderer } from './subset-renderer.ts'
 import type { ConfigTest } from './sync-port.ts'
 
 /** The configuration that nginx is serving. */
-export interface ServedConfig {
+export interface RunningConfigProbe {
   /** Runs `nginx -t` on this configuration again. */
   readonly test: ConfigCheck
   /** The keys of the Gateway contents that it uses. */
-  readonly contents: readonly string[]
+  readonly gatewayContentKeys: readonly string[]
   /**
    * Reports whether this configuration has itself been failing `nginx -t`, and blocking a change, for too long. Even
    * Ingresses and ConfigMap keys that it serves may then be quarantined.
    */
-  isOverdue(): boolean
+  hasFailedTooLong(): boolean
 }
 
 /** Runs `nginx -t` with this data in the main ConfigMap. */
@@ -61,13 +61,13 @@ const maxConfirmationsPerError = 16
  *
  * @throws Error if nginx must keep its current configuration, for example because that fails `nginx -t` too
  */
-export function findRejected(
+export function findEntriesToQuarantine(
   pipeline: Pipeline,
   test: ConfigTest,
   parallelTests: number,
-  running?: ServedConfig,
+  running?: RunningConfigProbe,
 ): Promise<readonly RetestableEntry[]> {
-  return new Search(pipeline, test, parallelTests, running).run()
+  return new RejectionSearch(pipeline, test, parallelTests, running).run()
 }
 
 /**
@@ -77,15 +77,19 @@ export function findRejected(
  */
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
-  const all = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
-  const sample = all.slice(0, 1).map(minimalIngress)
+  const all = pipeline.outputs.ingressesToTranslate.values().map(({ parsed }) => parsed.ingress)
+  const minimalIngresses = all.slice(0, 1).map(buildSettingsTestIngress)
   // An Ingress or a setting may be invalid too, so also try with a minimal Ingress, and then with default settings.
-  for (const subset of [{ ingresses: all }, { ingresses: sample }, { ingresses: sample, settings: {} }]) {
-    const without = retestOf(test, renderer.render({ ...subset, usesLastGoodExtension: true }))
+  for (const subset of [
+    { ingresses: all },
+    { ingresses: minimalIngresses },
+    { ingresses: minimalIngresses, settings: {} },
+  ]) {
+    const testWithout = createRetest(test, renderer.render({ ...subset, usesLastGoodExtension: true }))
     const [confirmed] = await confirmSuspects([
-      { without, including: retestOf(test, renderer.render(subset)), isServed: false },
+      { testWithout, testWith: createRetest(test, renderer.render(subset)), isServed: false },
     ])
-    if (confirmed !== undefined) return confirmed.including
+    if (confirmed !== undefined) return confirmed.testWith
   }
   return undefined
 }
@@ -93,28 +97,28 @@ export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest)
 /**
  * One run of the search. It copies what it needs from the pipeline at the start, because the pipeline keeps changing.
  */
-class Search {
+class RejectionSearch {
   readonly #pipeline: Pipeline
   readonly #testConfig: ConfigTest
-  readonly #parallel: number
-  readonly #running: ServedConfig | undefined
+  readonly #parallelTests: number
+  readonly #running: RunningConfigProbe | undefined
   readonly #renderer: SubsetRenderer
   /** Builds the quarantine entry of an Ingress from its key and nginx's error. */
-  readonly #entryOf: ReturnType<Pipeline['quarantineEntryBuilder']>
+  readonly #buildQuarantineEntries: ReturnType<Pipeline['createQuarantineEntryBuilder']>
   readonly #allIngresses: readonly Ingress[]
   /** The Ingresses of `#allIngresses` that nginx has already accepted in this version. The others are *new*. */
-  readonly #served: ReadonlySet<Ingress>
+  readonly #servedIngresses: ReadonlySet<Ingress>
   /**
    * A minimal valid Ingress to include in tests, because some settings, such as global authentication, appear only in
    * an Ingress's location.
    */
-  readonly #sample: readonly Ingress[]
+  readonly #minimalIngresses: readonly Ingress[]
   /**
    * The main ConfigMap's data: as the pipeline applies it, as it is in the cluster, and as nginx last accepted it.
    */
   readonly #settings: Readonly<Record<'applied' | 'inCluster' | 'lastGood', SettingTexts>>
 
-  constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: ServedConfig | undefined) {
+  constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: RunningConfigProbe | undefined) {
     const { lastGood } = pipeline.quarantine
     const configMap = mainConfigMap(
       pipeline.view.snapshot(),
@@ -122,58 +126,63 @@ class Search {
     )
     this.#pipeline = pipeline
     this.#testConfig = test
-    this.#parallel = parallel
+    this.#parallelTests = parallel
     this.#running = running
     this.#renderer = new SubsetRenderer(pipeline)
-    this.#entryOf = pipeline.quarantineEntryBuilder()
-    this.#allIngresses = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
-    this.#served = new Set(
+    this.#buildQuarantineEntries = pipeline.createQuarantineEntryBuilder()
+    this.#allIngresses = pipeline.outputs.ingressesToTranslate.values().map(({ parsed }) => parsed.ingress)
+    this.#servedIngresses = new Set(
       this.#allIngresses.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)),
     )
-    this.#sample = this.#allIngresses.slice(0, 1).map(minimalIngress)
-    this.#settings = { applied: pipeline.settings.texts, inCluster: configMap?.data ?? {}, lastGood: lastGood.settings }
+    this.#minimalIngresses = this.#allIngresses.slice(0, 1).map(buildSettingsTestIngress)
+    this.#settings = {
+      applied: pipeline.settings.configMapData,
+      inCluster: configMap?.data ?? {},
+      lastGood: lastGood.settings,
+    }
   }
 
   async run(): Promise<readonly RetestableEntry[]> {
     // If even a minimal Ingress fails, the cause is a Gateway content or a setting.
-    const rejection = await this.#test({ ingresses: this.#sample })
+    const rejection = await this.#testSubset({ ingresses: this.#minimalIngresses })
     if (rejection !== undefined) {
-      const allContents = this.#renderer.contents()
-      const invalidContents = await this.#findContents(allContents)
+      const allContents = this.#renderer.gatewayContentKeys()
+      const invalidContents = await this.#findInvalidContents(allContents)
       // Test the settings without any Gateway contents, because an invalid one would fail every test.
-      return invalidContents.length > 0 ? invalidContents : this.#findSetting(allContents, rejection)
+      return invalidContents.length > 0 ? invalidContents : this.#findInvalidSetting(allContents, rejection)
     }
-    const newIngresses = this.#allIngresses.filter((one) => !this.#served.has(one))
+    const newIngresses = this.#allIngresses.filter((one) => !this.#servedIngresses.has(one))
     const onlyNew = newIngresses.length === 1 ? newIngresses[0] : undefined
-    const invalidNew = onlyNew === undefined ? await this.#findInvalid(newIngresses) : await this.#testAlone(onlyNew)
+    const invalidNew =
+      onlyNew === undefined ? await this.#findInvalidIngresses(newIngresses) : await this.#testOnlyNewIngress(onlyNew)
     if (invalidNew.length > 0) return invalidNew
     // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or
-    // the like, so nothing is quarantined until `isOverdue`.
+    // the like, so nothing is quarantined until `hasFailedTooLong`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
-      const blocking = this.#running?.isOverdue() ? await this.#findBlocking(newIngresses) : []
+      const blocking = this.#running?.hasFailedTooLong() ? await this.#findBlockingIngresses(newIngresses) : []
       if (blocking.length > 0) return blocking
       throw new Error(`nginx rejects the running configuration too: ${runningError.message}`)
     }
-    const invalidServed = await this.#findInvalid([...this.#served], this.#running?.test)
-    return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#served, ...newIngresses])
+    const invalidServed = await this.#findInvalidIngresses([...this.#servedIngresses], this.#running?.test)
+    return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#servedIngresses, ...newIngresses])
   }
 
   /** Finds the Ingresses that block a reload while the running configuration fails `nginx -t` too. */
-  async #findBlocking(newIngresses: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
-    const invalid = await this.#findInvalid([...this.#served])
+  async #findBlockingIngresses(newIngresses: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
+    const invalid = await this.#findInvalidIngresses([...this.#servedIngresses])
     if (invalid.length > 0 || newIngresses.length === 0) return invalid
     // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
     // together.
-    return this.#findConflicts([...this.#served, ...newIngresses])
+    return this.#findConflicts([...this.#servedIngresses, ...newIngresses])
   }
 
   /**
-   * Runs `nginx -t` on a part of the cluster. If it fails on an unknown variable, `withVariablesOf` repeats it with an
+   * Runs `nginx -t` on a part of the cluster. If it fails on an unknown variable, `withUnknownVariableRetry` repeats it with an
    * Ingress whose snippet defines that variable.
    */
-  #test(subset: ClusterSubset): Promise<Rejection | undefined> {
-    const test = withVariablesOf(this.#allIngresses, (ingresses) =>
+  #testSubset(subset: ClusterSubset): Promise<Rejection | undefined> {
+    const test = withUnknownVariableRetry(this.#allIngresses, (ingresses) =>
       this.#testConfig(this.#renderer.render({ ...subset, ingresses })),
     )
     return test(subset.ingresses)
@@ -186,54 +195,61 @@ class Search {
    * @param subsetOf - returns the part of the cluster to test for a selection of the items
    * @param isServed - reports whether the running nginx already serves an item
    */
-  async #findAmong<T>(
+  async #bisectAndConfirm<T>(
     items: readonly T[],
     subsetOf: (kept: readonly T[]) => ClusterSubset,
     isServed: (item: T) => boolean,
   ) {
-    const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(subsetOf(kept))
+    const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#testSubset(subsetOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
     // `findGuilty` bisects the list, and returns each `item` that makes the test fail, with its error as `refusal`.
     const culprits = rejection === undefined ? [] : (await findGuilty(items, rejection, test)).guilty
     const culpritItems = new Set(culprits.map(({ item }) => item))
     const suspects = culprits.map(({ item, refusal: { message } }) => {
       const before = items.slice(0, items.indexOf(item)).filter((other) => !culpritItems.has(other))
-      const without: ConfigCheck = () => test(before)
-      const including: ConfigCheck = () => test([...before, item])
-      return { item, message, before, without, including, isServed: isServed(item) }
+      const testWithout: ConfigCheck = () => test(before)
+      const testWith: ConfigCheck = () => test([...before, item])
+      return { item, message, before, testWithout, testWith, isServed: isServed(item) }
     })
     return confirmSuspects(suspects, this.#running?.test)
   }
 
-  async #findContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
+  async #findInvalidContents(all: readonly string[]): Promise<readonly RetestableEntry[]> {
     const subsetOf = (kept: readonly string[]): ClusterSubset => ({
       ingresses: [],
-      excludedContents: all.filter((key) => !kept.includes(key)),
+      excludedContentKeys: all.filter((key) => !kept.includes(key)),
     })
-    const found = await this.#findAmong(all, subsetOf, (key) => this.#running?.contents.includes(key) === true)
+    const found = await this.#bisectAndConfirm(
+      all,
+      subsetOf,
+      (key) => this.#running?.gatewayContentKeys.includes(key) === true,
+    )
     return found.map(({ item, message, before }) => ({
       kind: 'content',
       key: item,
       settings: this.#settings.applied,
       reason: `nginx rejects it: ${message}`,
-      retest: retestOf(this.#testConfig, this.#renderer.render(subsetOf([...before, item]))),
+      retest: createRetest(this.#testConfig, this.#renderer.render(subsetOf([...before, item]))),
     }))
   }
 
   /**
-   * Finds the first key of the main ConfigMap that nginx rejects, by bisection. `excludedContents` are left out of
+   * Finds the first key of the main ConfigMap that nginx rejects, by bisection. `excludedContentKeys` are left out of
    * every test. Throws if no key is confirmed.
    */
-  async #findSetting(excludedContents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
+  async #findInvalidSetting(
+    excludedContentKeys: readonly string[],
+    rejection: Rejection,
+  ): Promise<readonly RetestableEntry[]> {
     const { applied, inCluster, lastGood } = this.#settings
     const subsetOf = (settings: SettingTexts): ClusterSubset => ({
-      ingresses: this.#sample,
-      excludedContents,
+      ingresses: this.#minimalIngresses,
+      excludedContentKeys,
       settings,
     })
-    const test: SettingsTest = (settings) => this.#test(subsetOf(settings))
+    const test: SettingsTest = (settings) => this.#testSubset(subsetOf(settings))
     // Each key is tested with the keys before it, so it must follow those that it may depend on, like `http-snippet`.
-    const allKeys = keysByDependency(applied)
+    const allKeys = sortKeysByDependency(applied)
     // First search all keys, starting from the defaults. If the key found is not confirmed, search only the changed
     // keys, starting from the last good settings.
     const searches = [
@@ -258,7 +274,7 @@ class Search {
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
       if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGood, [key]: '' }
       const failingConfig = this.#renderer.render(subsetOf({ ...earlierSettings, [key]: applied[key] ?? '' }))
-      const retest = retestOf(this.#testConfig, failingConfig)
+      const retest = createRetest(this.#testConfig, failingConfig)
       return [{ kind: 'setting', key, value: inCluster[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
@@ -271,7 +287,7 @@ class Search {
     if (isAlreadyQuarantined) return Boolean(lastGood[key])
     // Dropping a vital key, such as `use-proxy-protocol` or `global-auth-url`, could lock clients out or let them in.
     const isEdited = inCluster[key] !== lastGood[key]
-    return isEdited || !isVitalSetting(key)
+    return isEdited || !affectsClientAccess(key)
   }
 
   /** Reports whether `earlierSettings` pass `test` by themselves, and fail it once `key` is added. */
@@ -282,79 +298,85 @@ class Search {
     // `isServed`, so `confirmSuspects` requires it to fail twice.
     const isServed =
       applied[key] === lastGood[key] || (key in lastGood && (await testValue(lastGood[key])) !== undefined)
-    const suspect = { without: () => test(earlierSettings), including: () => testValue(applied[key]), isServed }
-    // The test of the running configuration is an additional control, which must pass. Once `isOverdue` is true, it is
+    const suspect = { testWithout: () => test(earlierSettings), testWith: () => testValue(applied[key]), isServed }
+    // The test of the running configuration is an additional control, which must pass. Once `hasFailedTooLong` is true, it is
     // skipped for a key that is safe to drop.
-    const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
+    const control = this.#running?.hasFailedTooLong() && isExpendableSetting(key) ? undefined : this.#running?.test
     return (await confirmSuspects([suspect], control)).length > 0
   }
 
   /**
-   * Tests the only new Ingress without a search. It is confirmed if it fails while `#sample` alone passes both before
+   * Tests the only new Ingress without a search. It is confirmed if it fails while `#minimalIngresses` alone passes both before
    * and after. The caller must have just run the earlier of those two control tests.
    */
-  async #testAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
-    const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
-    if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
-    return this.#entriesFor([ingress], rejection.message, { ingress, conflicting: [] })
+  async #testOnlyNewIngress(ingress: Ingress): Promise<readonly RetestableEntry[]> {
+    const rejection = await this.#testSubset({ ingresses: [...this.#minimalIngresses, ingress] })
+    if (rejection === undefined || (await this.#testSubset({ ingresses: this.#minimalIngresses })) !== undefined)
+      return []
+    return this.#buildIngressEntries([ingress], rejection.message, { ingress, conflicting: [] })
   }
 
   /**
    * Returns the entries for the Ingresses that nginx rejects by themselves. `control` is a test of the running
    * configuration, an additional control for Ingresses that are already served.
    */
-  async #findInvalid(ingresses: readonly Ingress[], control?: ConfigCheck): Promise<readonly RetestableEntry[]> {
+  async #findInvalidIngresses(
+    ingresses: readonly Ingress[],
+    control?: ConfigCheck,
+  ): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
     const failedAlone = new Map<Ingress, Rejection>()
     const test = async (subset: readonly Ingress[]): Promise<Rejection | undefined> => {
-      const rejection = await this.#test({ ingresses: [...this.#sample, ...subset] })
+      const rejection = await this.#testSubset({ ingresses: [...this.#minimalIngresses, ...subset] })
       const only = subset.length === 1 ? subset[0] : undefined
       if (only === undefined || rejection === undefined) return rejection
-      if (!this.#served.has(only) && errorRefersTo(only, rejection)) failedAlone.set(only, rejection)
+      if (!this.#servedIngresses.has(only) && errorRefersTo(only, rejection)) failedAlone.set(only, rejection)
       return rejection
     }
-    const found = await isolateInvalid(ingresses, test, this.#parallel)
-    const without: ConfigCheck = () => this.#test({ ingresses: this.#sample })
+    const found = await findInvalidIngresses(ingresses, test, this.#parallelTests)
+    const testWithout: ConfigCheck = () => this.#testSubset({ ingresses: this.#minimalIngresses })
     const byRejection = groupBy(found, ([, rejection]) => rejection)
     // Each suspect is an `ingress` to test. If it is confirmed, its `invalidIngresses` are quarantined.
     const suspects = [...byRejection].flatMap(([{ message }, entries]) => {
       const withSameError = entries.map(([ingress]) => ingress)
-      const isServed = withSameError.some((one) => this.#served.has(one))
+      const isServed = withSameError.some((one) => this.#servedIngresses.has(one))
       const confirmsOnlyOne = !isServed && withSameError.length > maxConfirmationsPerError
       const toConfirm = confirmsOnlyOne ? withSameError.slice(0, 1) : withSameError
       return toConfirm.map((ingress) => {
-        const including: ConfigCheck = async () => failedAlone.get(ingress) ?? test([ingress])
+        const testWith: ConfigCheck = async () => failedAlone.get(ingress) ?? test([ingress])
         const invalidIngresses = confirmsOnlyOne ? withSameError : [ingress]
-        return { ingress, invalidIngresses, message, without, including, isServed }
+        return { ingress, invalidIngresses, message, testWithout, testWith, isServed }
       })
     })
-    const confirmed = await confirmSuspects(suspects, control, this.#parallel)
+    const confirmed = await confirmSuspects(suspects, control, this.#parallelTests)
     return confirmed.flatMap(({ ingress, invalidIngresses, message }) =>
-      this.#entriesFor(invalidIngresses, message, { ingress, conflicting: [] }),
+      this.#buildIngressEntries(invalidIngresses, message, { ingress, conflicting: [] }),
     )
   }
 
   async #findConflicts(all: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
-    const found = await this.#findAmong(
+    const found = await this.#bisectAndConfirm(
       all,
       (ingresses) => ({ ingresses }),
-      (one) => this.#served.has(one),
+      (one) => this.#servedIngresses.has(one),
     )
     return found.flatMap(({ item, message, before }) =>
-      this.#entriesFor([item], message, { ingress: item, conflicting: before }),
+      this.#buildIngressEntries([item], message, { ingress: item, conflicting: before }),
     )
   }
 
   // Builds the quarantine entries for `invalidIngresses`. They are released when a test of `ingress` together with
   // `conflicting` passes.
-  #entriesFor(
+  #buildIngressEntries(
     invalidIngresses: readonly Ingress[],
     message: string,
     { ingress, conflicting }: { readonly ingress: Ingress; readonly conflicting: readonly Ingress[] },
   ): readonly RetestableEntry[] {
     const candidate = this.#renderer.render({ ingresses: [...conflicting, ingress] })
-    const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, conflicting, candidate })
-    return invalidIngresses.flatMap((one) => this.#entryOf(keyOf(one), message)).map((entry) => ({ ...entry, retest }))
+    const retest = createIngressRetest(this.#pipeline, this.#testConfig, { ingress, conflicting, candidate })
+    return invalidIngresses
+      .flatMap((one) => this.#buildQuarantineEntries(keyOf(one), message))
+      .map((entry) => ({ ...entry, retest }))
   }
 }

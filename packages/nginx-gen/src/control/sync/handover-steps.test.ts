@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { handoverSteps } from './handover-steps.ts'
+import { planHandoverSteps } from './handover-steps.ts'
 
 const withTable = (size) => `http {\n    lua_shared_dict route_table ${size};\n}`
 
@@ -26,5 +26,5 @@ it.each([
     'push-data write-files seed reload await-old-workers take-over',
   ],
 ])('plans the steps for %s', (_, running, steps) => {
-  expect(handoverSteps(withTable('40m'), running).join(' ')).toBe(steps)
+  expect(planHandoverSteps(withTable('40m'), running).join(' ')).toBe(steps)
 })

@@ -33,12 +33,12 @@ export type HandoverStep =
  * @param running - the nginx.conf of the running nginx, and whether another controller process started it; `undefined`
  * if nginx is not running
  */
-export function handoverSteps(
+export function planHandoverSteps(
   text: string,
   running: { readonly text: string; readonly isForeign: boolean } | undefined,
 ): readonly HandoverStep[] {
   if (running === undefined) return ['remove-sockets', 'write-files', 'start', 'take-over']
-  const resizesDictionaries = dictionariesOf(running.text) !== dictionariesOf(text)
+  const resizesDictionaries = sharedDictLinesOf(running.text) !== sharedDictLinesOf(text)
   const steps: HandoverStep[] = [running.isForeign ? 'push-data' : 'check-owner', 'write-files']
   if (resizesDictionaries) steps.push('seed')
   steps.push('reload')
@@ -49,6 +49,6 @@ export function handoverSteps(
 }
 
 /** Returns the `lua_shared_dict NAME SIZE` lines of an nginx.conf as one string, for comparison. */
-function dictionariesOf(text: string): string | undefined {
+function sharedDictLinesOf(text: string): string | undefined {
   return text.match(/^ *lua_shared_dict .*/gm)?.join()
 }

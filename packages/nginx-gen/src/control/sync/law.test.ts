@@ -3,23 +3,29 @@
 
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { FailingMachine, outages } from '../../testing/failing-machine.ts'
+import { FailingMachine, outageKinds } from '../../testing/failing-machine.ts'
 import { secret } from '../../testing/objects.ts'
-import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  settingsConfigMap,
+  simpleIngress,
+  snippetSettings,
+  teaServiceObjects,
+} from '../../testing/sync-objects.ts'
 
 it('keeps serving through three random outages, reports failed reloads, and catches up within a minute', async () => {
-  const kept = { ...withSnippets, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
+  const kept = { ...snippetSettings, 'use-proxy-protocol': 'true', 'block-cidrs': '198.51.100.0/24' }
   const syslog = { 'enable-syslog': 'true', 'syslog-host': 'logs.example.test' }
   const named = (name, path) =>
-    site(name, { 'server-snippet': `location /${path} { proxy_pass http://${name}.example.test; }` })
+    simpleIngress(name, { 'server-snippet': `location /${path} { proxy_pass http://${name}.example.test; }` })
   const changes = {
     endpoints: (n) => backend('shop/tea', `10.9.9.${n}`)[1],
-    route: (n) => site('routed', {}, { path: `/${n}` }),
-    reload: (n) => site('slow', { 'proxy-next-upstream-timeout': `6${n}` }),
+    route: (n) => simpleIngress('routed', {}, { path: `/${n}` }),
+    reload: (n) => simpleIngress('slow', { 'proxy-next-upstream-timeout': `6${n}` }),
     name: (n) => named('edited', n),
-    invalid: (n) => site(`bad${n % 3}`, { 'proxy-next-upstream-timeout': '13' }),
+    invalid: (n) => simpleIngress(`bad${n % 3}`, { 'proxy-next-upstream-timeout': '13' }),
     password: (n) => secret('shop/users', { auth: `user${n}:hash` }),
-    setting: (n, data) => settings({ ...data, 'keep-alive': `7${n}` }),
+    setting: (n, data) => settingsConfigMap({ ...data, 'keep-alive': `7${n}` }),
   }
   // The outages last under two minutes in total. After that, a served Ingress could be quarantined.
   const change = fc.tuple(fc.constantFrom(...Object.keys(changes)), fc.integer({ min: 1, max: 9 }))
@@ -27,21 +33,21 @@ it('keeps serving through three random outages, reports failed reloads, and catc
   const round = fc
     .tuple(
       fc.array(step, { maxLength: 3 }),
-      fc.constantFrom('names', ...outages),
+      fc.constantFrom('names', ...outageKinds),
       fc.array(step, { minLength: 1, maxLength: 3 }),
     )
     .map(([before, failing, during]) => [...before, ...during.map((one) => ({ ...one, failing }))])
   const history = fc.tuple(round, round, round).map((rounds) => rounds.flat())
   const property = fc.asyncProperty(history, fc.constantFrom(kept, { ...kept, ...syslog }), async (steps, data) => {
-    const locked = site('locked', { 'auth-type': 'basic', 'auth-secret': 'users' })
+    const locked = simpleIngress('locked', { 'auth-type': 'basic', 'auth-secret': 'users' })
     const world = await new FailingMachine([
-      ...tea,
-      settings(data),
+      ...teaServiceObjects,
+      settingsConfigMap(data),
       named('tenant', 0),
       named('edited', 0),
       locked,
       changes.password(0),
-    ]).pass(2)
+    ]).advanceSeconds(2)
     const served = () => new Set(world.nginx.text.match(/\w+\.example\.test|deny 198\S+|listen 80 .*proxy_protocol/g))
     const confirmed = served()
     for (const {
@@ -50,9 +56,9 @@ it('keeps serving through three random outages, reports failed reloads, and catc
       failing,
     } of steps) {
       const [wasIdle, reports] = [world.synchronizer.state.phase === 'idle', world.reports.length]
-      world.failing.clear()
-      if (failing) world.failing.add(failing)
-      await world.put(changes[kind](n, data)).pass(seconds)
+      world.activeOutages.clear()
+      if (failing) world.activeOutages.add(failing)
+      await world.put(changes[kind](n, data)).advanceSeconds(seconds)
       expect(served()).toEqual(confirmed)
       if (kind === 'endpoints' && failing !== 'socket' && seconds >= 0.5)
         expect(world.nginx.data.backends['shop-tea-80']).toContain(`10.9.9.${n}`)
@@ -64,14 +70,16 @@ it('keeps serving through three random outages, reports failed reloads, and catc
             .join(),
         ).toMatch(/failed|rejected/)
     }
-    world.failing.clear()
+    world.activeOutages.clear()
     const stateOf = (one) => [
       one.nginx.data,
       one.synchronizer.state.loaded.baseConfigId,
-      one.quarantined(),
+      one.quarantinedKeys(),
       one.violations,
     ]
-    expect(stateOf(await world.pass(60))).toEqual(stateOf(await new FailingMachine(world.objects()).pass(15)))
+    expect(stateOf(await world.advanceSeconds(60))).toEqual(
+      stateOf(await new FailingMachine(world.objects()).advanceSeconds(15)),
+    )
   })
   await fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1, endOnFailure: true })
 })

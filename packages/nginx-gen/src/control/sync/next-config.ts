@@ -1,6 +1,6 @@
 // Holds the nginx.conf that the controller is testing and loading, with its files and shared-memory data (endpoints,
 // certificates and routes). The `Pipeline`, which computes all of these from the cluster, keeps changing during a
-// reload. So `NextConfig` copies the data that matches its nginx.conf, and `amend` adds the changes that the controller
+// reload. So `NextConfig` copies the data that matches its nginx.conf, and `addPushedChange` adds the changes that the controller
 // pushes to the running workers in the meantime.
 
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
@@ -10,8 +10,8 @@ import type { NamedFile } from '../../read/model/tls.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { PipelineSettings } from '../pipeline/stage-parts.ts'
-import { wholeData } from './pending.ts'
-import { type AccessUpdate, pendingAccess } from './pending-access.ts'
+import { allDynamicData } from './pending.ts'
+import { type AccessUpdate, uncommittedAccessChanges } from './pending-access.ts'
 
 /**
  * What an nginx.conf was rendered from: its settings classes (the named locations that routes share), and its base
@@ -19,13 +19,13 @@ import { type AccessUpdate, pendingAccess } from './pending-access.ts'
  */
 export interface RenderedConfig {
   readonly baseConfig: WantedBaseConfig
-  readonly classes: readonly SettingsClass[]
+  readonly settingsClasses: readonly SettingsClass[]
   readonly settings: PipelineSettings
   /**
    * Identifies the Secrets, ConfigMaps and regexes that Gateways and routes use. If nginx rejects a later
    * configuration, this tells which of them it has accepted before.
    */
-  readonly contents: readonly string[]
+  readonly gatewayContentKeys: readonly string[]
 }
 
 /**
@@ -38,49 +38,52 @@ const maxUnusedClasses = 64
 export class NextConfig implements RenderedConfig {
   readonly baseConfig: WantedBaseConfig
   readonly settings: PipelineSettings
-  readonly classes: readonly SettingsClass[]
-  /** The members of `classes` that some route uses. */
-  readonly used: readonly SettingsClass[]
-  readonly contents: readonly string[]
+  readonly settingsClasses: readonly SettingsClass[]
+  /** The members of `settingsClasses` that some route uses. */
+  readonly usedSettingsClasses: readonly SettingsClass[]
+  readonly gatewayContentKeys: readonly string[]
   readonly text: string
   readonly files: NamedFile[]
   readonly data: { readonly [K in keyof DynamicData]: Record<string, string> }
   /** The routes that were pushed after rendering, with `null` for a removal. The new workers may have missed them. */
-  readonly laterRoutes: Record<string, string | null> = {}
+  readonly routesPushedSinceRender: Record<string, string | null> = {}
   /**
    * The changes to Ingress hosts and Gateway API routes that take effect with this configuration, oldest first. They
    * are tracked because a path that gains an access check is denied until nginx applies that check.
    */
-  readonly access: AccessUpdate[]
+  readonly accessUpdates: AccessUpdate[]
 
   constructor(pipeline: Pipeline, running: RenderedConfig | undefined) {
     const { baseConfig, outputs, settings, options } = pipeline
     // Keep an unused settings class only if it is still valid: the settings are unchanged, and it refers to no file,
     // since that file may be removed.
-    const earlierClasses = running?.settings === settings ? running.classes : []
-    const namesFile = (settingsClass: SettingsClass): boolean =>
+    const earlierClasses = running?.settings === settings ? running.settingsClasses : []
+    const refersToFile = (settingsClass: SettingsClass): boolean =>
       JSON.stringify(settingsClass).includes(options.filesDir)
     const unused = earlierClasses
-      .filter((settingsClass) => outputs.classes.get(settingsClass.name) === undefined && !namesFile(settingsClass))
+      .filter(
+        (settingsClass) =>
+          outputs.settingsClasses.get(settingsClass.name) === undefined && !refersToFile(settingsClass),
+      )
       .slice(0, maxUnusedClasses)
     this.baseConfig = baseConfig
     this.settings = settings
-    this.contents = pipeline.quarantine.usedContents()
-    this.used = outputs.classes.values()
-    this.classes = [...this.used, ...unused]
-    this.text = baseConfig.textWith(this.classes)
+    this.gatewayContentKeys = pipeline.quarantine.usedContents()
+    this.usedSettingsClasses = outputs.settingsClasses.values()
+    this.settingsClasses = [...this.usedSettingsClasses, ...unused]
+    this.text = baseConfig.printWithClasses(this.settingsClasses)
     this.files = [...outputs.files.values()]
-    this.data = wholeData(outputs)
-    this.access = [pendingAccess(outputs)]
+    this.data = allDynamicData(outputs)
+    this.accessUpdates = [uncommittedAccessChanges(outputs)]
   }
 
   /** Adds a pushed change to the data. The change must use only settings classes that this configuration has. */
-  amend(change: DataChange, files: readonly NamedFile[]): void {
+  addPushedChange(change: DataChange, files: readonly NamedFile[]): void {
     for (const kind of ['backends', 'servers', 'certificates', 'routes'] as const)
       for (const [key, text] of Object.entries(change[kind]))
         if (text === null) delete this.data[kind][key]
         else this.data[kind][key] = text
-    Object.assign(this.laterRoutes, change.routes)
+    Object.assign(this.routesPushedSinceRender, change.routes)
     this.files.push(...files)
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
-import { oldWorkerBudget, shutdownLimitMs, workersToStop } from './old-workers.ts'
+import { renderShop } from '../../testing/shop.ts'
+import { oldWorkerBudgetBytes, shutdownLimitMs, workersToStop } from './old-workers.ts'
 
 const limited = { limitBytes: 500, machineBytes: 1600, controllerBytes: 100, nginxBytes: 50 }
 const unlimited = { ...limited, limitBytes: undefined }
@@ -11,7 +11,7 @@ it.each([
   [unlimited, 200],
   [{ ...unlimited, machineBytes: 2 ** 40 }, 2 ** 30],
 ])('the memory budget for old workers with %j is %d bytes', (memory, bytes) => {
-  expect(oldWorkerBudget(memory)).toBe(bytes)
+  expect(oldWorkerBudgetBytes(memory)).toBe(bytes)
 })
 
 // Each worker uses 100 bytes, and its PID is its age in seconds. The first was replaced by the latest reload.
@@ -37,7 +37,12 @@ it.each([
   ['a worker that has outlived a timeout given without a unit', limited, '30', [40, 41], [41]],
   ['the oldest worker if there are more than 512', unlimited, '0', [...Array(512).fill(1), 2], [2]],
 ])('stops %s', (_, memory, timeout, ages, stopped) => {
-  const workers = ages.map((age, at) => ({ pid: age, bytes: 100, ageMs: 1000 * age, isLatest: at === 0 }))
+  const workers = ages.map((age, at) => ({
+    pid: age,
+    memoryBytes: 100,
+    ageMs: 1000 * age,
+    isFromLatestReload: at === 0,
+  }))
   expect(workersToStop(workers, memory, timeout).map(({ pid }) => pid)).toEqual(stopped)
 })
 
@@ -53,5 +58,5 @@ it.each([
   [{ 'enable-serial-reloads': 'true' }, host, '240s'],
   [{}, undefined, '240s'],
 ])('with the ConfigMap %j and the host options %j, worker_shutdown_timeout is %s', (configMap, host, timeout) => {
-  expect(shop({ configMap, options: { host } }).text).toContain(`worker_shutdown_timeout ${timeout};`)
+  expect(renderShop({ configMap, options: { host } }).text).toContain(`worker_shutdown_timeout ${timeout};`)
 })

@@ -3,16 +3,16 @@
 // memory. If the ConfigMap sets `worker-shutdown-timeout` above 0, only that timeout limits them. Otherwise a memory
 // budget and a maximum count do.
 
-import { defaultTimeoutMs, msOf } from '../sessions/grace.ts'
+import { defaultShutdownTimeoutMs, nginxTimeToMs } from '../sessions/grace.ts'
 
 /** A worker that a reload has replaced, and that is only finishing its connections. */
 export interface OldWorker {
   readonly pid: number
-  readonly bytes: number
+  readonly memoryBytes: number
   /** The time since it was replaced. */
   readonly ageMs: number
   /** Whether the most recent reload replaced it, in which case it may still be serving ordinary short requests. */
-  readonly isLatest: boolean
+  readonly isFromLatestReload: boolean
 }
 
 /** The container's memory limit and usage. */
@@ -35,7 +35,7 @@ const exitMarginMs = 10_000
  * memory and twice nginx's, because a reload needs a second copy of nginx. The other 20% is for sockets and growth.
  * Without a limit, it is an eighth of the machine's memory, up to 1 GiB.
  */
-export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, nginxBytes }: MemoryUse): number {
+export function oldWorkerBudgetBytes({ limitBytes, machineBytes, controllerBytes, nginxBytes }: MemoryUse): number {
   if (limitBytes === undefined) return Math.min(machineBytes / 8, 2 ** 30)
   return Math.max(0.8 * limitBytes - controllerBytes - 2 * nginxBytes, 0)
 }
@@ -48,22 +48,22 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
  */
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
-  const timeoutMs = msOf(timeout)
+  const timeoutMs = nginxTimeToMs(timeout)
   // Workers normally exit by themselves at the timeout, so stop only overdue ones. A worker can overrun if it started
   // before the timeout was set: nginx does not apply the timeout to it, and it may not run the Lua code that does.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + exitMarginMs)
-  let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
+  let excessBytes = workers.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0) - oldWorkerBudgetBytes(memory)
   const toStop: OldWorker[] = []
   for (const [olderCount, worker] of byAge.entries()) {
-    const { bytes, ageMs, isLatest } = worker
-    // For 240 s after it was replaced (`defaultTimeoutMs`, the default timeout of ingress-nginx), a worker is exempt
+    const { memoryBytes, ageMs, isFromLatestReload } = worker
+    // For 240 s after it was replaced (`defaultShutdownTimeoutMs`, the default timeout of ingress-nginx), a worker is exempt
     // from the budget if the last reload replaced it, or if the container has no memory limit.
-    const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
+    const isSpared = ageMs < defaultShutdownTimeoutMs && (isFromLatestReload || memory.limitBytes === undefined)
     const exceedsCount = workers.length - olderCount > maxOldWorkers
     const exceedsBudget = excessBytes > 0 && !isSpared
     if (!exceedsCount && !exceedsBudget) continue
     toStop.push(worker)
-    excessBytes -= bytes
+    excessBytes -= memoryBytes
   }
   return toStop
 }
@@ -74,5 +74,5 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
  * termination grace period of 300 s.
  */
 export function shutdownLimitMs(timeout: string): number {
-  return msOf(timeout) === 0 ? defaultTimeoutMs : 290_000
+  return nginxTimeToMs(timeout) === 0 ? defaultShutdownTimeoutMs : 290_000
 }

@@ -6,22 +6,27 @@
 // hostnames. For each key, a table has a current value, which nginx should apply, and a *committed* value, which nginx
 // does apply. `changes()` lists the keys for which the two differ, with their current values.
 //
-// A path *gains* a protection (`isGain`) if, for example, its Ingress gets `auth-url`. Only such paths are denied. In
+// A path *gains* a protection (`addsProtection`) if, for example, its Ingress gets `auth-url`. Only such paths are denied. In
 // this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
 
 import { deepEqual, groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
-import { socketName } from '../../read/model/gateway.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { routerPortKey } from '../../read/model/gateway.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
-import { type DenialIndex, type DeniedPaths, hostDenials, ruleDenials } from '../access/denied-paths.ts'
-import { hostChanges } from '../access/host-changes.ts'
-import { type AccessChange, isGain } from '../access/path-access.ts'
-import { annotationTestOf, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
-import { type RouteAttachment, routeChanges } from '../access/route-changes.ts'
+import {
+  buildHostDenialIndex,
+  buildRouteDenialIndex,
+  type DenialIndex,
+  type DeniedPaths,
+} from '../access/denied-paths.ts'
+import { compareHostAccess } from '../access/host-changes.ts'
+import { type AccessChange, addsProtection } from '../access/path-access.ts'
+import { createAnnotationTest, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
+import { compareRouteAccess, type RouteAttachment } from '../access/route-changes.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
-import type { Outputs } from '../pipeline/outputs.ts'
+import type { PipelineOutputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { asRouteTable } from '../pipeline/session-rules.ts'
 
@@ -32,75 +37,81 @@ export interface AccessUpdate {
 }
 
 /** An Ingress or route with a change to its access checks that nginx has not applied. */
-export interface PendingObject {
+export interface PendingAccessObject {
   readonly object: ObjectRef
   /** Whether one of its paths has gained a protection, rather than only had one edited. */
-  readonly hasGained: boolean
+  readonly hasNewAccessCheck: boolean
 }
 
 /** Returns all uncommitted changes of `servers` and `attachments`. */
-export function pendingAccess({ servers, attachments }: Outputs): AccessUpdate {
-  return { servers: servers.changes(), attachments: attachments.changes() }
+export function uncommittedAccessChanges({ servers, routeAttachments }: PipelineOutputs): AccessUpdate {
+  return { servers: servers.uncommittedChanges(), attachments: routeAttachments.uncommittedChanges() }
 }
 
 /**
  * Returns the uncommitted changes that are already in effect without a reload, because their entries have been pushed
  * to the routing table in nginx's shared memory.
  */
-export function pushedAccess({ servers, attachments, data }: Outputs, running: WantedBaseConfig): AccessUpdate {
-  // `data.routes` is the routing table, so its uncommitted changes have not been pushed yet. A large entry is stored in
+export function pushedAccessChanges(
+  { servers, routeAttachments, sharedDictData }: PipelineOutputs,
+  running: WantedBaseConfig,
+): AccessUpdate {
+  // `sharedDictData.routes` is the routing table, so its uncommitted changes have not been pushed yet. A large entry is stored in
   // parts, whose keys start with `P<n> `. It counts as unpushed while any of its parts is.
-  const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
+  const unpushed = new Set(sharedDictData.routes.uncommittedChanges().map(([key]) => key.replace(/^P\d+ /, '')))
   const isServerPushed = (host: string, current: Server | undefined): boolean => {
-    if (unpushed.has(host) || hostsWithBlocks(running).has(host)) return false
+    if (unpushed.has(host) || hostsWithServerBlocks(running).has(host)) return false
     const isRemoved = current === undefined
-    // `peek` lists the values that the routing table has for this key.
-    return isRemoved || data.routes.peek(host).length > 0
+    // `getAllUntracked` lists the values that the routing table has for this key.
+    return isRemoved || sharedDictData.routes.getAllUntracked(host).length > 0
   }
   const isAttachmentPushed = (key: string, current: RouteAttachment | undefined): boolean => {
     // `entryKey` is the attachment's key in the routing table. A removed attachment has only its committed value.
-    const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
-    if (unpushed.has(entryKey)) return false
+    const { routingTableKey = '' } = current ?? routeAttachments.committed(key) ?? {}
+    if (unpushed.has(routingTableKey)) return false
     if (current === undefined) return true
     // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
-    const runningPort = running.model.gateway?.ports.find((port) => socketName(port) === current.socket)
+    const runningPort = running.model.gateway?.ports.find((port) => routerPortKey(port) === current.socket)
     return deepEqual(runningPort?.clientValidation, current.clientValidation)
   }
   return {
-    servers: servers.changes().filter(([host, current]) => isServerPushed(host, current)),
-    attachments: attachments.changes().filter(([key, current]) => isAttachmentPushed(key, current)),
+    servers: servers.uncommittedChanges().filter(([host, current]) => isServerPushed(host, current)),
+    attachments: routeAttachments.uncommittedChanges().filter(([key, current]) => isAttachmentPushed(key, current)),
   }
 }
 
 /** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
-const hostsWithBlocks = oncePerObject(
+const hostsWithServerBlocks = memoizeByIdentity(
   ({ model, routingTableHosts }: WantedBaseConfig): ReadonlySet<string> =>
     new Set(model.servers.flatMap(({ host }) => (routingTableHosts.has(host) ? [] : host.toLowerCase()))),
 )
 
 /** Records that nginx now applies these values. */
-export function commitAccess(outputs: Outputs, { servers, attachments }: AccessUpdate): void {
+export function commitAccessChanges(outputs: PipelineOutputs, { servers, attachments }: AccessUpdate): void {
   outputs.servers.commitValues(servers)
-  outputs.attachments.commitValues(attachments)
+  outputs.routeAttachments.commitValues(attachments)
 }
 
 /**
  * Returns the objects whose access checks are waiting for a reload, and the paths to deny until then. `denied` is
  * `undefined` if there are no such paths.
  */
-export function findPendingAccess(
+export function findAccessAwaitingReload(
   pipeline: Pipeline,
   running: WantedBaseConfig,
-): { readonly objects: readonly PendingObject[]; readonly denied: DeniedPaths | undefined } {
-  const settings = { running: running.model.settings, wanted: pipeline.settings.model.settings }
-  const objects = new Map<string, PendingObject>()
+): { readonly objects: readonly PendingAccessObject[]; readonly denied: DeniedPaths | undefined } {
+  const settings = { running: running.model.settings, wanted: pipeline.settings.baseModel.settings }
+  const objects = new Map<string, PendingAccessObject>()
   const recordChange: RecordChange = (object, change) => {
     if (object === undefined || change === undefined) return
     const key = printRef(object)
-    objects.set(key, { object, hasGained: isGain(change) || objects.get(key)?.hasGained === true })
+    objects.set(key, {
+      object,
+      hasNewAccessCheck: addsProtection(change) || objects.get(key)?.hasNewAccessCheck === true,
+    })
   }
-  const hosts = deniedHosts(pipeline, settings, recordChange)
-  const rules = deniedRules(pipeline, settings, recordChange)
+  const hosts = collectHostDenials(pipeline, settings, recordChange)
+  const rules = collectRouteDenials(pipeline, settings, recordChange)
   const denied = { hosts: Object.fromEntries(hosts), rules: Object.fromEntries(rules) }
   return { objects: [...objects.values()], denied: hosts.length + rules.length > 0 ? denied : undefined }
 }
@@ -113,42 +124,44 @@ type DenialsByKey = readonly (readonly [string, DenialIndex])[]
  * Returns the paths to deny, by host and exact alias, for each Ingress host on which a path has gained a protection.
  * Every access change is also passed to `recordChange`.
  */
-function deniedHosts(
+function collectHostDenials(
   { outputs, settings: { context } }: Pipeline,
   settings: SettingsPair,
   recordChange: RecordChange,
 ): DenialsByKey {
   const annotationsOfIngress = (ref: ObjectRef | undefined): HasAnnotation => {
     // The result reports whether the wanted version of the Ingress has a given annotation.
-    const ingress = ref && outputs.translated.get(objectKey(ref.namespace, ref.name))?.wanted
-    return annotationTestOf(ingress ?? {}, context.options.annotationsPrefix)
+    const ingress = ref && outputs.ingressesToTranslate.get(objectKey(ref.namespace, ref.name))?.inCluster
+    return createAnnotationTest(ingress ?? {}, context.options.annotationsPrefix)
   }
   const runningServer = (name: string): Server | undefined => outputs.servers.committed(name)
-  return outputs.servers.changes().flatMap(([host, server]) => {
+  return outputs.servers.uncommittedChanges().flatMap(([host, server]) => {
     if (server === undefined) return []
     // Find the server that receives the host's requests now: its own, a wildcard, or the catch-all.
     const running = runningServer(host) ?? runningServer(host.replace(/^[^.]+/, '*')) ?? runningServer(catchAllHost)
     // `changes` has one item for each of `server.locations`, in the same order.
-    const changes = hostChanges(running, server, settings, annotationsOfIngress)
+    const changes = compareHostAccess(running, server, settings, annotationsOfIngress)
     for (const [at, { route }] of server.locations.entries()) recordChange(route.ingress, changes[at])
-    if (!changes.some(isGain)) return []
-    const index = hostDenials(server, changes)
+    if (!changes.some(addsProtection)) return []
+    const index = buildHostDenialIndex(server, changes)
     const aliases = server.aliases.flatMap(aliasPatterns).filter(({ match }) => match === 'exact')
     return [host, ...aliases.map(({ name }) => name)].map((name) => [name, index] as const)
   })
 }
 
-/** Like `deniedHosts`, for the matches of Gateway API routes. The keys are those of their routing table entries. */
-function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): DenialsByKey {
-  const gains = outputs.attachments.changes().flatMap(([key, current]) => {
+/** Like `collectHostDenials`, for the matches of Gateway API routes. The keys are those of their routing table entries. */
+function collectRouteDenials({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): DenialsByKey {
+  const gains = outputs.routeAttachments.uncommittedChanges().flatMap(([key, current]) => {
     if (current === undefined) return []
-    const changes = routeChanges(outputs.attachments.committed(key), current, settings)
+    const changes = compareRouteAccess(outputs.routeAttachments.committed(key), current, settings)
     for (const { change } of changes) recordChange(current.route.ref, change)
-    const { route, entryKey } = current
-    return changes.filter(({ change }) => isGain(change)).map((gain) => ({ ...gain, route, entryKey }))
+    const { route, routingTableKey } = current
+    return changes
+      .filter(({ change }) => addsProtection(change))
+      .map((gain) => ({ ...gain, route, entryKey: routingTableKey }))
   })
-  const table = asRouteTable(outputs.data.routes)
+  const table = asRouteTable(outputs.sharedDictData.routes)
   return [...groupBy(gains, ({ entryKey }) => entryKey)]
     .filter(([key]) => key in table)
-    .map(([key, entryGains]) => [key, ruleDenials(parseRulesEntry(key, table), entryGains)] as const)
+    .map(([key, entryGains]) => [key, buildRouteDenialIndex(parseRulesEntry(key, table), entryGains)] as const)
 }

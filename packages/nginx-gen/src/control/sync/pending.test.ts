@@ -1,24 +1,32 @@
 import { describe, expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { accept } from '../../testing/sync-checks.ts'
+import { acceptPipelineOutput } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gatewayBasics, httpRoute, settings, site, withBasics } from '../../testing/sync-objects.ts'
-import { checkpoint, earlyChange, newCertificates, reasonsToReload } from './pending.ts'
+import {
+  backend,
+  gatewayBaseObjects,
+  httpRoute,
+  settingsConfigMap,
+  simpleIngress,
+  withBaseObjects,
+} from '../../testing/sync-objects.ts'
+import { captureCheckpoint, changedCertificates, preparePreReloadChange, reasonsToReload } from './pending.ts'
 
-const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
+const timeout = (name, seconds, options = {}) =>
+  simpleIngress(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const block = { 'ssl-ciphers': 'HIGH' }
-const secure = site('t', {}, { host: 'tea.example', tls: 'cert' })
+const secure = simpleIngress('t', {}, { host: 'tea.example', tlsSecretName: 'cert' })
 
 /**
  * Creates a cluster that nginx has accepted, and returns it with the loaded base configuration and settings classes.
  */
 function running(objects, flags = {}) {
-  const cluster = new SimulatedCluster(withBasics(objects), flags)
-  accept(cluster)
+  const cluster = new SimulatedCluster(withBaseObjects(objects), flags)
+  acceptPipelineOutput(cluster)
   const { baseConfig, outputs } = cluster.pipeline
-  return { cluster, baseConfig, classes: new Set(outputs.classes.values().map(({ name }) => name)) }
+  return { cluster, baseConfig, settingsClasses: new Set(outputs.settingsClasses.values().map(({ name }) => name)) }
 }
 
 describe('the push before a reload', () => {
@@ -27,12 +35,18 @@ describe('the push before a reload', () => {
   it.each([
     [
       'adds a host whose settings class is loaded, but not one that needs a new class',
-      [site('a')],
-      [site('b'), timeout('c', 61)],
+      [simpleIngress('a')],
+      [simpleIngress('b'), timeout('c', 61)],
       [],
       ['routes b.example.org'],
     ],
-    ['includes changed endpoints', [site('a')], [backend('shop/tea', '10.9.9.1')[1]], [], ['backends shop-tea-80']],
+    [
+      'includes changed endpoints',
+      [simpleIngress('a')],
+      [backend('shop/tea', '10.9.9.1')[1]],
+      [],
+      ['backends shop-tea-80'],
+    ],
     [
       'removes a deleted host, but not its backend or certificate',
       [pair, secure],
@@ -40,11 +54,17 @@ describe('the push before a reload', () => {
       [secure],
       ['routes -tea.example'],
     ],
-    ['keeps the entry of a host that moves to a server block', [site('a')], [site('a', block)], [], []],
+    [
+      'keeps the entry of a host that moves to a server block',
+      [simpleIngress('a')],
+      [simpleIngress('a', block)],
+      [],
+      [],
+    ],
     [
       'keeps the default entry when the catch-all host moves to a server block',
       [],
-      [site('all', block, { host: '' })],
+      [simpleIngress('all', block, { host: '' })],
       [],
       ['backends shop-tea-80'],
     ],
@@ -57,18 +77,18 @@ describe('the push before a reload', () => {
     ],
     [
       'omits a backend whose name moves to a Service in another namespace',
-      [...euApi, site('a', {}, { to: 'eu-api' })],
-      [site('a', {}, { to: 'none' }), site('shop-eu/b', {}, { to: 'api' })],
+      [...euApi, simpleIngress('a', {}, { serviceName: 'eu-api' })],
+      [simpleIngress('a', {}, { serviceName: 'none' }), simpleIngress('shop-eu/b', {}, { serviceName: 'api' })],
       [],
       ['backends shop-none-80', 'routes a.example.org'],
     ],
   ])('%s', (_, objects, puts, removals, wanted) => {
-    const { cluster, classes } = running(objects)
-    const change = earlyChange(
+    const { cluster, settingsClasses: classes } = running(objects)
+    const change = preparePreReloadChange(
       cluster
         .put(...puts)
         .remove(...removals)
-        .updated(),
+        .updatePipeline(),
       classes,
     )
     const entries = Object.entries(change).flatMap(([kind, part]) =>
@@ -78,12 +98,17 @@ describe('the push before a reload', () => {
   })
 
   it('keeps the entry of a hostname whose route moves to another listener', () => {
-    const { cluster, classes } = running([httpRoute('r')])
+    const { cluster, settingsClasses: classes } = running([httpRoute('r')])
     const moved = {
-      ...gatewayBasics[1],
-      spec: { ...gatewayBasics[1].spec, listeners: [{ ...gatewayBasics[1].spec.listeners[0], hostname: '*.example' }] },
+      ...gatewayBaseObjects[1],
+      spec: {
+        ...gatewayBaseObjects[1].spec,
+        listeners: [{ ...gatewayBaseObjects[1].spec.listeners[0], hostname: '*.example' }],
+      },
     }
-    expect(Object.values(earlyChange(cluster.put(moved).updated(), classes).routes)).not.toContain(null)
+    expect(Object.values(preparePreReloadChange(cluster.put(moved).updatePipeline(), classes).routes)).not.toContain(
+      null,
+    )
   })
 })
 
@@ -91,12 +116,12 @@ describe('the reasons for a reload', () => {
   const isNew = (host) => `host ${host} has settings that are new`
   const many = Array.from({ length: 12 }, (_, at) => timeout(`h${at}`, 61))
   const filters = [{ type: 'ExtensionRef', extensionRef: { group: '', kind: 'ConfigMap', name: 'own' } }]
-  const own = { ...settings({ 'proxy-body-size': '2m' }), metadata: { namespace: 'shop', name: 'own' } }
+  const own = { ...settingsConfigMap({ 'proxy-body-size': '2m' }), metadata: { namespace: 'shop', name: 'own' } }
 
   it.each([
     [
       'only the hosts that need a new settings class',
-      [timeout('b', 61, { host: 'a.example.org', path: '/b' }), site('c')],
+      [timeout('b', 61, { host: 'a.example.org', path: '/b' }), simpleIngress('c')],
       [isNew('a.example.org')],
     ],
     [
@@ -106,58 +131,76 @@ describe('the reasons for a reload', () => {
     ],
     [
       'a host with a new server block, but no host in the routing table',
-      [site('b', block), site('p', { 'ssl-passthrough': 'true' })],
+      [simpleIngress('b', block), simpleIngress('p', { 'ssl-passthrough': 'true' })],
       ['host b.example.org added'],
     ],
     [
       'hosts before ConfigMap keys',
-      [settings({ 'keep-alive': '70' }), timeout('a', 61)],
+      [settingsConfigMap({ 'keep-alive': '70' }), timeout('a', 61)],
       [isNew('a.example.org'), 'setting keep-alive changed'],
     ],
     ['at most ten hosts', many, many.slice(0, 10).map(({ spec }) => isNew(spec.rules[0].host))],
     ['no host if none has changed', [], [expect.not.stringContaining('host')]],
   ])('name %s', (_, objects, reasons) => {
-    const { cluster, baseConfig, classes } = running([site('a'), ...(objects.includes(own) ? gatewayBasics : [])])
+    const { cluster, baseConfig, settingsClasses } = running([
+      simpleIngress('a'),
+      ...(objects.includes(own) ? gatewayBaseObjects : []),
+    ])
     expect(
-      reasonsToReload(cluster.put(...objects).updated(), { baseConfigId: baseConfig.id, classes }, baseConfig).map(
-        ({ text }) => text,
-      ),
+      reasonsToReload(
+        cluster.put(...objects).updatePipeline(),
+        { baseConfigId: baseConfig.id, settingsClasses },
+        baseConfig,
+      ).map(({ text }) => text),
     ).toEqual(reasons)
   })
 })
 
 it('newCertificates() pairs a host whose Secret is missing with the default certificate', () => {
   const { cluster } = running([pair, secure], { defaultCertificate: 'shop/cert' })
-  cluster.remove(secure).put(site('b', {}, { tls: 'missing' }))
-  expect(newCertificates(cluster.updated()).map(([host, { secret }]) => [host, secret.name])).toEqual([
+  cluster.remove(secure).put(simpleIngress('b', {}, { tlsSecretName: 'missing' }))
+  expect(changedCertificates(cluster.updatePipeline()).map(([host, { secret }]) => [host, secret.name])).toEqual([
     ['b.example.org', 'cert'],
   ])
 })
 
 describe('a checkpoint', () => {
   it('reports new problems and Ingresses once, and reports the Gateways as changed when nginx.conf changes', () => {
-    const { cluster } = running([site('a'), site('b'), site('c')])
+    const { cluster } = running([simpleIngress('a'), simpleIngress('b'), simpleIngress('c')])
     const afterPut = (...changes) => {
-      const { ingresses, problems, haveGatewaysChanged } = accept(cluster.put(...changes))
+      const { ingresses, problems, haveGatewaysChanged } = acceptPipelineOutput(cluster.put(...changes))
       return [
         ...ingresses.map(({ metadata }) => metadata.name),
         ...problems.map(({ code }) => code),
         haveGatewaysChanged,
       ]
     }
-    const changes = [site('a', {}, { to: 'none' }), site('b', {}, { uid: 'again' }), { ...site('c'), status: {} }]
-    expect([afterPut(...changes), afterPut(site('c', block))]).toEqual([
+    const changes = [
+      simpleIngress('a', {}, { serviceName: 'none' }),
+      simpleIngress('b', {}, { uid: 'again' }),
+      { ...simpleIngress('c'), status: {} },
+    ]
+    expect([afterPut(...changes), afterPut(simpleIngress('c', block))]).toEqual([
       ['a', 'b', 'NGX_BACKEND', false],
       ['c', true],
     ])
   })
 
   it('records the captured objects as last good, and leaves later changes pending', () => {
-    const cluster = new SimulatedCluster([...gatewayBasics, site('a'), httpRoute('r'), settings({ hsts: 'false' })])
-    const confirm = checkpoint(cluster.updated())
-    const pipeline = cluster.put(timeout('a', 61), httpRoute('later'), settings({})).updated()
+    const cluster = new SimulatedCluster([
+      ...gatewayBaseObjects,
+      simpleIngress('a'),
+      httpRoute('r'),
+      settingsConfigMap({ hsts: 'false' }),
+    ])
+    const confirm = captureCheckpoint(cluster.updatePipeline())
+    const pipeline = cluster.put(timeout('a', 61), httpRoute('later'), settingsConfigMap({})).updatePipeline()
     expect(pipeline.acceptedState()).toBeUndefined()
-    expect(confirm()).toMatchObject({ ingresses: [site('a')], routes: ['HTTPRoute shop/r'], haveGatewaysChanged: true })
+    expect(confirm()).toMatchObject({
+      ingresses: [simpleIngress('a')],
+      routes: ['HTTPRoute shop/r'],
+      haveGatewaysChanged: true,
+    })
     const { model } = pipeline.acceptedState()
     expect([pipeline.quarantine.lastGood.settings, model.settings.hsts, model.stream, model.gateway.streams]).toEqual([
       { hsts: 'false' },
@@ -166,7 +209,7 @@ describe('a checkpoint', () => {
       [],
     ])
     expect(model.gateway.resolution.routes.map(({ ref }) => ref.name)).toEqual(['r'])
-    expect(accept(cluster)).toMatchObject({
+    expect(acceptPipelineOutput(cluster)).toMatchObject({
       ingresses: [timeout('a', 61)],
       routes: expect.arrayContaining(['HTTPRoute shop/later']),
     })

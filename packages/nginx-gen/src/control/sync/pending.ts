@@ -2,9 +2,9 @@
 //
 // The pipeline translates the cluster's objects into key-value tables (see ../graph/graph.ts). To *commit* a value is
 // to record it as delivered, and a table's `changes()` lists the entries that differ from their committed value. Here,
-// only `earlyChange` and the function that `checkpoint` returns commit values.
+// only `preparePreReloadChange` and the function that `captureCheckpoint` returns commit values.
 //
-// The keys of the routing table, `data.routes`, have these forms (see generate/routing/gateway-entry.ts):
+// The keys of the routing table, `sharedDictData.routes`, have these forms (see generate/routing/gateway-entry.ts):
 //
 // - `shop.example`: an Ingress host. `_` is the catch-all host.
 // - `Rhttp *.example shop.example`: Gateway API rules, by scheme or port, listener hostname and route hostname.
@@ -14,16 +14,21 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
-import { classesIn, type DataChange, type ReloadCause, reloadCauses } from '../../generate/shared-memory/changes.ts'
+import {
+  type DataChange,
+  type ReloadCause,
+  reloadCauses,
+  settingsClassNamesIn,
+} from '../../generate/shared-memory/changes.ts'
 import { backendLabel } from '../../read/model/backend.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import type { PipelineTable } from '../graph/graph.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
-import type { Outputs } from '../pipeline/outputs.ts'
+import type { PipelineOutputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import type { LoadedConfig } from './sync-machine.ts'
-import type { Accepted } from './sync-port.ts'
+import type { AcceptedChanges } from './sync-port.ts'
 
 const isGatewayRulesKey = (key: string): boolean => key.startsWith('R')
 const isNamedIngressHostKey = (key: string): boolean => !/^[A-Z_]/.test(key)
@@ -38,26 +43,26 @@ const maxLoggedHosts = 10
  * Applies a function to each of the four tables of shared-memory data, and returns its entries as one object for each
  * table.
  */
-function byKind<T>(
-  { data }: Outputs,
+function mapDataTables<T>(
+  { sharedDictData }: PipelineOutputs,
   entriesOf: (table: PipelineTable<string>) => Iterable<readonly [string, T]>,
 ): { [K in keyof DynamicData]: Record<string, T> } {
   return {
-    backends: Object.fromEntries(entriesOf(data.backends)),
-    servers: Object.fromEntries(entriesOf(data.servers)),
-    certificates: Object.fromEntries(entriesOf(data.certificates)),
-    routes: Object.fromEntries(entriesOf(data.routes)),
+    backends: Object.fromEntries(entriesOf(sharedDictData.backends)),
+    servers: Object.fromEntries(entriesOf(sharedDictData.servers)),
+    certificates: Object.fromEntries(entriesOf(sharedDictData.certificates)),
+    routes: Object.fromEntries(entriesOf(sharedDictData.routes)),
   }
 }
 
 /** Returns all data for nginx's shared memory, whether or not it has changed. */
-export function wholeData(outputs: Outputs): { [K in keyof DynamicData]: Record<string, string> } {
-  return byKind(outputs, (table) => table.entries())
+export function allDynamicData(outputs: PipelineOutputs): { [K in keyof DynamicData]: Record<string, string> } {
+  return mapDataTables(outputs, (table) => table.entries())
 }
 
 /** Returns the data that has changed since the last push, with `null` for a removed key. */
-export function pendingChange(outputs: Outputs): DataChange {
-  return byKind(outputs, (table) => table.changes().map(([key, text]) => [key, text ?? null]))
+export function unpushedDataChange(outputs: PipelineOutputs): DataChange {
+  return mapDataTables(outputs, (table) => table.uncommittedChanges().map(([key, text]) => [key, text ?? null]))
 }
 
 /**
@@ -70,26 +75,32 @@ export function pendingChange(outputs: Outputs): DataChange {
  *
  * As a side effect, it commits the new entries of `outputs.backends`.
  */
-export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
+export function preparePreReloadChange(
+  { outputs, gateway }: Pipeline,
+  loadedSettingsClasses: ReadonlySet<string>,
+): DataChange {
   // This push may deliver the new backends to nginx. Commit them now, so that a later call notices if one of their
   // names has moved to a Service in another namespace.
-  outputs.backends.commitValues(added(outputs.backends))
+  outputs.backends.commitValues(addedEntries(outputs.backends))
   // An entry is JSON text, so it refers to a backend or a file if it contains that name.
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
-  const unavailableNames = [...reassigned, ...added(outputs.files).map(([name]) => name)]
-  const isReady = (text: string): boolean =>
-    classesIn(text).every((name) => classes.has(name)) && !unavailableNames.some((name) => text.includes(name))
+  const unavailableNames = [...reassigned, ...addedEntries(outputs.files).map(([name]) => name)]
+  const isServableBeforeReload = (text: string): boolean =>
+    settingsClassNamesIn(text).every((name) => loadedSettingsClasses.has(name)) &&
+    !unavailableNames.some((name) => text.includes(name))
   // Remove a route entry early only if its host is really gone. An entry also disappears when its host moves to a
   // server block, or when a large entry is split into different parts. Those removals must wait for the reload.
-  const isGone = (key: string): boolean => {
+  const isHostRemoved = (key: string): boolean => {
     if (isGatewayRulesKey(key)) return gateway.hostnames.get(hostnameOf(key)) === undefined
-    return isNamedIngressHostKey(key) && outputs.hosts.get(key) === undefined
+    return isNamedIngressHostKey(key) && outputs.ingressByHost.get(key) === undefined
   }
-  return byKind(outputs, (table) => {
+  return mapDataTables(outputs, (table) => {
     const entries: (readonly [string, string | null])[] = []
-    for (const [key, text] of table.changes()) {
+    for (const [key, text] of table.uncommittedChanges()) {
       const isRemoval = text === undefined
-      const mayPush = isRemoval ? table === outputs.data.routes && isGone(key) : isReady(text)
+      const mayPush = isRemoval
+        ? table === outputs.sharedDictData.routes && isHostRemoved(key)
+        : isServableBeforeReload(text)
       if (mayPush) entries.push([key, text ?? null])
     }
     return entries
@@ -100,8 +111,8 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
  * Returns the backend names that now refer to a Service in another namespace: `a-b-c-80` can mean `a/b-c` or `a-b/c`.
  * Such a backend must not be pushed while old routes still use the name.
  */
-function reassignedBackends({ backends }: Outputs): readonly string[] {
-  return backends.changes().flatMap(([name, backend]) => {
+function reassignedBackends({ backends }: PipelineOutputs): readonly string[] {
+  return backends.uncommittedChanges().flatMap(([name, backend]) => {
     const before = backends.committed(name)?.service
     const after = backend?.service
     if (before === undefined || after === undefined) return []
@@ -110,9 +121,9 @@ function reassignedBackends({ backends }: Outputs): readonly string[] {
 }
 
 /** Returns the entries whose key had no value at its last commit. */
-export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V])[] {
+export function addedEntries<V>(table: PipelineTable<V>): readonly (readonly [string, V])[] {
   const entries: (readonly [string, V])[] = []
-  for (const [key, value] of table.changes())
+  for (const [key, value] of table.uncommittedChanges())
     if (value !== undefined && table.committed(key) === undefined) entries.push([key, value])
   return entries
 }
@@ -126,10 +137,10 @@ export function reasonsToReload(
   loaded: LoadedConfig,
   before: WantedBaseConfig,
 ): readonly ReloadCause[] {
-  const hosts = outputs.data.routes
-    .changes()
+  const hosts = outputs.sharedDictData.routes
+    .uncommittedChanges()
     .filter(([key]) => !isSharedValueOrPartKey(key))
-    .filter(([, text = '']) => classesIn(text).some((name) => !loaded.classes.has(name)))
+    .filter(([, text = '']) => settingsClassNamesIn(text).some((name) => !loaded.settingsClasses.has(name)))
     .map(([key]): ReloadCause => ({ kind: 'host', text: `host ${hostnameOf(key)} has settings that are new` }))
     .slice(0, maxLoggedHosts)
   if (baseConfig.id === before.id)
@@ -146,11 +157,11 @@ export function reasonsToReload(
 }
 
 /** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */
-export function newCertificates({ outputs, settings }: Pipeline): Accepted['certificates'] {
-  // `data.servers` maps a host to the id of its certificate. A removed host has no id, and is skipped.
-  return outputs.data.servers.changes().flatMap(([key, id = '']) => {
+export function changedCertificates({ outputs, settings }: Pipeline): AcceptedChanges['certificates'] {
+  // `sharedDictData.servers` maps a host to the id of its certificate. A removed host has no id, and is skipped.
+  return outputs.sharedDictData.servers.uncommittedChanges().flatMap(([key, id = '']) => {
     const certificate =
-      id === defaultCertificateId ? settings.model.tls.defaultCertificate : outputs.certificates.get(id)
+      id === defaultCertificateId ? settings.baseModel.tls.defaultCertificate : outputs.certificates.get(id)
     return certificate === undefined ? [] : [[hostnameOf(key), certificate]]
   })
 }
@@ -161,25 +172,26 @@ export function newCertificates({ outputs, settings }: Pipeline): Accepted['cert
  *
  * - records the captured Ingresses and settings as the last good versions, the fallback if later ones are rejected;
  * - commits the captured changes;
- * - returns the changed Ingresses and routes and the new problems (`Accepted`), for statuses, Events and metrics.
+ * - returns the changed Ingresses and routes and the new problems (`AcceptedChanges`), for statuses, Events and metrics.
  */
-export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificates'> {
+export function captureCheckpoint(pipeline: Pipeline): () => Omit<AcceptedChanges, 'certificates'> {
   const { outputs, quarantine, gateway, settings } = pipeline
   const { lastGood } = quarantine
   const tables = [
-    outputs.served,
+    outputs.servedIngresses,
     outputs.problems,
     outputs.backends,
     ...pipeline.statusTables(),
   ] as PipelineTable<unknown>[]
-  const captured = tables.map((table) => ({ table, changes: table.changes() }))
+  const captured = tables.map((table) => ({ table, changes: table.uncommittedChanges() }))
   // `outputs.served` has each Ingress that is served, in its current or its last good version.
-  const served = outputs.served.changes()
+  const served = outputs.servedIngresses.uncommittedChanges()
   const accepted = {
-    problems: added(outputs.problems).map(([, problem]) => problem),
-    routes: gateway.routes.changes().map(([key]) => key),
+    problems: addedEntries(outputs.problems).map(([, problem]) => problem),
+    routes: gateway.routesWithStatus.uncommittedChanges().map(([key]) => key),
     haveGatewaysChanged:
-      gateway.gateways.changes().length + gateway.policies.changes().length > 0 || pipeline.hasNewBaseConfig(),
+      gateway.gatewayModel.uncommittedChanges().length + gateway.backendTlsPolicies.uncommittedChanges().length > 0 ||
+      pipeline.hasNewBaseConfig(),
   }
   return () => {
     const ingresses: Ingress[] = []
@@ -194,7 +206,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
       const isUnchanged = before?.metadata?.uid === ingress.metadata?.uid && isSameIngress(before ?? {}, ingress)
       if (!isUnchanged) ingresses.push(ingress)
     }
-    lastGood.settings = settings.texts
+    lastGood.settings = settings.configMapData
     lastGood.extension = settings.extension
     for (const { table, changes } of captured) table.commitValues(changes)
     return { ...accepted, ingresses }

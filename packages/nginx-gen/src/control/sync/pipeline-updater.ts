@@ -6,9 +6,9 @@
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
-import { added } from './pending.ts'
-import type { Retries } from './retries.ts'
-import type { SyncPort } from './sync-port.ts'
+import { addedEntries } from './pending.ts'
+import type { RetestScheduler } from './retries.ts'
+import type { SyncEffects } from './sync-port.ts'
 
 /** An update can find Secrets to fetch, whose content may refer to further Secrets. Each step needs another update. */
 const maxRepeatedUpdates = 3
@@ -16,46 +16,47 @@ const maxRepeatedUpdates = 3
 /** Updates the pipeline, and repeats that up to `maxRepeatedUpdates` times for the Secrets and DNS results it needs. */
 export class PipelineUpdater {
   readonly #pipeline: Pipeline
-  readonly #port: SyncPort
-  readonly #retries: Retries
+  readonly #effects: SyncEffects
+  readonly #retries: RetestScheduler
   readonly #hasStarted: () => boolean
   #rejectedExtension: Pipeline['extension']
 
-  /** `port` performs the side effects, such as reporting. `hasStarted` reports whether the first sync has completed. */
-  constructor(pipeline: Pipeline, port: SyncPort, retries: Retries, hasStarted: () => boolean) {
+  /** `effects` performs the side effects, such as reporting. `hasStarted` reports whether the first sync has completed. */
+  constructor(pipeline: Pipeline, effects: SyncEffects, retries: RetestScheduler, hasStarted: () => boolean) {
     this.#pipeline = pipeline
-    this.#port = port
+    this.#effects = effects
     this.#retries = retries
     this.#hasStarted = hasStarted
   }
 
   /**
    * Updates the pipeline, and calls `beforeUpdate` before each round. Resolves to true if there are new regexes. The
-   * caller must then have nginx compile them, and commit the table `patterns` itself.
+   * caller must then have nginx compile them, and commit the table `regexUses` itself.
    */
   async update(beforeUpdate?: () => void): Promise<boolean> {
     // These tables hold the host names of ExternalName Services, and the regexes in use. Each table tracks which keys
     // have changed since its last `commit`.
-    const { externalNames, patterns } = this.#pipeline.outputs
+    const { externalNames, regexUses } = this.#pipeline.outputs
     // Yield first, so that changes which are dispatched together become one update.
     await undefined
     for (let round = 0; round <= maxRepeatedUpdates; round++) {
       beforeUpdate?.()
       this.#updateOnce()
-      const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
+      const names =
+        externalNames.uncommittedChanges().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()
       // The port waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
       // Until the first sync has completed, it also waits for those DNS results.
-      const needsUpdate = await this.#port.waitForDependencies(names, this.#hasStarted())
+      const needsUpdate = await this.#effects.waitForDependencies(names, this.#hasStarted())
       if (!needsUpdate) break
     }
-    if (added(patterns).length > 0) return true
-    patterns.commit()
+    if (addedEntries(regexUses).length > 0) return true
+    regexUses.commit()
     return false
   }
 
   /** Returns the extension if nginx has not accepted it yet. */
-  newExtension(): Pipeline['extension'] {
+  unacceptedExtension(): Pipeline['extension'] {
     const { extension, quarantine } = this.#pipeline
     return extension === quarantine.lastGood.extension ? undefined : extension
   }
@@ -67,14 +68,14 @@ export class PipelineUpdater {
    */
   revertExtension(message: string, retest?: ConfigCheck): boolean {
     const pipeline = this.#pipeline
-    const extension = this.newExtension()
+    const extension = this.unacceptedExtension()
     if (extension === undefined) return false
     const lastGoodExtension = pipeline.quarantine.lastGood.extension
     pipeline.configure({}, { extension: lastGoodExtension })
     this.#rejectedExtension = extension
     const isActive = (): boolean => pipeline.extension === lastGoodExtension && this.#rejectedExtension === extension
-    if (retest) this.#retries.add(retest, { isActive, end: () => pipeline.configure({}, { extension }) })
-    this.#port.report({ kind: 'extension-rejected', file: extension.file, message })
+    if (retest) this.#retries.schedule(retest, { isActive, lift: () => pipeline.configure({}, { extension }) })
+    this.#effects.report({ kind: 'extension-rejected', file: extension.file, message })
     return true
   }
 

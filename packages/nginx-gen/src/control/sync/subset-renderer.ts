@@ -18,20 +18,20 @@ export interface ClusterSubset {
   /** The data of the main ConfigMap. Default: the settings in use. */
   readonly settings?: SettingTexts
   /** The keys of the Gateway API Secrets, ConfigMaps and regexes to treat as rejected. */
-  readonly excludedContents?: readonly string[]
+  readonly excludedContentKeys?: readonly string[]
   /** Whether to use the last good version of the extension (the module that `--extension` loads). */
   readonly usesLastGoodExtension?: boolean
 }
 
 /** Renders subsets of the cluster as it was when this object was created. */
 export class SubsetRenderer {
-  readonly #pipeline: Pipeline
+  readonly #scratchPipeline: Pipeline
   readonly #currentSettings: SettingTexts
   readonly #extensions: Readonly<Record<'current' | 'lastGood', Pipeline['extension']>>
   // The subset that the scratch pipeline sees. `render` replaces it.
   #ingresses: ObjectCollection<Ingress> = collectionOf([])
   #settings: SettingTexts
-  #excludedContents: readonly string[] = []
+  #excludedContentKeys: readonly string[] = []
 
   constructor(source: Pipeline) {
     const frozen = frozenSnapshot(source.view.snapshot())
@@ -49,36 +49,41 @@ export class SubsetRenderer {
         [Symbol.iterator]: () => this.#ingresses[Symbol.iterator](),
       },
     }
-    this.#currentSettings = source.settings.texts
+    this.#currentSettings = source.settings.configMapData
     this.#settings = this.#currentSettings
-    this.#pipeline = new Pipeline(
-      { snapshot: () => snapshot, slicesOf: source.view.slicesOf, unreadSecrets: () => new Set(), resolve: () => [] },
+    this.#scratchPipeline = new Pipeline(
+      {
+        snapshot: () => snapshot,
+        endpointSlicesOf: source.view.endpointSlicesOf,
+        unfetchedSecrets: () => new Set(),
+        resolve: () => [],
+      },
       // `hostOwnership` removes from an Ingress the hosts that it may not use. That is already done for the Ingresses
       // passed to `render`.
       { ...source.options, options: { ...options, hostOwnership: false } },
     )
-    const { quarantine } = this.#pipeline
+    const { quarantine } = this.#scratchPipeline
     this.#extensions = { current: source.extension, lastGood: source.quarantine.lastGood.extension }
     // Keep the rejected Secrets, ConfigMaps and regexes (kind `content`) quarantined in every test. The copies omit the
     // `settings` field, because an entry that has it is released as soon as a test uses different settings.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     // Copy the last good certificate and key of each Secret.
-    for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
+    for (const [key, secret] of source.quarantine.lastGood.tlsSecrets) quarantine.lastGood.tlsSecrets.set(key, secret)
   }
 
   /** Returns the keys of the Secrets, ConfigMaps and regexes that Gateways and routes used in the last `render`. */
-  contents(): readonly string[] {
-    return this.#pipeline.quarantine.usedContents()
+  gatewayContentKeys(): readonly string[] {
+    return this.#scratchPipeline.quarantine.usedContents()
   }
 
   /** Returns the text of nginx.conf for a subset, and the files that it refers to. */
   render({
     ingresses,
     settings = this.#currentSettings,
-    excludedContents = [],
+    excludedContentKeys = [],
     usesLastGoodExtension,
   }: ClusterSubset): CandidateConfig {
-    const pipeline = this.#pipeline
+    const pipeline = this.#scratchPipeline
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
     this.#ingresses = collectionOf(ingresses)
@@ -86,17 +91,20 @@ export class SubsetRenderer {
     for (const ingress of new Set([...before, ...ingresses])) {
       const { name = '', namespace } = ingress.metadata ?? {}
       if (before.get(name, namespace) !== this.#ingresses.get(name, namespace))
-        pipeline.note({ kind: 'ingresses', key: keyOf(ingress) })
+        pipeline.markChanged({ kind: 'ingresses', key: keyOf(ingress) })
       // The Ingress may use annotations that the ConfigMap now forbids. As a last good version, it is still rendered.
       quarantine.lastGood.ingresses.set(keyOf(ingress), ingress)
     }
     const extension = usesLastGoodExtension ? this.#extensions.lastGood : this.#extensions.current
     if (settings !== this.#settings || extension !== pipeline.extension) pipeline.configure({}, { extension })
     this.#settings = settings
-    for (const key of this.#excludedContents) quarantine.releaseContent(key)
-    for (const key of excludedContents) quarantine.add({ kind: 'content', key, reason: 'under test' })
-    this.#excludedContents = excludedContents
+    for (const key of this.#excludedContentKeys) quarantine.releaseContent(key)
+    for (const key of excludedContentKeys) quarantine.add({ kind: 'content', key, reason: 'under test' })
+    this.#excludedContentKeys = excludedContentKeys
     pipeline.update()
-    return { text: pipeline.baseConfig.textWith(outputs.classes.values()), files: outputs.files.values() }
+    return {
+      text: pipeline.baseConfig.printWithClasses(outputs.settingsClasses.values()),
+      files: outputs.files.values(),
+    }
   }
 }

@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { initialSyncState, syncStep } from './sync-machine.ts'
+import { initialSyncState, stepSyncMachine } from './sync-machine.ts'
 
 const wants = (more = {}) => ({
   kind: 'rendered',
   wanted: {
     baseConfigId: 'a',
-    classes: ['x'],
-    hasNewPatterns: false,
-    unreadSecrets: 0,
+    settingsClasses: ['x'],
+    hasUncheckedRegexes: false,
+    unreadSecretCount: 0,
     mustDelayReload: false,
     ...more,
   },
 })
-const loaded = (baseConfigId = 'a', classes = ['x']) => ({ baseConfigId, classes: new Set(classes) })
+const loaded = (baseConfigId = 'a', classes = ['x']) => ({ baseConfigId, settingsClasses: new Set(classes) })
 const reloaded = (baseConfigId?) => ({ kind: 'reloaded', loaded: loaded(baseConfigId) })
 const print = ({ kind, scope, atMs, failures }) => [kind, scope ?? atMs ?? failures].filter(Boolean).join(' ')
 
@@ -27,7 +27,10 @@ function play(rows, state = initialSyncState()) {
       continue
     }
     const [event, ...commands] = row
-    const step = syncStep(state, typeof event === 'string' ? { kind: event } : event, { nowMs, reloadsPerSecond: 0.5 })
+    const step = stepSyncMachine(state, typeof event === 'string' ? { kind: event } : event, {
+      nowMs,
+      reloadsPerSecond: 0.5,
+    })
     expect(step.commands.map(print), JSON.stringify(row)).toEqual(commands)
     state = step.state
   }
@@ -51,7 +54,7 @@ const untilTest = [
 
 describe('the first sync', () => {
   it('tests the configuration, starts nginx, pushes the data and accepts', () => {
-    expect(play(start)).toMatchObject({ phase: 'idle', hasStarted: true })
+    expect(play(start)).toMatchObject({ phase: 'idle', hasSyncedOnce: true })
   })
 
   it('does not begin before the first change, and does not treat nginx as foreign', () => {
@@ -59,7 +62,7 @@ describe('the first sync', () => {
   })
 
   it('waits for Secrets that are being fetched, unlike later syncs', () => {
-    const unread = wants({ unreadSecrets: 1 })
+    const unread = wants({ unreadSecretCount: 1 })
     play([
       ['changed', 'render'],
       [unread, 'report-unread'],
@@ -76,7 +79,7 @@ describe('the first sync', () => {
       ['changed', 'render'],
       ['changed'],
       200,
-      [wants({ unreadSecrets: 9000 }), 'report-unread', 'wake 700'],
+      [wants({ unreadSecretCount: 9000 }), 'report-unread', 'wake 700'],
       700,
       ['elapsed', 'render'],
     ])
@@ -84,7 +87,7 @@ describe('the first sync', () => {
 
   it('has the new nginx compile the regexes before the push', () => {
     const rows = [
-      [wants({ hasNewPatterns: true }), 'test'],
+      [wants({ hasUncheckedRegexes: true }), 'test'],
       ['tested', 'reload'],
       [reloaded(), 'check-regexes'],
       ['regexes-checked', 'push all-but-routes'],
@@ -115,7 +118,12 @@ describe('an nginx that already runs', () => {
     ['only some of the settings classes', loaded('a', ['x'])],
     ['an unknown configuration', undefined],
   ])('is reloaded if it has %s, and gets no push before that', (_, has) => {
-    const rows = [['changed', 'render'], [wants({ classes: ['x', 'y'] }), 'test'], ['changed'], ['tested', 'reload']]
+    const rows = [
+      ['changed', 'render'],
+      [wants({ settingsClasses: ['x', 'y'] }), 'test'],
+      ['changed'],
+      ['tested', 'reload'],
+    ]
     const after = [{ kind: 'reloaded', loaded: loaded('a', ['x', 'y']) }, 'push all-but-routes']
     play([...rows, after], initialSyncState({ loaded: has }))
   })
@@ -206,7 +214,7 @@ describe('a failure', () => {
   it('of a regex does not reset the reload rate limit', () => {
     const rows = [
       ['changed', 'render'],
-      [wants({ hasNewPatterns: true }), 'check-regexes'],
+      [wants({ hasUncheckedRegexes: true }), 'check-regexes'],
       200,
       ['quarantined', 'render'],
     ]
@@ -252,7 +260,7 @@ describe('when nginx exits', () => {
       ...start,
       100,
       ['changed', 'render'],
-      [wants({ hasNewPatterns: true }), 'check-regexes'],
+      [wants({ hasUncheckedRegexes: true }), 'check-regexes'],
       ['exited'],
       200,
       ['regexes-checked', 'render'],

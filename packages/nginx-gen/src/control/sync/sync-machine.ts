@@ -40,17 +40,17 @@ export type SyncPhase =
  */
 export interface LoadedConfig {
   readonly baseConfigId: string
-  readonly classes: ReadonlySet<string>
+  readonly settingsClasses: ReadonlySet<string>
 }
 
 /** A summary of the configuration that was last rendered. */
 export interface WantedConfig {
   readonly baseConfigId: string
-  readonly classes: readonly string[]
+  readonly settingsClasses: readonly string[]
   /** Whether there are regexes that nginx has not yet checked. */
-  readonly hasNewPatterns: boolean
+  readonly hasUncheckedRegexes: boolean
   /** The number of Secrets that are still being fetched. The first sync waits for them. */
-  readonly unreadSecrets: number
+  readonly unreadSecretCount: number
   /** True with the ConfigMap's `enable-serial-reloads` while workers of an earlier configuration still run. */
   readonly mustDelayReload: boolean
 }
@@ -73,8 +73,8 @@ export interface NginxSyncState {
   /** Whether another controller process started nginx, so that its shared-memory data is unknown. */
   readonly isForeign: boolean
   /** Whether the first sync has completed. */
-  readonly hasStarted: boolean
-  readonly nextPush: PushScope
+  readonly hasSyncedOnce: boolean
+  readonly nextPushScope: PushScope
   /** The earliest time at which the next rendering may start. */
   readonly nextRenderMs: number
   /** The earliest time at which the rate limit allows the next reload. */
@@ -82,7 +82,7 @@ export interface NginxSyncState {
   /** The number of failures since the last successful sync. */
   readonly failures: number
   /** Whether anything has changed since the last rendering or side push. */
-  readonly hasUnpushed: boolean
+  readonly hasUnpushedChanges: boolean
   /**
    * Set during a side push. If the slow phase finishes first, its event is deferred until the push is done.
    */
@@ -105,8 +105,8 @@ export type NginxSyncEvent =
   | { readonly kind: 'adopted' | 'regexes-checked' | 'pushed' | 'tested' | 'quarantined' | 'side-pushed' }
   | { readonly kind: 'rejected'; readonly message: string }
   | { readonly kind: 'reloaded'; readonly loaded: LoadedConfig }
-  /** `hasUnpushed` means that part of the change can still be pushed despite the failure. */
-  | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushed?: boolean }
+  /** `hasUnpushedChanges` means that part of the change can still be pushed despite the failure. */
+  | { readonly kind: 'failed'; readonly error: unknown; readonly hasUnpushedChanges?: boolean }
 
 /**
  * An action for the synchronizer. The less obvious kinds are:
@@ -162,29 +162,29 @@ export function initialSyncState(runningNginx?: { readonly loaded: LoadedConfig 
     wanted: undefined,
     loaded: runningNginx?.loaded,
     isForeign: runningNginx !== undefined,
-    hasStarted: false,
-    nextPush: 'all',
+    hasSyncedOnce: false,
+    nextPushScope: 'all',
     nextRenderMs: 0,
     nextReloadMs: 0,
     failures: 0,
-    hasUnpushed: false,
+    hasUnpushedChanges: false,
     sidePush: undefined,
   }
 }
 
 /** Applies one event, and starts a side push if changes are waiting behind a slow phase. */
-export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
+export function stepSyncMachine(state: NginxSyncState, event: NginxSyncEvent, context: SyncContext): SyncStep {
   if (state.sidePush !== undefined && endsOfSlowPhases.has(event.kind))
     return { state: { ...state, sidePush: { deferredEvent: event } }, commands: [] }
   const step = applyEvent(state, event, context)
-  const { phase, hasUnpushed, sidePush, loaded, isForeign, failures } = step.state
+  const { phase, hasUnpushedChanges, sidePush, loaded, isForeign, failures } = step.state
   const isBlocked = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
-  const needsSidePush = isBlocked && hasUnpushed
+  const needsSidePush = isBlocked && hasUnpushedChanges
   if (!needsSidePush || sidePush !== undefined) return step
   // A side push sends only the changes, which requires an nginx whose configuration and data are known.
   if (loaded === undefined || isForeign) return step
   return {
-    state: { ...step.state, hasUnpushed: false, sidePush: {} },
+    state: { ...step.state, hasUnpushedChanges: false, sidePush: {} },
     commands: [...step.commands, { kind: 'side-push', loaded }],
   }
 }
@@ -193,37 +193,40 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
   const { nowMs } = context
   switch (event.kind) {
     case 'changed':
-      return resume({ ...state, isDirty: true, hasUnpushed: true }, nowMs)
+      return renderIfDirty({ ...state, isDirty: true, hasUnpushedChanges: true }, nowMs)
     case 'overdue':
-      // This makes `syncStep` start a side push, which also pushes the paths to deny.
-      return { state: { ...state, hasUnpushed: true }, commands: [] }
+      // This makes `stepSyncMachine` start a side push, which also pushes the paths to deny.
+      return { state: { ...state, hasUnpushedChanges: true }, commands: [] }
     case 'side-pushed': {
       const deferredEvent = state.sidePush?.deferredEvent
       const next = { ...state, sidePush: undefined }
-      return deferredEvent === undefined ? resume(next, nowMs) : applyEvent(next, deferredEvent, context)
+      return deferredEvent === undefined ? renderIfDirty(next, nowMs) : applyEvent(next, deferredEvent, context)
     }
     case 'elapsed':
-      return state.phase === 'waiting' ? resume({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
+      return state.phase === 'waiting' ? renderIfDirty({ ...state, isDirty: true }, nowMs) : { state, commands: [] }
     case 'exited': {
       // If nginx was serving, restart it soon instead of waiting for the backoff of a failed reload.
-      const wasServing = state.loaded !== undefined && state.hasStarted
+      const wasServing = state.loaded !== undefined && state.hasSyncedOnce
       const nextRenderMs = wasServing ? Math.min(state.nextRenderMs, nowMs + maxRestartDelayMs) : state.nextRenderMs
-      return resume(
+      return renderIfDirty(
         { ...state, isDirty: true, wanted: undefined, loaded: undefined, isForeign: false, nextRenderMs },
         nowMs,
       )
     }
     case 'data-lost':
-      return resume({ ...state, isDirty: true, nextPush: 'all' }, nowMs)
+      return renderIfDirty({ ...state, isDirty: true, nextPushScope: 'all' }, nowMs)
     case 'rendered':
-      return proceed({ ...state, wanted: event.wanted }, context)
+      return chooseNextPhase({ ...state, wanted: event.wanted }, context)
     case 'adopted':
-      return proceed({ ...state, isForeign: false }, context)
+      return chooseNextPhase({ ...state, isForeign: false }, context)
     case 'regexes-checked':
-      return proceed({ ...state, wanted: state.wanted && { ...state.wanted, hasNewPatterns: false } }, context)
+      return chooseNextPhase(
+        { ...state, wanted: state.wanted && { ...state.wanted, hasUncheckedRegexes: false } },
+        context,
+      )
     case 'pushed':
       if (state.phase === 'pushing-early') return reloadWhenAllowed(state, context)
-      return finishSync({ ...state, hasStarted: true, failures: 0 }, nowMs, { kind: 'accept' })
+      return finishSync({ ...state, hasSyncedOnce: true, failures: 0 }, nowMs, { kind: 'accept' })
     case 'tested':
       // `wanted` is `undefined` if nginx has exited in the meantime. The sync then starts over.
       return state.wanted === undefined ? finishSync(state, nowMs) : enterPhase(state, 'reloading', { kind: 'reload' })
@@ -234,14 +237,25 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       return render({ ...state, nextReloadMs: state.phase === 'isolating' ? 0 : state.nextReloadMs }, nowMs)
     case 'reloaded':
       if (state.wanted === undefined) return finishSync(state, nowMs)
-      return proceed({ ...state, loaded: event.loaded, isForeign: false, nextPush: 'all-but-routes' }, context)
+      return chooseNextPhase(
+        { ...state, loaded: event.loaded, isForeign: false, nextPushScope: 'all-but-routes' },
+        context,
+      )
     case 'failed': {
       const failures = state.failures + 1
       const limitMs = slowPhases.has(state.phase) ? maxReloadBackoffMs : maxBackoffMs
       const nextRenderMs = nowMs + Math.min(firstBackoffMs * 2 ** (failures - 1), limitMs)
       const loaded = state.phase === 'reloading' ? configAfterFailedReload(state) : state.loaded
-      const hasUnpushed = state.hasUnpushed || event.hasUnpushed === true
-      const next = { ...state, isDirty: true, nextPush: 'all', nextRenderMs, failures, loaded, hasUnpushed } as const
+      const hasUnpushedChanges = state.hasUnpushedChanges || event.hasUnpushedChanges === true
+      const next = {
+        ...state,
+        isDirty: true,
+        nextPushScope: 'all',
+        nextRenderMs,
+        failures,
+        loaded,
+        hasUnpushedChanges,
+      } as const
       return finishSync(next, nowMs, { kind: 'report-failure', error: event.error, failures })
     }
   }
@@ -252,7 +266,12 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
  * empty ID), and only the settings classes in both the old and the new configuration are safe to use.
  */
 function configAfterFailedReload({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
-  return loaded && { baseConfigId: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
+  return (
+    loaded && {
+      baseConfigId: '',
+      settingsClasses: new Set(wanted?.settingsClasses.filter((name) => loaded.settingsClasses.has(name))),
+    }
+  )
 }
 
 function enterPhase(state: NginxSyncState, phase: SyncPhase, command: NginxSyncCommand): SyncStep {
@@ -260,12 +279,12 @@ function enterPhase(state: NginxSyncState, phase: SyncPhase, command: NginxSyncC
 }
 
 function render(state: NginxSyncState, nowMs: number): SyncStep {
-  const next = { ...state, isDirty: false, hasUnpushed: false, nextRenderMs: nowMs + renderIntervalMs }
+  const next = { ...state, isDirty: false, hasUnpushedChanges: false, nextRenderMs: nowMs + renderIntervalMs }
   return enterPhase(next, 'rendering', { kind: 'render' })
 }
 
 /** Starts or schedules a rendering if something has changed and no command is running. */
-function resume(state: NginxSyncState, nowMs: number): SyncStep {
+function renderIfDirty(state: NginxSyncState, nowMs: number): SyncStep {
   const isIdleOrWaiting = state.phase === 'idle' || state.phase === 'waiting'
   const isCommandRunning = !isIdleOrWaiting || state.sidePush !== undefined
   if (!state.isDirty || isCommandRunning) return { state, commands: [] }
@@ -276,26 +295,27 @@ function resume(state: NginxSyncState, nowMs: number): SyncStep {
 
 /** Ends the current sync after the commands `firstCommands`, and starts the next one if something has changed. */
 function finishSync(state: NginxSyncState, nowMs: number, ...firstCommands: readonly NginxSyncCommand[]): SyncStep {
-  const next = resume({ ...state, phase: 'idle' }, nowMs)
+  const next = renderIfDirty({ ...state, phase: 'idle' }, nowMs)
   return { state: next.state, commands: [...firstCommands, ...next.commands] }
 }
 
 /** Chooses the next phase that brings nginx closer to the wanted configuration. */
-function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
+function chooseNextPhase(state: NginxSyncState, context: SyncContext): SyncStep {
   const { loaded, isForeign, wanted } = state
   if (wanted === undefined) return finishSync(state, context.nowMs)
-  if (!state.hasStarted && wanted.unreadSecrets > 0) {
+  if (!state.hasSyncedOnce && wanted.unreadSecretCount > 0) {
     const paused = { ...state, nextRenderMs: context.nowMs + unreadSecretsPauseMs }
     return finishSync(paused, context.nowMs, { kind: 'report-unread' })
   }
   if (loaded === undefined) return reloadWhenAllowed(state, context)
   const needsReload =
-    loaded.baseConfigId !== wanted.baseConfigId || wanted.classes.some((name) => !loaded.classes.has(name))
+    loaded.baseConfigId !== wanted.baseConfigId ||
+    wanted.settingsClasses.some((name) => !loaded.settingsClasses.has(name))
   if (isForeign)
     return needsReload ? reloadWhenAllowed(state, context) : enterPhase(state, 'adopting', { kind: 'adopt' })
-  if (wanted.hasNewPatterns) return enterPhase(state, 'checking-regexes', { kind: 'check-regexes' })
+  if (wanted.hasUncheckedRegexes) return enterPhase(state, 'checking-regexes', { kind: 'check-regexes' })
   if (needsReload) return enterPhase(state, 'pushing-early', { kind: 'push-early', loaded })
-  return enterPhase({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
+  return enterPhase({ ...state, nextPushScope: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPushScope })
 }
 
 function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {

@@ -10,7 +10,7 @@ import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import type { DataChange, ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { Certificate, NamedFile } from '../../read/model/tls.ts'
 import type { Rejection } from '../quarantine/isolate.ts'
-import type { Quarantined } from '../quarantine/quarantine.ts'
+import type { QuarantineEntry } from '../quarantine/quarantine.ts'
 import type { PatternCompiler } from '../quarantine/state-options.ts'
 
 /** An nginx.conf and the files that it refers to. */
@@ -31,7 +31,7 @@ export interface ReloadRequest extends CandidateConfig {
 }
 
 /** What nginx has newly accepted, for writing statuses, Events and metrics. */
-export interface Accepted {
+export interface AcceptedChanges {
   /** The Ingresses that are new or changed. */
   readonly ingresses: readonly Ingress[]
   readonly problems: readonly Problem[]
@@ -43,7 +43,7 @@ export interface Accepted {
 
 /** An event of a sync, for the daemon's log, metrics and Kubernetes Events. */
 export type SyncReport =
-  | ({ readonly kind: 'accepted' } & Accepted)
+  | ({ readonly kind: 'accepted' } & AcceptedChanges)
   | {
       readonly kind: 'reloaded'
       /** What required the reload, for the log, such as `setting keep-alive changed`. */
@@ -57,7 +57,7 @@ export type SyncReport =
   | { readonly kind: 'adopted'; readonly text: string }
   | { readonly kind: 'rejected'; readonly message: string }
   /** An object or setting that nginx rejects was excluded from the configuration. */
-  | { readonly kind: 'quarantined'; readonly entry: Quarantined }
+  | { readonly kind: 'quarantined'; readonly entry: QuarantineEntry }
   /**
    * A change to an access restriction of `object`, such as `auth-url`, is waiting for a reload that keeps failing.
    * If `isDenied` is true, the restriction is new, and its paths answer 503 until a reload succeeds.
@@ -70,7 +70,7 @@ export type SyncReport =
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
   /** The start of nginx is waiting for `count` referenced Secrets to be read. */
   | { readonly kind: 'unread-secrets'; readonly count: number }
-  /** One attempt to push failed. The `SyncPort` implementation reports this itself, before it tries again. */
+  /** One attempt to push failed. The `SyncEffects` implementation reports this itself, before it tries again. */
   | { readonly kind: 'push-failed'; readonly error: unknown }
   /** The sync failed. `failures` is the number of consecutive failed syncs. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly failures: number }
@@ -79,7 +79,7 @@ export type SyncReport =
  * The synchronizer's side effects. A rejected promise fails the sync, which is then retried. `PatternCompiler` adds a
  * method that has the running nginx check whether regexes compile.
  */
-export interface SyncPort extends PatternCompiler {
+export interface SyncEffects extends PatternCompiler {
   nowMs(): number
   /** Sets the timer that wakes the synchronizer at `atMs`. It replaces any earlier request. */
   wakeAt(atMs: number): void
@@ -95,7 +95,7 @@ export interface SyncPort extends PatternCompiler {
    * @param externalNames - the host names of ExternalName Services to start resolving, or `undefined` if unchanged
    * @param hasStarted - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
    */
-  waitForDependencies(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
+  waitForDependencies(externalNames: readonly string[] | undefined, hasSyncedOnce: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>
   pushChange(change: DataChange): Promise<void>
   /** Pushes the complete data rather than a change. `routes` may be omitted, as after a reload that loaded them. */

@@ -2,22 +2,23 @@ import { service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { answerOf, hostsIn } from '../../testing/sync-checks.ts'
+import { describeRouteFor, routingTableHosts } from '../../testing/sync-checks.ts'
 import {
   backend,
   gateway,
-  gatewayBasics,
+  gatewayBaseObjects,
   httpRoute,
-  settings,
-  site,
-  tea,
-  withBasics,
+  settingsConfigMap,
+  simpleIngress,
+  teaServiceObjects,
+  withBaseObjects,
 } from '../../testing/sync-objects.ts'
 import { SyncSimulation } from '../../testing/sync-simulation.ts'
-import { wholeData } from './pending.ts'
+import { allDynamicData } from './pending.ts'
 
-const started = (...objects) => new SyncSimulation(withBasics(objects)).settled()
-const timeout = (name, seconds, options = {}) => site(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
+const started = (...objects) => new SyncSimulation(withBaseObjects(objects)).runUntilIdle()
+const timeout = (name, seconds, options = {}) =>
+  simpleIngress(name, { 'proxy-next-upstream-timeout': String(seconds) }, options)
 const pair = secret('shop/cert', { 'tls.crt': pem.certificate, 'tls.key': pem.key })
 const password = { 'auth-type': 'basic', 'auth-secret': 'users' }
 const users = (name) => secret('shop/users', { auth: `${name}:hash` })
@@ -26,19 +27,19 @@ const reportsOf = (world, kind) => world.reports.filter((one) => one.kind === ki
 /** Returns the calls to nginx that a change causes. */
 async function costOf(world, change) {
   world.calls.length = 0
-  await change(world).settled()
+  await change(world).runUntilIdle()
   return world.calls
 }
 
 describe('the calls to nginx for a change', () => {
   it.each([
-    ['one route push for a new Ingress', site('new'), ['push routes:1']],
+    ['one route push for a new Ingress', simpleIngress('new'), ['push routes:1']],
     ['one route push for a new HTTPRoute', httpRoute('new'), ['push routes:2']],
     ['one backend push for new endpoints', backend('shop/tea', '10.20.3.5')[1], ['push backends:1']],
-    ['none for an unchanged Ingress', site('a'), []],
+    ['none for an unchanged Ingress', simpleIngress('a'), []],
     [
       'a regex check and a route push for a new regex',
-      site('a', { 'use-regex': 'true' }, { path: '/t.a' }),
+      simpleIngress('a', { 'use-regex': 'true' }, { path: '/t.a' }),
       ['compile', 'push routes:1'],
     ],
     [
@@ -48,32 +49,33 @@ describe('the calls to nginx for a change', () => {
     ],
   ])('are %s', async (_, object, calls) => {
     expect(
-      await costOf(await started(site('a'), ...(object.kind === 'HTTPRoute' ? [httpRoute('r')] : [])), (world) =>
-        world.put(object),
+      await costOf(
+        await started(simpleIngress('a'), ...(object.kind === 'HTTPRoute' ? [httpRoute('r')] : [])),
+        (world) => world.put(object),
       ),
     ).toEqual(calls)
   })
 
   it('include no reload when an Ingress returns to its earlier settings', async () => {
     const world = await started(timeout('a', 61))
-    await world.put(timeout('a', 62)).settled()
+    await world.put(timeout('a', 62)).runUntilIdle()
     expect(await costOf(world, () => world.put(timeout('a', 61)))).toEqual(['push routes:1'])
   })
 
   it('include no reload for a new path while an Ingress without a host requires client certificates', async () => {
-    const hostless = site('tenant/all', { 'auth-tls-secret': 'tenant/ca' }, { host: '' })
-    const world = await started(site('a'), hostless, secret('tenant/ca', { 'ca.crt': pem.certificate }))
-    expect(await costOf(world, () => world.put(site('a', {}, { path: '/new' })))).toEqual(['push routes:1'])
+    const hostless = simpleIngress('tenant/all', { 'auth-tls-secret': 'tenant/ca' }, { host: '' })
+    const world = await started(simpleIngress('a'), hostless, secret('tenant/ca', { 'ca.crt': pem.certificate }))
+    expect(await costOf(world, () => world.put(simpleIngress('a', {}, { path: '/new' })))).toEqual(['push routes:1'])
   })
 })
 
 describe('a change during a pending reload', () => {
   const neighbour = [
-    site('a'),
-    site('gone'),
+    simpleIngress('a'),
+    simpleIngress('gone'),
     httpRoute('r'),
     httpRoute('gone'),
-    site('locked', password),
+    simpleIngress('locked', password),
     users('alice'),
   ]
 
@@ -87,14 +89,14 @@ describe('a change during a pending reload', () => {
     await world.put(timeout('tenant/slow', seconds)).runUntil(call)
     if (phase === 'isolating') await world.run(1)
     await world
-      .put(site('new', { 'use-regex': 'true' }, { host: 'tea.example', tls: 'cert' }), users('bob'))
+      .put(simpleIngress('new', { 'use-regex': 'true' }, { host: 'tea.example', tlsSecretName: 'cert' }), users('bob'))
       .runPushes()
     await world.put(...backend('shop/tea', '10.9.9.1'), httpRoute('new')).runPushes()
-    await world.put(site('bad', { 'use-regex': 'true' }, { path: '/(REJECTED)' })).runPushes()
-    await world.remove(site('gone'), httpRoute('gone')).runPushes()
+    await world.put(simpleIngress('bad', { 'use-regex': 'true' }, { path: '/(REJECTED)' })).runPushes()
+    await world.remove(simpleIngress('gone'), httpRoute('gone')).runPushes()
     const { servers, backends, routes } = world.nginx.data
     expect(world.synchronizer.state.phase).toBe(phase)
-    expect(hostsIn(world)).toEqual(['a.example.org', 'locked.example.org', 'tea.example'])
+    expect(routingTableHosts(world)).toEqual(['a.example.org', 'locked.example.org', 'tea.example'])
     expect([servers['tea.example'].length, JSON.stringify(backends).includes('10.9.9.1')]).toEqual([32, true])
     expect(Object.keys(routes).filter((key) => key.startsWith('R'))).toEqual([
       'Rhttp * r.routes.example',
@@ -102,59 +104,64 @@ describe('a change during a pending reload', () => {
     ])
     // The master has already read its routes, so the new workers get the change with the push right after the reload.
     if (call === 'switch') await world.run(3)
-    while (await world.run(1)) expect(answerOf(world, 'tea.example')).toBe('shop/new')
-    expect([world.nginx.data, world.violations]).toEqual([wholeData(world.pipeline.outputs), []])
+    while (await world.run(1)) expect(describeRouteFor(world, 'tea.example')).toBe('shop/new')
+    expect([world.nginx.data, world.violations]).toEqual([allDynamicData(world.pipeline.outputs), []])
   })
 
   it('is pushed while the rate limit delays the reload', async () => {
-    const world = await started(site('a'))
-    await world.put(timeout('tenant/slow', 61), site('b')).run(2)
-    expect([hostsIn(world), world.nowMs < 1000]).toEqual([['a.example.org', 'b.example.org'], true])
+    const world = await started(simpleIngress('a'))
+    await world.put(timeout('tenant/slow', 61), simpleIngress('b')).run(2)
+    expect([routingTableHosts(world), world.nowMs < 1000]).toEqual([['a.example.org', 'b.example.org'], true])
   })
 
   it('does not remove a host from the routing table before its server block is loaded', async () => {
-    const world = await started(site('a'), httpRoute('r'))
+    const world = await started(simpleIngress('a'), httpRoute('r'))
     await world
-      .put(site('a', { 'ssl-ciphers': 'HIGH' }), site('all', { 'ssl-ciphers': 'HIGH' }, { host: '' }))
+      .put(simpleIngress('a', { 'ssl-ciphers': 'HIGH' }), simpleIngress('all', { 'ssl-ciphers': 'HIGH' }, { host: '' }))
       .runUntil('switch')
-    expect([answerOf(world, 'a.example.org'), answerOf(world, 'unknown.example')]).toEqual(['shop/a', '404'])
+    expect([describeRouteFor(world, 'a.example.org'), describeRouteFor(world, 'unknown.example')]).toEqual([
+      'shop/a',
+      '404',
+    ])
   })
 
   it('is held back if its route uses a settings class that the next configuration drops', async () => {
-    const tls = (name) => site(name, { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })
+    const tls = (name) => simpleIngress(name, { 'backend-protocol': 'HTTPS', 'proxy-ssl-secret': 'shop/cert' })
     const world = await started(tls('a'), pair)
     await world.put(timeout('a', 61)).runUntil('reload')
-    await (await world.put(tls('a')).runPushes()).settled()
+    await (await world.put(tls('a')).runPushes()).runUntilIdle()
     expect(world.violations).toEqual([])
   })
 
   it('is held back if it moves a backend name to another namespace while old routes use it', async () => {
-    const old = site('a', {}, { to: 'eu-api' })
+    const old = simpleIngress('a', {}, { serviceName: 'eu-api' })
     const world = await started(...backend('shop/eu-api', '10.20.0.1'), ...backend('shop-eu/api', '10.20.0.2'), old)
-    await world.put(timeout('a', 61), site('shop-eu/b', {}, { to: 'api' }), site('c')).runUntil('switch')
-    expect([world.nginx.data.backends['shop-eu-api-80'].includes('10.20.0.1'), hostsIn(world)]).toEqual([
+    await world
+      .put(timeout('a', 61), simpleIngress('shop-eu/b', {}, { serviceName: 'api' }), simpleIngress('c'))
+      .runUntil('switch')
+    expect([world.nginx.data.backends['shop-eu-api-80'].includes('10.20.0.1'), routingTableHosts(world)]).toEqual([
       true,
       ['a.example.org', 'c.example.org'],
     ])
-    expect((await world.settled()).nginx.data.backends['shop-eu-api-80']).toContain('10.20.0.2')
+    expect((await world.runUntilIdle()).nginx.data.backends['shop-eu-api-80']).toContain('10.20.0.2')
   })
 
   it('is sent again if its push fails', async () => {
-    const world = await started(site('a'))
+    const world = await started(simpleIngress('a'))
     await world.put(timeout('tenant/slow', 61)).runUntil('switch')
-    await world.suffer('worker-before')
-    await (await world.put(...backend('shop/tea', '10.9.9.1'), site('b')).runPushes()).settled()
-    expect(world.nginx.data).toEqual(wholeData(world.pipeline.outputs))
+    await world.injectCrash('worker-before')
+    await (await world.put(...backend('shop/tea', '10.9.9.1'), simpleIngress('b')).runPushes()).runUntilIdle()
+    expect(world.nginx.data).toEqual(allDynamicData(world.pipeline.outputs))
   })
 })
 
 describe('a controller that finds nginx running', () => {
   it.each(['data', 'static'])('takes it over without a reload, with --routes=%s', async (routes) => {
-    const world = await new SyncSimulation([...tea, site('a')], {}, routes).settled()
-    await world.suffer('controller')
+    const world = await new SyncSimulation([...teaServiceObjects, simpleIngress('a')], {}, routes).runUntilIdle()
+    await world.injectCrash('controller')
     expect(await costOf(world, () => world)).toEqual(['take over', 'push all'])
     expect(reportsOf(world, 'adopted')).toEqual([{ kind: 'adopted', text: world.nginx.text }])
-    await world.put(settings({ 'keep-alive': '70' })).settled()
+    await world.put(settingsConfigMap({ 'keep-alive': '70' })).runUntilIdle()
     expect(reportsOf(world, 'reloaded').at(-1).reasons).toEqual(['setting keep-alive changed'])
   })
 
@@ -162,23 +169,28 @@ describe('a controller that finds nginx running', () => {
     ['is unknown', undefined],
     ['differs', 'events {}'],
   ])('reloads it if its configuration %s, and marks the reload as foreign', async (_, text) => {
-    const world = await started(site('a'))
+    const world = await started(simpleIngress('a'))
     const { reload } = world.port
     const requests = []
     world.port.reload = (request) => requests.push(request) && reload(request)
     world.nginx.text = text
-    await world.suffer('controller')
+    await world.injectCrash('controller')
     expect(world.synchronizer.text).toBe(text ?? '')
-    await world.settled()
+    await world.runUntilIdle()
     expect([requests, reportsOf(world, 'reloaded').at(-1).reasons]).toMatchObject([[{ isForeign: true }], ['start']])
   })
 })
 
 describe('the reports of the synchronizer', () => {
   it('name each accepted Ingress, route, problem and certificate once', async () => {
-    const world = await started(site('a'), site('b', {}, { to: 'none' }), httpRoute('r'), pair)
+    const world = await started(
+      simpleIngress('a'),
+      simpleIngress('b', {}, { serviceName: 'none' }),
+      httpRoute('r'),
+      pair,
+    )
     const accepted = async (change) => {
-      await change.settled()
+      await change.runUntilIdle()
       const { ingresses, problems, certificates, routes, haveGatewaysChanged } = world.reports.at(-1)
       const names = [...ingresses.map(({ metadata }) => metadata.name), ...problems.map(({ code }) => code)]
       return [
@@ -189,13 +201,13 @@ describe('the reports of the synchronizer', () => {
       ]
     }
     expect((await accepted(world)).toSorted()).toEqual(['HTTPRoute shop/r', 'NGX_BACKEND', 'a', 'b', true])
-    expect(await accepted(world.put(site('a'), site('c', {}, { host: 'tea.example', tls: 'cert' })))).toEqual([
-      'c',
-      'tea.example cert',
-      false,
-    ])
-    expect(await accepted(world.put(site('a', {}, { uid: 'again' })))).toEqual(['a', false])
-    expect(await accepted(world.remove(httpRoute('r'), site('b')))).toEqual(['HTTPRoute shop/r', false])
+    expect(
+      await accepted(
+        world.put(simpleIngress('a'), simpleIngress('c', {}, { host: 'tea.example', tlsSecretName: 'cert' })),
+      ),
+    ).toEqual(['c', 'tea.example cert', false])
+    expect(await accepted(world.put(simpleIngress('a', {}, { uid: 'again' })))).toEqual(['a', false])
+    expect(await accepted(world.remove(httpRoute('r'), simpleIngress('b')))).toEqual(['HTTPRoute shop/r', false])
     const https = {
       hostname: 'x.tea.example',
       protocol: 'HTTPS',
@@ -206,7 +218,7 @@ describe('the reports of the synchronizer', () => {
   })
 
   it('name only what nginx serves, while later changes are still pending', async () => {
-    const world = await started(...gatewayBasics, site('a'))
+    const world = await started(...gatewayBaseObjects, simpleIngress('a'))
     await world.put(timeout('a', 61), httpRoute('r')).runUntil('reload')
     await world.put(timeout('a', 62), httpRoute('later')).runUntil('test')
     expect(reportsOf(world, 'accepted').at(-1)).toMatchObject({
@@ -214,14 +226,14 @@ describe('the reports of the synchronizer', () => {
       routes: ['HTTPRoute shop/r'],
     })
     expect(world.pipeline.acceptedState().model.gateway.resolution.routes.map(({ ref }) => ref.name)).toEqual(['r'])
-    expect(reportsOf(await world.settled(), 'accepted').at(-1)).toMatchObject({
+    expect(reportsOf(await world.runUntilIdle(), 'accepted').at(-1)).toMatchObject({
       ingresses: [timeout('a', 62)],
       routes: ['HTTPRoute shop/later'],
     })
   })
 
   it('give the reasons for a reload', async () => {
-    const world = await (await started(site('a'))).put(timeout('a', 61)).settled()
+    const world = await (await started(simpleIngress('a'))).put(timeout('a', 61)).runUntilIdle()
     expect(reportsOf(world, 'reloaded')).toMatchObject([
       { reasons: ['start'], causes: ['start'] },
       { reasons: ['host a.example.org has settings that are new'], causes: ['host'], text: world.nginx.text },
@@ -229,23 +241,27 @@ describe('the reports of the synchronizer', () => {
   })
 
   it('name each certificate once, whether it came with a start, a push or a reload', async () => {
-    const secure = (name, annotations) => site(name, annotations, { host: `${name}.tea.example`, tls: 'cert' })
+    const secure = (name, annotations) =>
+      simpleIngress(name, annotations, { host: `${name}.tea.example`, tlsSecretName: 'cert' })
     const world = await started(pair, secure('a'))
-    await world.put(secure('b')).settled()
-    await world.put(secure('c', { 'proxy-next-upstream-timeout': '61' })).settled()
+    await world.put(secure('b')).runUntilIdle()
+    await world.put(secure('c', { 'proxy-next-upstream-timeout': '61' })).runUntilIdle()
     expect(reportsOf(world, 'accepted').map(({ certificates }) => certificates.map(([host]) => host))).toEqual(
       ['a', 'b', 'c'].map((name) => [`${name}.tea.example`]),
     )
   })
 
   it('include failures, and Secrets that delay the start', async () => {
-    const world = new SyncSimulation([...tea, site('a')])
-    world.unread.add('shop/cert')
-    expect([(await world.settled()).reports, world.nginx]).toEqual([[{ kind: 'unread-secrets', count: 1 }], undefined])
-    world.unread.clear()
-    await world.suffer('worker-before')
-    await world.put(site('a')).settled()
-    expect([reportsOf(world, 'failed').map(({ failures }) => failures), hostsIn(world)]).toEqual([
+    const world = new SyncSimulation([...teaServiceObjects, simpleIngress('a')])
+    world.unreadSecrets.add('shop/cert')
+    expect([(await world.runUntilIdle()).reports, world.nginx]).toEqual([
+      [{ kind: 'unread-secrets', count: 1 }],
+      undefined,
+    ])
+    world.unreadSecrets.clear()
+    await world.injectCrash('worker-before')
+    await world.put(simpleIngress('a')).runUntilIdle()
+    expect([reportsOf(world, 'failed').map(({ failures }) => failures), routingTableHosts(world)]).toEqual([
       [1],
       ['a.example.org'],
     ])
@@ -254,54 +270,57 @@ describe('the reports of the synchronizer', () => {
 
 describe('a push', () => {
   it('of all data includes the routes after a data loss, but not after a reload', async () => {
-    const world = new SyncSimulation([...tea, site('a')])
+    const world = new SyncSimulation([...teaServiceObjects, simpleIngress('a')])
     const { pushAll } = world.port
     const hadRoutes = []
     world.port.pushAll = (data) => hadRoutes.push('routes' in data) && pushAll(data)
-    await world.settled()
+    await world.runUntilIdle()
     world.nginx.data.routes = {}
     world.synchronizer.dispatch({ kind: 'data-lost' })
-    expect([hostsIn(await world.settled()), hadRoutes]).toEqual([['a.example.org'], [false, true]])
+    expect([routingTableHosts(await world.runUntilIdle()), hadRoutes]).toEqual([['a.example.org'], [false, true]])
   })
 
   it('happens only after the password file of its route is written', async () => {
-    const world = await started(site('locked', password), users('alice'))
+    const world = await started(simpleIngress('locked', password), users('alice'))
     const { size } = world.files
     expect(await costOf(world, () => world.put(users('bob')))).toEqual(['push routes:1'])
     expect([world.files.size, world.violations]).toEqual([size + 1, []])
   })
 
   it('during a reload waits until nginx has compiled its regexes, and omits those that do not compile', async () => {
-    const regex = (name, path) => site(name, { 'use-regex': 'true' }, { path })
-    const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('reload')
+    const regex = (name, path) => simpleIngress(name, { 'use-regex': 'true' }, { path })
+    const world = await (await started(simpleIngress('a'))).put(timeout('a', 61)).runUntil('reload')
     await world.put(regex('bad', '/(REJECTED)'), regex('good', '/t.a')).runPushes()
-    expect([hostsIn(world), reportsOf(world, 'quarantined').length]).toEqual([['a.example.org', 'good.example.org'], 1])
-    await world.settled()
+    expect([routingTableHosts(world), reportsOf(world, 'quarantined').length]).toEqual([
+      ['a.example.org', 'good.example.org'],
+      1,
+    ])
+    await world.runUntilIdle()
     expect(await costOf(world, () => world.put(regex('again', '/t.a')))).toEqual(['push routes:1'])
   })
 
   it('that fails during a reload causes a full push', async () => {
-    const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('switch')
-    await world.suffer('worker-after')
-    await world.put(site('b')).runPushes()
-    expect(world.synchronizer.state.nextPush).toBe('all')
+    const world = await (await started(simpleIngress('a'))).put(timeout('a', 61)).runUntil('switch')
+    await world.injectCrash('worker-after')
+    await world.put(simpleIngress('b')).runPushes()
+    expect(world.synchronizer.state.nextPushScope).toBe('all')
   })
 })
 
 describe('a configuration that nginx rejects', () => {
   /** Makes the next `nginx -t` fail, whatever the configuration. */
   async function rejectedOnce() {
-    const world = await started(site('a'))
+    const world = await started(simpleIngress('a'))
     const { test } = world.port
     world.port.test = async (candidate) => {
       world.port.test = test
       return (await test(candidate)) ?? { message: 'out of memory' }
     }
-    return world.put(settings({ 'keep-alive': '70' }))
+    return world.put(settingsConfigMap({ 'keep-alive': '70' }))
   }
 
   it('is reported as a failure and retried if no invalid object is found', async () => {
-    const world = await (await rejectedOnce()).settled()
+    const world = await (await rejectedOnce()).runUntilIdle()
     expect(reportsOf(world, 'failed').map(({ error }) => error.message)).toEqual([
       expect.stringContaining('out of memory'),
     ])
@@ -310,12 +329,12 @@ describe('a configuration that nginx rejects', () => {
 
   it('is not reported as a failure if the cluster has changed during the test', async () => {
     const world = await (await rejectedOnce()).runUntil('test')
-    await world.put(site('b')).settled()
+    await world.put(simpleIngress('b')).runUntilIdle()
     expect([reportsOf(world, 'rejected').length, reportsOf(world, 'failed')]).toEqual([1, []])
   })
 
   it('is not reported as a failure if an Ingress is quarantined, even with an unused settings class', async () => {
-    const world = await (await started(timeout('a', 61))).put(timeout('a', 13)).settled()
+    const world = await (await started(timeout('a', 61))).put(timeout('a', 13)).runUntilIdle()
     expect(world.reports.slice(2).map(({ kind }) => kind)).toEqual(['rejected', 'quarantined', 'accepted'])
   })
 })
@@ -324,43 +343,43 @@ it.each([
   [1, 2],
   [Number.POSITIVE_INFINITY, 4],
 ])('if Secrets arrive %d times during a sync, the sync reads the cluster %i times', async (arrivals, readings) => {
-  const world = new SyncSimulation(tea)
+  const world = new SyncSimulation(teaServiceObjects)
   let count = 0
   world.port.beforeUpdate = () => count++
   world.port.waitForDependencies = async () => count <= arrivals
-  await world.settled()
+  await world.runUntilIdle()
   expect(count).toBe(readings)
 })
 
 it('resolves the names of ExternalName Services, and drops a loopback address', async () => {
   const external = service('shop/milk', { type: 'ExternalName', externalName: 'milk.example', ports: [{ port: 80 }] })
-  const world = await started(site('a', {}, { to: 'milk' }), external)
-  world.addresses.set('milk.example', ['192.0.2.7', '127.0.0.1'])
-  await world.note({ kind: 'names', key: 'milk.example' }).settled()
-  expect([world.followed, JSON.parse(world.nginx.data.backends['shop-milk-80']).endpoints]).toEqual([
+  const world = await started(simpleIngress('a', {}, { serviceName: 'milk' }), external)
+  world.dnsAddresses.set('milk.example', ['192.0.2.7', '127.0.0.1'])
+  await world.notifyChange({ kind: 'names', key: 'milk.example' }).runUntilIdle()
+  expect([world.watchedDnsNames, JSON.parse(world.nginx.data.backends['shop-milk-80']).endpoints]).toEqual([
     ['milk.example'],
     [{ address: '192.0.2.7', port: '80' }],
   ])
   expect(world.reports.at(-1).problems).toMatchObject([{ code: 'NGX_DESTINATION' }])
-  world.followed = ['unchanged']
-  expect((await world.put(site('b')).settled()).followed).toEqual(['unchanged'])
-  expect((await world.remove(external).settled()).followed).toEqual([])
+  world.watchedDnsNames = ['unchanged']
+  expect((await world.put(simpleIngress('b')).runUntilIdle()).watchedDnsNames).toEqual(['unchanged'])
+  expect((await world.remove(external).runUntilIdle()).watchedDnsNames).toEqual([])
 })
 
 it.each([
   [{ 'enable-serial-reloads': 'true' }, false],
   [{}, true],
 ])('with %o, whether nginx reloads while old workers are running is %s', async (data, reloads) => {
-  const world = await started(site('a'), settings(data))
+  const world = await started(simpleIngress('a'), settingsConfigMap(data))
   world.hasOldWorkers = true
   await world.put(timeout('a', 61)).run(12)
   expect(world.nginx.text.includes('upstream_timeout 61')).toBe(reloads)
   world.hasOldWorkers = false
-  expect((await world.settled()).nginx.text).toContain('upstream_timeout 61')
+  expect((await world.runUntilIdle()).nginx.text).toContain('upstream_timeout 61')
 })
 
 it('close() waits for the running call, and starts no other', async () => {
-  const world = await (await started(site('a'))).put(timeout('a', 61)).runUntil('test')
+  const world = await (await started(simpleIngress('a'))).put(timeout('a', 61)).runUntil('test')
   let isClosed = false
   void world.synchronizer.close().then(() => (isClosed = true))
   await world.runPushes()

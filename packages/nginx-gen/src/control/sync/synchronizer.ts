@@ -11,8 +11,8 @@
 // A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
 // without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
 //
-// The *access checks* of a path are its source ranges, authentication and the like. `commitAccess` records which of
-// them nginx applies, so that `#guard` knows which are still waiting for a reload.
+// The *access checks* of a path are its source ranges, authentication and the like. `commitAccessChanges` records which of
+// them nginx applies, so that `#accessGuard` knows which are still waiting for a reload.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { ReloadCause } from '../../generate/shared-memory/changes.ts'
@@ -20,13 +20,19 @@ import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { AccessGuard } from './access-guard.ts'
 import { DataPusher } from './data-pusher.ts'
-import { findExtensionFailure, findRejected, type ServedConfig } from './find-rejected.ts'
-import { entriesOfInvalidRegexes } from './invalid-regexes.ts'
+import { findEntriesToQuarantine, findExtensionFailure, type RunningConfigProbe } from './find-rejected.ts'
+import { buildRegexQuarantineEntries } from './invalid-regexes.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
-import { added, checkpoint, earlyChange, pendingChange, reasonsToReload } from './pending.ts'
-import { commitAccess, pendingAccess, pushedAccess } from './pending-access.ts'
+import {
+  addedEntries,
+  captureCheckpoint,
+  preparePreReloadChange,
+  reasonsToReload,
+  unpushedDataChange,
+} from './pending.ts'
+import { commitAccessChanges, pushedAccessChanges, uncommittedAccessChanges } from './pending-access.ts'
 import { PipelineUpdater } from './pipeline-updater.ts'
-import { type RetestableEntry, Retries } from './retries.ts'
+import { type RetestableEntry, RetestScheduler } from './retries.ts'
 import {
   initialSyncState,
   type LoadedConfig,
@@ -34,16 +40,16 @@ import {
   type NginxSyncEvent,
   type NginxSyncState,
   type PushScope,
-  syncStep,
+  stepSyncMachine,
 } from './sync-machine.ts'
-import type { SyncPort } from './sync-port.ts'
+import type { SyncEffects } from './sync-port.ts'
 
 /** The limits on reloads and on concurrent runs of `nginx -t`. */
 export interface SynchronizerOptions {
   readonly reloadsPerSecond: number
   readonly parallelTests: number
-  /** Set if an nginx is already running. `config` is the nginx.conf that its workers have loaded, if that is known. */
-  readonly found?: { readonly config: string | undefined } | undefined
+  /** Set if an nginx is already running. `configText` is the nginx.conf that its workers have loaded, if that is known. */
+  readonly existingNginx?: { readonly configText: string | undefined } | undefined
 }
 
 /**
@@ -59,21 +65,21 @@ export class Synchronizer {
   #state: NginxSyncState
   readonly #pipeline: Pipeline
   /** Performs the side effects, such as running `nginx -t`, reloading and reporting. */
-  readonly #port: SyncPort
+  readonly #effects: SyncEffects
   readonly #options: SynchronizerOptions
   /** What `text` was rendered from; `undefined` until this controller has loaded or adopted a configuration. */
-  #running: RenderedConfig | undefined
+  #runningRenderedConfig: RenderedConfig | undefined
   /** The configuration that is being loaded. `#test` sets it, and the next `#render` clears it. */
-  #next: NextConfig | undefined
-  /** Why `#next` needs a reload, for the report. */
+  #nextConfig: NextConfig | undefined
+  /** Why `#nextConfig` needs a reload, for the report. */
   #reloadCauses: readonly ReloadCause[] = []
   /** Records the last rendered state as accepted. It is called once nginx serves that state. */
-  #accept: ReturnType<typeof checkpoint> | undefined
+  #commitCheckpoint: ReturnType<typeof captureCheckpoint> | undefined
   readonly #runningCommands = new Set<Promise<void>>()
   /** Repeats the `nginx -t` test of each quarantined object, and releases the object once it passes. */
-  readonly #retries: Retries
+  readonly #retestScheduler: RetestScheduler
   /** While reloads keep failing, makes a path return 503 if its new access check still waits for a reload. */
-  readonly #guard: AccessGuard
+  readonly #accessGuard: AccessGuard
   readonly #updater: PipelineUpdater
   readonly #pusher: DataPusher
   /** When `#test` last started `nginx -t`. */
@@ -82,17 +88,19 @@ export class Synchronizer {
   #outageSinceMs: number | undefined
   #isClosed = false
 
-  constructor(pipeline: Pipeline, port: SyncPort, options: SynchronizerOptions) {
-    const text = options.found?.config
+  constructor(pipeline: Pipeline, effects: SyncEffects, options: SynchronizerOptions) {
+    const text = options.existingNginx?.configText
     this.text = text ?? ''
-    this.#state = initialSyncState(options.found && { loaded: text === undefined ? undefined : loadedConfigOf(text) })
+    this.#state = initialSyncState(
+      options.existingNginx && { loaded: text === undefined ? undefined : parseLoadedConfig(text) },
+    )
     this.#pipeline = pipeline
-    this.#port = port
+    this.#effects = effects
     this.#options = options
-    this.#retries = new Retries(() => port.nowMs(), options.parallelTests)
-    this.#guard = new AccessGuard(pipeline, port)
-    this.#updater = new PipelineUpdater(pipeline, port, this.#retries, () => this.#state.hasStarted)
-    this.#pusher = new DataPusher(pipeline, port)
+    this.#retestScheduler = new RetestScheduler(() => effects.nowMs(), options.parallelTests)
+    this.#accessGuard = new AccessGuard(pipeline, effects)
+    this.#updater = new PipelineUpdater(pipeline, effects, this.#retestScheduler, () => this.#state.hasSyncedOnce)
+    this.#pusher = new DataPusher(pipeline, effects)
   }
 
   get state(): NginxSyncState {
@@ -101,14 +109,16 @@ export class Synchronizer {
 
   dispatch(event: NginxSyncEvent): void {
     if (this.#isClosed) return
-    if (event.kind === 'failed' || event.kind === 'rejected') this.#guard.noteFailure()
-    const { state, commands } = syncStep(this.#state, event, { ...this.#options, nowMs: this.#port.nowMs() })
+    if (event.kind === 'failed' || event.kind === 'rejected') this.#accessGuard.noteFailure()
+    const { state, commands } = stepSyncMachine(this.#state, event, { ...this.#options, nowMs: this.#effects.nowMs() })
     this.#state = state
     for (const command of commands) {
       const result = this.#execute(command)
       if (result === undefined) continue
       const done: Promise<void> = result
-        .catch((error): NginxSyncEvent => ({ kind: 'failed', error, hasUnpushed: this.#pusher.hasUnwrittenFiles() }))
+        .catch(
+          (error): NginxSyncEvent => ({ kind: 'failed', error, hasUnpushedChanges: this.#pusher.hasUnwrittenFiles() }),
+        )
         .then((resultEvent) => {
           this.#runningCommands.delete(done)
           this.dispatch(resultEvent)
@@ -117,23 +127,23 @@ export class Synchronizer {
     }
   }
 
-  /** Runs the timed work of `#retries` and `#guard`, if any is due. Call it every second. */
+  /** Runs the timed work of `#retestScheduler` and `#accessGuard`, if any is due. Call it every second. */
   tick(): void {
     if (this.#isClosed) return
-    this.#retries.runDue(() => this.dispatch({ kind: 'changed' }))
-    if (this.#running !== undefined && this.#guard.isDue()) this.dispatch({ kind: 'overdue' })
+    this.#retestScheduler.runDue(() => this.dispatch({ kind: 'changed' }))
+    if (this.#runningRenderedConfig !== undefined && this.#accessGuard.needsUpdate()) this.dispatch({ kind: 'overdue' })
   }
 
   /** Stops handling events, and waits for the running commands to finish. */
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#retries.close()
+    this.#retestScheduler.close()
     await Promise.all(this.#runningCommands)
   }
 
   /** Starts a command. Returns the event that reports its result, or `undefined` if the command has none. */
   #execute(command: NginxSyncCommand): Promise<NginxSyncEvent> | undefined {
-    const port = this.#port
+    const effects = this.#effects
     switch (command.kind) {
       case 'render':
         return this.#render()
@@ -144,7 +154,7 @@ export class Synchronizer {
       case 'push':
         return this.#push(command.scope)
       case 'push-early':
-        return this.#pusher.writeNewFiles().then((files) => this.#pushEarly(command.loaded.classes, files))
+        return this.#pusher.writeNewFiles().then((files) => this.#pushEarly(command.loaded.settingsClasses, files))
       case 'side-push':
         return this.#sidePush(command.loaded)
       case 'test':
@@ -154,35 +164,39 @@ export class Synchronizer {
       case 'reload':
         return this.#reload()
       case 'accept':
-        if (this.#accept)
-          port.report({ kind: 'accepted', ...this.#accept(), certificates: this.#pusher.pushedCertificates })
+        if (this.#commitCheckpoint)
+          effects.report({
+            kind: 'accepted',
+            ...this.#commitCheckpoint(),
+            certificates: this.#pusher.pushedCertificates,
+          })
         this.#pusher.pushedCertificates = []
         this.#outageSinceMs = undefined
         break
       case 'report-unread':
         // Unread Secrets are needed by the configuration, but have not been fetched from the API server yet.
-        port.report({ kind: 'unread-secrets', count: this.#state.wanted?.unreadSecrets ?? 0 })
+        effects.report({ kind: 'unread-secrets', count: this.#state.wanted?.unreadSecretCount ?? 0 })
         break
       case 'report-failure':
-        port.report({ ...command, kind: 'failed' })
+        effects.report({ ...command, kind: 'failed' })
         break
       case 'wake':
-        port.wakeAt(command.atMs)
+        effects.wakeAt(command.atMs)
     }
     return undefined
   }
 
   async #render(): Promise<NginxSyncEvent> {
     const pipeline = this.#pipeline
-    this.#next = undefined
-    const hasNewPatterns = await this.#updater.update(() => this.#port.beforeUpdate())
-    this.#accept = checkpoint(pipeline)
+    this.#nextConfig = undefined
+    const hasUncheckedRegexes = await this.#updater.update(() => this.#effects.beforeUpdate())
+    this.#commitCheckpoint = captureCheckpoint(pipeline)
     const wanted = {
       baseConfigId: pipeline.baseConfig.id,
-      classes: pipeline.outputs.classes.entries().map(([name]) => name),
-      hasNewPatterns,
-      unreadSecrets: pipeline.view.unreadSecrets().size,
-      mustDelayReload: pipeline.settings.model.settings['enable-serial-reloads'] && this.#port.hasOldWorkers(),
+      settingsClasses: pipeline.outputs.settingsClasses.entries().map(([name]) => name),
+      hasUncheckedRegexes,
+      unreadSecretCount: pipeline.view.unfetchedSecrets().size,
+      mustDelayReload: pipeline.settings.baseModel.settings['enable-serial-reloads'] && this.#effects.hasOldWorkers(),
     }
     return { kind: 'rendered', wanted }
   }
@@ -190,14 +204,14 @@ export class Synchronizer {
   /** Takes over, without a reload, an nginx that another controller process started. */
   async #adopt(): Promise<NginxSyncEvent> {
     const { baseConfig, outputs, settings, quarantine } = this.#pipeline
-    await this.#port.takeOver()
-    this.#running = {
+    await this.#effects.takeOver()
+    this.#runningRenderedConfig = {
       baseConfig,
-      classes: outputs.classes.values(),
+      settingsClasses: outputs.settingsClasses.values(),
       settings,
-      contents: quarantine.usedContents(),
+      gatewayContentKeys: quarantine.usedContents(),
     }
-    this.#port.report({ kind: 'adopted', text: this.text })
+    this.#effects.report({ kind: 'adopted', text: this.text })
     return { kind: 'adopted' }
   }
 
@@ -206,12 +220,12 @@ export class Synchronizer {
    * this, because it never sees the routing table.
    */
   async #checkRegexes(): Promise<NginxSyncEvent> {
-    const { patterns } = this.#pipeline.outputs
-    const errors = await this.#port.refusedPatterns(added(patterns).map(([pattern]) => pattern))
-    const changedPatterns = patterns.changes().map(([pattern]) => pattern)
-    patterns.commit(changedPatterns.filter((pattern) => !errors.has(pattern)))
+    const { regexUses } = this.#pipeline.outputs
+    const errors = await this.#effects.refusedPatterns(addedEntries(regexUses).map(([pattern]) => pattern))
+    const changedPatterns = regexUses.uncommittedChanges().map(([pattern]) => pattern)
+    regexUses.commit(changedPatterns.filter((pattern) => !errors.has(pattern)))
     if (errors.size === 0) return { kind: 'regexes-checked' }
-    const entries = entriesOfInvalidRegexes(this.#pipeline, this.#port, errors)
+    const entries = buildRegexQuarantineEntries(this.#pipeline, this.#effects, errors)
     this.#quarantine(entries)
     return { kind: entries.length > 0 ? 'quarantined' : 'regexes-checked' }
   }
@@ -219,34 +233,34 @@ export class Synchronizer {
   #quarantine(entries: readonly RetestableEntry[]): void {
     const uniqueEntries = new Map(entries.map((entry) => [`${entry.kind} ${entry.key}`, entry]))
     for (const { retest, ...entry } of uniqueEntries.values()) {
-      this.#retries.enforce(this.#pipeline.quarantine, entry, retest)
-      this.#port.report({ kind: 'quarantined', entry })
+      this.#retestScheduler.quarantineUntilPasses(this.#pipeline.quarantine, entry, retest)
+      this.#effects.report({ kind: 'quarantined', entry })
     }
   }
 
   async #push(scope: PushScope): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
     const files = await this.#pusher.writeNewFiles()
-    if (scope === 'changes') await this.#pusher.pushChange(pendingChange(outputs), files, this.#next)
-    else await this.#pusher.pushAll(scope, this.#next)
+    if (scope === 'changes') await this.#pusher.pushChange(unpushedDataChange(outputs), files, this.#nextConfig)
+    else await this.#pusher.pushAll(scope, this.#nextConfig)
     // Record that nginx now applies the changed access checks. After a reload, `#reload` does that instead, because the
     // pipeline may already differ from what nginx loaded.
-    const followsReload = this.#next !== undefined
-    if (!followsReload) commitAccess(outputs, pendingAccess(outputs))
-    await this.#guard.release()
+    const followsReload = this.#nextConfig !== undefined
+    if (!followsReload) commitAccessChanges(outputs, uncommittedAccessChanges(outputs))
+    await this.#accessGuard.clearDeniedPaths()
     return { kind: 'pushed' }
   }
 
   /** Pushes the changes that the running nginx can serve with only the settings classes in `classes`. */
   async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
-    await this.#pusher.pushChange(earlyChange(this.#pipeline, classes), files, this.#next)
-    if (this.#running !== undefined) {
-      const access = pushedAccess(outputs, this.#running.baseConfig)
-      commitAccess(outputs, access)
+    await this.#pusher.pushChange(preparePreReloadChange(this.#pipeline, classes), files, this.#nextConfig)
+    if (this.#runningRenderedConfig !== undefined) {
+      const access = pushedAccessChanges(outputs, this.#runningRenderedConfig.baseConfig)
+      commitAccessChanges(outputs, access)
       // The pushed routes are also added to a reload in progress, so `#reload` commits these access checks again.
-      this.#next?.access.push(access)
-      await this.#guard.update(this.#running.baseConfig)
+      this.#nextConfig?.accessUpdates.push(access)
+      await this.#accessGuard.denyPendingPaths(this.#runningRenderedConfig.baseConfig)
     }
     return { kind: 'pushed' }
   }
@@ -262,10 +276,12 @@ export class Synchronizer {
         const result = await this.#checkRegexes()
         if (result.kind !== 'quarantined') break
       }
-      const classesInBoth = this.#next?.classes.map(({ name }) => name).filter((name) => loaded.classes.has(name))
+      const classesInBoth = this.#nextConfig?.settingsClasses
+        .map(({ name }) => name)
+        .filter((name) => loaded.settingsClasses.has(name))
       // If a file cannot be written, only the routes that refer to it are held back. The next sync reports the error.
       const files = await this.#pusher.writeNewFiles().catch(() => [])
-      await this.#pushEarly(new Set(classesInBoth ?? loaded.classes), files)
+      await this.#pushEarly(new Set(classesInBoth ?? loaded.settingsClasses), files)
     } catch {
       // nginx's data is now unknown, so the next sync sends everything and reports any error.
       this.dispatch({ kind: 'data-lost' })
@@ -275,13 +291,13 @@ export class Synchronizer {
 
   async #test(): Promise<NginxSyncEvent> {
     const { loaded } = this.#state
-    this.#next = new NextConfig(this.#pipeline, this.#running)
+    this.#nextConfig = new NextConfig(this.#pipeline, this.#runningRenderedConfig)
     this.#reloadCauses =
-      loaded && this.#running
-        ? reasonsToReload(this.#pipeline, loaded, this.#running.baseConfig)
+      loaded && this.#runningRenderedConfig
+        ? reasonsToReload(this.#pipeline, loaded, this.#runningRenderedConfig.baseConfig)
         : [{ kind: 'start', text: 'start' }]
-    this.#testedAtMs = this.#port.nowMs()
-    const rejection = await this.#port.test(this.#next)
+    this.#testedAtMs = this.#effects.nowMs()
+    const rejection = await this.#effects.test(this.#nextConfig)
     return rejection === undefined ? { kind: 'tested' } : { kind: 'rejected', message: rejection.message }
   }
 
@@ -291,29 +307,29 @@ export class Synchronizer {
    * each case the result is the event `quarantined`, which makes the state machine render again.
    */
   async #isolate(message: string): Promise<NginxSyncEvent> {
-    const { baseConfig, used: usedClasses, classes, files } = this.#next as NextConfig
-    const extension = this.#updater.newExtension()
-    const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
+    const { baseConfig, usedSettingsClasses: usedClasses, settingsClasses, files } = this.#nextConfig as NextConfig
+    const extension = this.#updater.unacceptedExtension()
+    const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#effects.test))
     if (failingTest !== undefined) {
       if (this.#pipeline.extension === extension) this.#updater.revertExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
     // `classes` also has unused settings classes, kept from the running configuration. Try without them, because they
     // may read a variable that no snippet defines any more.
-    if (classes.length > usedClasses.length) {
-      const rejection = await this.#port.test({ text: baseConfig.textWith(usedClasses), files })
+    if (settingsClasses.length > usedClasses.length) {
+      const rejection = await this.#effects.test({ text: baseConfig.printWithClasses(usedClasses), files })
       if (rejection === undefined) {
         // The next configuration takes its unused classes from this list, and so will have none.
-        this.#running &&= { ...this.#running, classes: [] }
+        this.#runningRenderedConfig &&= { ...this.#runningRenderedConfig, settingsClasses: [] }
         return { kind: 'quarantined' }
       }
     }
-    this.#port.report({ kind: 'rejected', message })
-    const entries = await findRejected(
+    this.#effects.report({ kind: 'rejected', message })
+    const entries = await findEntriesToQuarantine(
       this.#pipeline,
-      this.#port.test,
+      this.#effects.test,
       this.#options.parallelTests,
-      this.#runningConfig(),
+      this.#createRunningConfigProbe(),
     )
     this.#quarantine(entries)
     // The search uses the current cluster, so finding nothing is an error only if nothing has changed since the test.
@@ -322,16 +338,17 @@ export class Synchronizer {
   }
 
   /**
-   * Describes the running configuration for `findRejected`. Returns `undefined` while nginx is down or runs another
+   * Describes the running configuration for `findEntriesToQuarantine`. Returns `undefined` while nginx is down or runs another
    * controller's configuration, since there is then none to preserve.
    */
-  #runningConfig(): ServedConfig | undefined {
-    if (this.#state.loaded === undefined || this.#running === undefined) return undefined
+  #createRunningConfigProbe(): RunningConfigProbe | undefined {
+    if (this.#state.loaded === undefined || this.#runningRenderedConfig === undefined) return undefined
     return {
-      contents: this.#running.contents,
-      isOverdue: () => this.#outageSinceMs !== undefined && this.#port.nowMs() - this.#outageSinceMs >= outageLimitMs,
+      gatewayContentKeys: this.#runningRenderedConfig.gatewayContentKeys,
+      hasFailedTooLong: () =>
+        this.#outageSinceMs !== undefined && this.#effects.nowMs() - this.#outageSinceMs >= outageLimitMs,
       test: async () => {
-        const rejection = await this.#port.test({ text: this.text, files: [] })
+        const rejection = await this.#effects.test({ text: this.text, files: [] })
         if (rejection === undefined) this.#outageSinceMs = undefined
         else this.#outageSinceMs ??= this.#testedAtMs
         return rejection
@@ -340,14 +357,15 @@ export class Synchronizer {
   }
 
   async #reload(): Promise<NginxSyncEvent> {
-    const { text, baseConfig, classes, settings, contents, files, data, access } = this.#next as NextConfig
+    const { text, baseConfig, settingsClasses, settings, gatewayContentKeys, files, data, accessUpdates } = this
+      .#nextConfig as NextConfig
     // `isForeign` means that another controller process started nginx, so its shared-memory data is unknown.
-    await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
-    this.#pipeline.outputs.data.routes.commitAll(data.routes)
-    for (const update of access) commitAccess(this.#pipeline.outputs, update)
+    await this.#effects.reload({ text, files, data, isForeign: this.#state.isForeign })
+    this.#pipeline.outputs.sharedDictData.routes.commitAll(data.routes)
+    for (const update of accessUpdates) commitAccessChanges(this.#pipeline.outputs, update)
     this.text = text
-    this.#running = { baseConfig, classes, settings, contents }
-    this.#port.report({
+    this.#runningRenderedConfig = { baseConfig, settingsClasses, settings, gatewayContentKeys }
+    this.#effects.report({
       kind: 'reloaded',
       reasons: this.#reloadCauses.map((reason) => reason.text),
       causes: this.#reloadCauses.map(({ kind }) => kind),
@@ -355,14 +373,14 @@ export class Synchronizer {
     })
     return {
       kind: 'reloaded',
-      loaded: { baseConfigId: baseConfig.id, classes: new Set(classes.map(({ name }) => name)) },
+      loaded: { baseConfigId: baseConfig.id, settingsClasses: new Set(settingsClasses.map(({ name }) => name)) },
     }
   }
 }
 
 /** Reads the ID of the base configuration and the names of the settings classes from an nginx.conf. */
-function loadedConfigOf(text: string): LoadedConfig {
+function parseLoadedConfig(text: string): LoadedConfig {
   const recorded = readFrame(text)
   // `frame` is the ID. An nginx.conf without a routing table records none, and its whole text serves as one.
-  return { baseConfigId: recorded?.frame ?? text, classes: new Set(recorded?.classes) }
+  return { baseConfigId: recorded?.frame ?? text, settingsClasses: new Set(recorded?.classes) }
 }

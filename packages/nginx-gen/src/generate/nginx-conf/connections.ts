@@ -2,7 +2,7 @@
 // connections. TCP and UDP are served either by the nginx that serves HTTP, or by a second instance, the TCP/UDP nginx.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
-import { defaultConnections } from '../../read/config-map/workers.ts'
+import { defaultWorkerConnections } from '../../read/config-map/workers.ts'
 import type { Model } from '../../read/model/model.ts'
 import { listenAddresses } from './listeners.ts'
 
@@ -13,13 +13,13 @@ import { listenAddresses } from './listeners.ts'
 const fixedConnections = 6
 
 /**
- * Returns the configured value of `worker_connections`. A result of 0 means that `defaultConnections` applies, because
+ * Returns the configured value of `worker_connections`. A result of 0 means that `defaultWorkerConnections` applies, because
  * `max-worker-connections` is 0 and the open-file limit (`options.openFiles`) is unknown.
  *
  * COMPAT: `max-worker-connections: 0` means three quarters of `max-worker-open-files`. That setting defaults to the
  * open-file limit minus 1,024, but at least 1,024 (ingress-nginx, `generateTemplate` in nginx.go).
  */
-export function connectionsOf({ settings, options }: Model): number {
+export function workerConnectionsOf({ settings, options }: Model): number {
   const configured = settings['max-worker-connections']
   if (configured !== 0 || options.openFiles === undefined) return configured
   const files = settings['max-worker-open-files'] || Math.max(options.openFiles - 1024, 1024)
@@ -32,12 +32,12 @@ export function connectionsOf({ settings, options }: Model): number {
  * More than a sixteenth of the total must stay free. Otherwise nginx closes connections whose request it has not yet
  * read, such as a health check's. Adding the reserve a second time ensures that margin for any number of ports.
  */
-export function streamConnectionsOf(model: Model): number {
+export function streamWorkerConnectionsOf(model: Model): number {
   const configMapPorts = model.stream.length
   const gatewayPorts = model.gateway?.streams?.length ?? 0
   const listeningSockets = (configMapPorts + gatewayPorts) * listenAddresses(model).length
   const reserved = listeningSockets + fixedConnections
-  return (connectionsOf(model) || defaultConnections) + 2 * reserved
+  return (workerConnectionsOf(model) || defaultWorkerConnections) + 2 * reserved
 }
 
 /**
@@ -63,7 +63,7 @@ export function renderSessionZones(): readonly ConfigNode[] {
  * @param isStreamOnly - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */
 export function renderSessionLimits(isUdp: boolean, model: Model, isStreamOnly: boolean): readonly ConfigNode[] {
-  const connections = connectionsOf(model) || defaultConnections
+  const connections = workerConnectionsOf(model) || defaultWorkerConnections
   // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
   const sessions = Math.min(connections / 2, 65_535)
   const limit = (zone: string, share: number): ConfigNode => directive('limit_conn', zone, Math.ceil(sessions * share))

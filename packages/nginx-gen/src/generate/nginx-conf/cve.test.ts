@@ -4,7 +4,7 @@
 import type { KubeObject } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { configMap, secret } from '../../testing/objects.ts'
-import { locationLines, type ShopOptions, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop, type ShopOptions } from '../../testing/shop.ts'
 
 /**
  * The Ingress is rejected (`refused`), its paths answer 503 (`denied`), or the attack text does not become a directive
@@ -13,7 +13,7 @@ import { locationLines, type ShopOptions, shop } from '../../testing/shop.ts'
 type AttackOutcome = 'refused' | 'denied' | 'harmless'
 
 function outcomeOf(test: ShopOptions): AttackOutcome {
-  const built = shop(test)
+  const built = renderShop(test)
   if (built.translation.accepted.length === 0) return 'refused'
   if (/^ *(?:return 299|load_module \/tmp|alias|root|ssl_engine)/m.test(built.text)) throw new Error('injected')
   const lines = built.translation.value.servers.flatMap(({ locations }) => locations.map(({ denied }) => denied))
@@ -93,14 +93,14 @@ describe('security advisories of ingress-nginx', () => {
   it('CVE-2020-8553: password files of two Ingresses never share a name', () => {
     const fileOf = (data: { readonly [key: string]: string }): string | undefined => {
       const objects = [secret('shop/s', data)]
-      return shop({ annotations: { 'auth-type': 'basic', 'auth-secret': 's' }, objects }).translation.value.files[0]
-        ?.name
+      return renderShop({ annotations: { 'auth-type': 'basic', 'auth-secret': 's' }, objects }).translation.value
+        .files[0]?.name
     }
     expect(fileOf({ auth: 'ada:1' })).not.toBe(fileOf({ auth: 'ada:2' }))
   })
 
   it('CVE-2026-24513: custom-http-errors cannot turn a denial by the auth service into access', () => {
-    const built = shop({
+    const built = renderShop({
       annotations: { 'auth-url': 'http://a.example' },
       configMap: { 'custom-http-errors': '401,403,500' },
     })

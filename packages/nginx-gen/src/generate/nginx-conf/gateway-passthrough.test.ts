@@ -6,7 +6,7 @@ import { simulateGateway } from '../../simulate/gateway.ts'
 import { sourceTree } from '../../simulate/source-tree.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBaseObjects, gatewayObject, httpRoute, simpleIngress } from '../../testing/sync-objects.ts'
 import { renderRouted } from '../routing/render-routed.ts'
 import { translateCluster } from '../translate-cluster.ts'
 
@@ -20,7 +20,7 @@ function serve(options, listeners, { parameters, more = [] } = {}) {
   const infrastructure = parameters && { parametersRef: { group: '', kind: 'ConfigMap', name: 'edge' } }
   const rules = [{ backendRefs: [{ name: 'tea', port: 80 }] }]
   const objects = [
-    ...gatewayBasics,
+    ...gatewayBaseObjects,
     { ...edge, spec: { ...edge.spec, infrastructure } },
     configMap('shop/edge', parameters ?? {}),
     secret('shop/pair', { 'tls.crt': pem.certificate, 'tls.key': pem.key }),
@@ -105,7 +105,7 @@ it.each([
     'a hostname that an Ingress serves',
     shared,
     [https(), tls('db.test')],
-    { more: [site('bar/db', {}, { host: 'db.test' })] },
+    { more: [simpleIngress('bar/db', {}, { host: 'db.test' })] },
     'Ingress bar/db serves db.test',
   ],
 ])('passes no name through with %s, and still serves HTTPS', (_, options, listeners, more, problem) => {
@@ -116,7 +116,7 @@ it.each([
 
 it("passes a TLS listener's host through when the GatewayClass has trusted proxies", () => {
   const parametersRef = { group: '', kind: 'ConfigMap', namespace: 'shop', name: 'class' }
-  const named = { ...gatewayBasics[0], spec: { ...gatewayBasics[0].spec, parametersRef } }
+  const named = { ...gatewayBaseObjects[0], spec: { ...gatewayBaseObjects[0].spec, parametersRef } }
   const passedWith = (data) =>
     serve(own, [https(), tls('db.test')], { more: [named, configMap('shop/class', data)] }).passed
   expect(passedWith({ 'trusted-proxies': '10.0.0.0/8' })).toEqual(['db.test'])
@@ -125,7 +125,7 @@ it("passes a TLS listener's host through when the GatewayClass has trusted proxi
 
 it.each([
   ["a Gateway's own port", own, []],
-  ['the shared address', shared, [site('vault', { 'ssl-passthrough': 'true' })]],
+  ['the shared address', shared, [simpleIngress('vault', { 'ssl-passthrough': 'true' })]],
 ])('enables proxy_half_close in every passthrough hop on %s', (_, options, more) => {
   const { stream } = serve(options, [https(), tls('db.test')], { more })
   const hops = stream.filter(({ name }) => name === 'server')

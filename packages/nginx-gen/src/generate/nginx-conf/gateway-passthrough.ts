@@ -11,14 +11,14 @@ import { type Argument, block, type ConfigNode, directive, interpolated, literal
 import { behindPassthroughAddress, type GatewayPassthrough } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
-import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
-import { backlogOf, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
+import { renderSourceRanges, streamConnectTimeout } from './gateway-streams.ts'
+import { backlogParameter, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
-import { gatewaySource, renderHopSource } from './real-ip.ts'
-import { renderRecordedTarget } from './sessions.ts'
-import { renderHeadlessPass, tableName } from './stream-script.ts'
-import { type PassTarget, renderChoice, renderPass } from './stream-target.ts'
-import { mapKey } from './variables.ts'
+import { gatewayAddressSource, renderPassthroughProxyBind } from './real-ip.ts'
+import { renderRecordingProxyPass } from './sessions.ts'
+import { backendTableName, renderHeadlessProxyPass } from './stream-script.ts'
+import { type PassTarget, renderVariableProxyPass, renderWeightedTargets } from './stream-target.ts'
+import { escapeMapKey } from './variables.ts'
 
 /**
  * The TCP keepalive parameter of a first hop's `listen`. A first hop keeps a half-closed connection for days, so it
@@ -27,7 +27,7 @@ import { mapKey } from './variables.ts'
 export const firstHopKeepalive = 'so_keepalive=10m:1m:5'
 
 /** Returns the address of the Unix socket on which the second hop of this Gateway port listens. */
-export function secondHop(gatewayPort: GatewayPassthrough, streamDir: string): Argument {
+export function gatewaySecondHopSocket(gatewayPort: GatewayPassthrough, streamDir: string): Argument {
   return literal(`unix:${streamDir}/${idOf(gatewayPort)}.sock`)
 }
 
@@ -69,18 +69,18 @@ function renderFirstHop(
   const variable = `$first_hop_${idOf(gatewayPort)}`
   const targets = new Map([
     ...['*', ...ownPorts.httpsHostnames].map((name): [string, Argument] => [name, httpsServer]),
-    ...hosts.map(({ hostname }): [string, Argument] => [hostname, secondHop(gatewayPort, streamDir)]),
+    ...hosts.map(({ hostname }): [string, Argument] => [hostname, gatewaySecondHopSocket(gatewayPort, streamDir)]),
   ])
   const usesProxyProtocol = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
-  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogParameter(options), firstHopKeepalive]
   // The HTTPS server may believe a header such as X-Forwarded-For only from a trusted proxy, but its peer is always
-  // this hop. If it reads such a header, `source` makes the hop connect from one loopback address for trusted proxies,
+  // this hop. If it reads such a header, `hopBind` makes the hop connect from one loopback address for trusted proxies,
   // and from another for all other peers.
-  const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
-  const source = renderHopSource(clients, ownPorts.localPort, variable, httpsServer.text)
-  // `recorded.pass` is the `proxy_pass`. `source.stream` and `recorded.stream` are maps for the `stream` block.
-  const recorded = renderRecordedTarget(variable, httpsServer.text, recordsSessions)
+  const addressSource = gatewayAddressSource({ parameters, isBehindPassthrough: true }, model)
+  const hopBind = renderPassthroughProxyBind(addressSource, ownPorts.localPort, variable, httpsServer.text)
+  // `recordedPass.pass` is the `proxy_pass`. `hopBind.stream` and `recordedPass.stream` are maps for the `stream` block.
+  const recordedPass = renderRecordingProxyPass(variable, httpsServer.text, recordsSessions)
   const server = [
     ...listenAddresses(model).map((address) =>
       directive('listen', listenArgument(address, ownPorts.localPort), ...listen),
@@ -90,13 +90,13 @@ function renderFirstHop(
     directive('access_log', 'off'),
     directive('ssl_preread', 'on'),
     directive('proxy_protocol', 'on'),
-    ...source.server,
+    ...hopBind.server,
     directive('proxy_half_close', 'on'),
     // The real idle timeouts are set in the second hop and in the HTTPS server.
     directive('proxy_timeout', '7d'),
-    recorded.pass,
+    recordedPass.pass,
   ]
-  return [renderNameMap(variable, targets), ...source.stream, ...recorded.stream, block('server', [], server)]
+  return [renderSniMap(variable, targets), ...hopBind.stream, ...recordedPass.stream, block('server', [], server)]
 }
 
 function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
@@ -107,22 +107,22 @@ function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: C
   // For each hostname, `value` is the address to connect to, and `nodes` are the upstreams and maps that it needs.
   const choices = hosts.map(({ hostname, targets }) => ({
     hostname,
-    ...renderChoice(targets, options, (target) => headlessHop(target, model, paths)),
+    ...renderWeightedTargets(targets, options, (target) => renderHeadlessHop(target, model, paths)),
   }))
   const variable = `$second_hop_${idOf(gatewayPort)}`
   const server = [
-    directive('listen', secondHop(gatewayPort, paths.streamDir), 'proxy_protocol'),
+    directive('listen', gatewaySecondHopSocket(gatewayPort, paths.streamDir), 'proxy_protocol'),
     directive('set_real_ip_from', 'unix:'),
     ...renderSourceRanges(gatewayPort, model),
     directive('ssl_preread', 'on'),
     directive('proxy_half_close', 'on'),
-    connectTimeout,
+    streamConnectTimeout,
     directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
-    ...renderPass(interpolated(variable), options),
+    ...renderVariableProxyPass(interpolated(variable), options),
   ]
   return [
     ...choices.flatMap(({ nodes }) => nodes),
-    renderNameMap(variable, new Map(choices.map(({ hostname, value }) => [hostname, value]))),
+    renderSniMap(variable, new Map(choices.map(({ hostname, value }) => [hostname, value]))),
     block('server', [], server),
   ]
 }
@@ -131,27 +131,27 @@ function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: C
  * Returns a third hop for a headless Service, in which the njs script picks an endpoint. The script cannot run in the
  * second hop, because a server has only one resolver and the second hop needs its resolver for ExternalName Services.
  */
-function headlessHop(
+function renderHeadlessHop(
   { backend }: StreamTarget,
   { settings, options }: Model,
   paths: ConfigPaths,
 ): PassTarget | undefined {
   if (!backend?.isHeadless || paths.streamScript === undefined) return undefined
-  const address = `unix:${paths.streamDir}/${tableName(backend).slice(0, 16)}.sock`
+  const address = `unix:${paths.streamDir}/${backendTableName(backend).slice(0, 16)}.sock`
   const server = [
     directive('listen', literal(address)),
     // The second hop has already checked the source ranges and written the access log.
     directive('allow', 'all'),
     directive('access_log', 'off'),
     directive('proxy_half_close', 'on'),
-    connectTimeout,
+    streamConnectTimeout,
     directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
-    ...renderHeadlessPass(backend, options),
+    ...renderHeadlessProxyPass(backend, options),
   ]
-  return { address, upstream: block('server', [], server) }
+  return { address, definingBlock: block('server', [], server) }
 }
 
-function renderNameMap(variable: string, values: ReadonlyMap<string, Argument>): ConfigNode {
-  const entries = [...values].map(([name, value]) => directive(name === '*' ? 'default' : mapKey(name), value))
+function renderSniMap(variable: string, values: ReadonlyMap<string, Argument>): ConfigNode {
+  const entries = [...values].map(([name, value]) => directive(name === '*' ? 'default' : escapeMapKey(name), value))
   return block('map', ['$ssl_preread_server_name', variable], [directive('hostnames'), ...entries])
 }

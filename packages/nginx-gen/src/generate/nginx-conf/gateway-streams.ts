@@ -9,21 +9,21 @@ import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { renderSessionLimits } from './connections.ts'
 import { listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
-import { renderScriptedPass } from './stream-script.ts'
-import { renderChoice, renderPass, type StreamMode } from './stream-target.ts'
-import { mapKey } from './variables.ts'
+import { renderNjsProxyPass } from './stream-script.ts'
+import { renderVariableProxyPass, renderWeightedTargets, type StreamMode } from './stream-target.ts'
+import { escapeMapKey } from './variables.ts'
 
 /**
  * The connect timeout of stream servers. It ignores `proxy-connect-timeout`, because changing an HTTP setting must not
  * reload the TCP/UDP nginx (the second nginx process, which serves the TCP and UDP ports).
  */
-export const connectTimeout: ConfigNode = directive('proxy_connect_timeout', '5s')
+export const streamConnectTimeout: ConfigNode = directive('proxy_connect_timeout', '5s')
 
 /**
  * Returns the hostnames of a port with their targets. The list is empty while all Gateway traffic is denied because the
  * ConfigMap's access settings cannot be applied.
  */
-export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): GatewayStream['hosts'] {
+export function servedStreamHosts({ hosts }: GatewayStream, { gateway }: Model): GatewayStream['hosts'] {
   return gateway?.denied === undefined ? hosts : []
 }
 
@@ -31,10 +31,10 @@ export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): Gatew
 export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
-  // With `isScripted`, an njs (nginx JavaScript) script picks the targets and checks the source ranges, so neither is
+  // With `usesNjsScript`, an njs (nginx JavaScript) script picks the targets and checks the source ranges, so neither is
   // written into nginx.conf.
-  const { nodes, pass } = mode.isScripted
-    ? { nodes: [], pass: renderScriptedPass(options) }
+  const { nodes, pass } = mode.usesNjsScript
+    ? { nodes: [], pass: renderNjsProxyPass(options) }
     : renderTargets(stream, model)
   const usesProxyProtocol = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
   // Without `reuseport`, the datagrams of one UDP session would reach different workers.
@@ -45,7 +45,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listenFlags)),
     ...renderProxyProtocolTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
-    ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
+    ...(mode.usesNjsScript ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),
     ...renderSessionLimits(protocol === 'UDP', model, mode.isStreamOnly),
     ...(protocol === 'UDP' ? [] : [directive('proxy_half_close', 'on')]),
@@ -64,33 +64,34 @@ function renderTargets(
   model: Model,
 ): { readonly nodes: readonly ConfigNode[]; readonly pass: readonly ConfigNode[] } {
   const { options } = model
-  const hosts = servedHosts(stream, model)
+  const hosts = servedStreamHosts(stream, model)
   // `*` stands for all other server names. If no route serves it, add it without targets, which closes the connection.
   const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
   const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
     hostname,
-    ...renderChoice(targets, options),
+    ...renderWeightedTargets(targets, options),
   }))
   const nodes = choices.flatMap((choice) => choice.nodes)
   // Only TLS has a server name to route by. TCP and UDP ports have the single entry `*`.
-  if (stream.protocol !== 'TLS') return { nodes, pass: renderPass(choices[0]?.value ?? literal(''), options) }
+  if (stream.protocol !== 'TLS')
+    return { nodes, pass: renderVariableProxyPass(choices[0]?.value ?? literal(''), options) }
   const variable = `$gateway_${stream.localPort}`
   const byName = block(
     'map',
     ['$ssl_preread_server_name', variable],
     [
       directive('hostnames'),
-      ...choices.map(({ hostname, value }) => directive(hostname === '*' ? 'default' : mapKey(hostname), value)),
+      ...choices.map(({ hostname, value }) => directive(hostname === '*' ? 'default' : escapeMapKey(hostname), value)),
     ],
   )
-  return { nodes: [...nodes, byName], pass: renderPass(interpolated(variable), options) }
+  return { nodes: [...nodes, byName], pass: renderVariableProxyPass(interpolated(variable), options) }
 }
 
 /**
  * Returns the allowed and denied source ranges of a port: the Gateway's own, or else those of the ConfigMap.
  * `block-cidrs` is always denied. An empty `allowed` list allows every client that is not denied.
  */
-export function rangesOf(
+export function effectiveSourceRanges(
   { sourceRanges }: Pick<GatewayStream, 'sourceRanges'>,
   { settings }: Model,
 ): Readonly<Record<'allowed' | 'denied', readonly string[]>> {
@@ -99,9 +100,9 @@ export function rangesOf(
   return { allowed, denied: [...settings['block-cidrs'], ...denied] }
 }
 
-/** Renders the result of `rangesOf` as `deny` and `allow` directives. */
+/** Renders the result of `effectiveSourceRanges` as `deny` and `allow` directives. */
 export function renderSourceRanges(stream: Pick<GatewayStream, 'sourceRanges'>, model: Model): readonly ConfigNode[] {
-  const { allowed, denied } = rangesOf(stream, model)
+  const { allowed, denied } = effectiveSourceRanges(stream, model)
   return [
     ...denied.map((range) => directive('deny', literal(range))),
     ...allowed.map((range) => directive('allow', literal(range))),
@@ -125,7 +126,7 @@ function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: 
       ...(ports.includes(dnsPort) || ports.includes(ntpPort) ? [directive('proxy_responses', 1)] : []),
     ]
   return [
-    connectTimeout,
+    streamConnectTimeout,
     directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),
     directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
   ]

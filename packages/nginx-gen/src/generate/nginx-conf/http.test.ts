@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 
 it.each([
   [undefined, false],
@@ -8,5 +8,5 @@ it.each([
   ['1.25.4', true],
   ['1.26.3', true],
 ])('the configuration for nginx %s enables aio threads: %s', (nginxVersion, hasThreads) => {
-  expect(shop({ options: { nginxVersion } }).text.includes('aio threads;')).toBe(hasThreads)
+  expect(renderShop({ options: { nginxVersion } }).text.includes('aio threads;')).toBe(hasThreads)
 })

@@ -2,33 +2,33 @@
 // Source: ingress-nginx 1.15 template, http part.
 
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
-import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { globalErrorDirectives, withoutErrorPages } from '../../read/annotations/error-pages.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { renderErrorPageOptOut, renderGlobalErrorPages } from '../../read/annotations/error-pages.ts'
 import {
-  configuredDicts,
-  luaHttpDirectives,
-  luaListBackends,
-  luaLog,
-  luaServer,
+  configuredSharedDictSizes,
+  luaListBackendsHandler,
+  luaLogHook,
+  renderLuaControlServer,
+  renderLuaHttpSetup,
 } from '../../read/annotations/lua-directives.ts'
-import { renderModsecurity, withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import { renderGlobalModsecurity, renderModsecurityOptOut } from '../../read/annotations/modsecurity.ts'
 import { declareTraceVariables } from '../../read/annotations/tracing.ts'
 import { renderCompression } from '../../read/config-map/compression.ts'
 import { renderGeoip2 } from '../../read/config-map/geoip2.ts'
 import { hasLua } from '../../read/flags/form.ts'
-import { hasSafeThreads } from '../../read/flags/nginx-version.ts'
+import { hasSafeAioThreads } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
-import type { NamePattern } from '../../read/model/server.ts'
+import type { ServerNamePattern } from '../../read/model/server.ts'
 import { listenArgument } from './listeners.ts'
 import { renderErrorLog, renderHttpLogs } from './logs.ts'
 import { renderRealIp } from './real-ip.ts'
-import { type RenderedServer, type RenderModel, renderOwnBodyLimit, unique } from './render-model.ts'
+import { type RenderedServer, type RenderModel, renderDefaultBodyLimit, uniqueNodes } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
 import { renderServer, renderWwwRedirect } from './server.ts'
 import { orderServers } from './server-order.ts'
 import { renderSessionDeclarations, renderSessionVariables } from './sessions.ts'
-import { renderSettingsOf } from './settings.ts'
-import { renderStaticChoices } from './static-balancing.ts'
+import { renderContextSettings } from './settings.ts'
+import { renderStaticHttpMaps } from './static-balancing.ts'
 import { renderTempPaths } from './temp-paths.ts'
 import { renderUpstreams } from './upstreams.ts'
 import { renderVariables } from './variables.ts'
@@ -37,25 +37,25 @@ import { renderVariables } from './variables.ts'
  * The server block for hosts that have no block of their own. Lua looks their routes up in a routing table in shared
  * memory, which is called dynamic routing.
  */
-export interface Router extends RenderedServer {
+export interface RouterServers extends RenderedServer {
   /**
    * A second such server block, which lists hosts of the routing table (`names`) in its `server_name`. Without it, a
    * block named `*.example.org` would take the requests for `shop.example.org` from the routing table.
    */
-  readonly listing?: { readonly server: ConfigNode; readonly names: readonly NamePattern[] } | undefined
+  readonly hostListingServer?: { readonly server: ConfigNode; readonly names: readonly ServerNamePattern[] } | undefined
 }
 
 /** Renders the complete `http` block. `router` is given only with dynamic routing. */
-export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
+export function renderHttp(render: RenderModel, router?: RouterServers): ConfigNode {
   const { model, paths } = render
-  const listedNames = router?.listing?.names ?? []
+  const listedNames = router?.hostListingServer?.names ?? []
   // nginx takes the first regex `server_name` that matches. Servers whose aliases could take requests from a wildcard
-  // host are therefore `late`: they follow the other servers and `router.listing`.
-  const { early, late } = orderServers(model.servers, listedNames)
+  // host are therefore `afterListing`: they follow the other servers and `router.hostListingServer`.
+  const { beforeListing, afterListing } = orderServers(model.servers, listedNames)
   const servers = [
-    ...early.map((server) => renderServer(server, render)),
-    ...(router?.listing === undefined ? [] : [{ server: router.listing.server, http: [] }]),
-    ...late.map((server) => renderServer(server, render)),
+    ...beforeListing.map((server) => renderServer(server, render)),
+    ...(router?.hostListingServer === undefined ? [] : [{ server: router.hostListingServer.server, http: [] }]),
+    ...afterListing.map((server) => renderServer(server, render)),
     ...(router === undefined ? [] : [router]),
   ]
   return block(
@@ -64,13 +64,13 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
     [
       ...renderLua(render),
       ...renderTransport(render),
-      ...renderSettingsOf('http', model.settings),
+      ...renderContextSettings('http', model.settings),
       ...renderCompression(model.settings, model.options.modules),
-      ...renderModsecurity(model.settings, model.options),
+      ...renderGlobalModsecurity(model.settings, model.options),
       ...renderHashSizes(model, listedNames),
       ...renderTls(render),
       // The directives that locations inherit unless their annotations differ.
-      ...render.defaults,
+      ...render.httpDefaults,
       ...(model.settings['relative-redirects'] ? [directive('absolute_redirect', 'off')] : []),
       ...renderGeoip2(model.settings, model.options),
       ...renderHttpLogs(model, paths),
@@ -78,17 +78,17 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderVariables(model),
       ...renderSessionVariables(model),
       ...renderRealIp(model),
-      ...renderResponse(model),
+      ...renderResponseDefaults(model),
       ...renderUpstreams(model),
       // Without Lua, `map` blocks choose between each backend and its canary.
-      ...(hasLua(model.options) ? [] : renderStaticChoices(render.backends)),
+      ...(hasLua(model.options) ? [] : renderStaticHttpMaps(render.backends)),
       // The maps, zones and upstreams that the servers need in this block.
-      ...unique(servers.flatMap(({ http }) => http)),
+      ...uniqueNodes(servers.flatMap(({ http }) => http)),
       ...model.settings['block-cidrs'].map((range) => directive('deny', literal(range))),
-      ...(model.settings['http-snippet'] === '' ? [] : [snippetNode(model.settings['http-snippet'])]),
+      ...(model.settings['http-snippet'] === '' ? [] : [renderUserSnippet(model.settings['http-snippet'])]),
       ...model.wwwRedirects.map((redirect) => renderWwwRedirect(redirect, render)),
       ...servers.map(({ server }) => server),
-      renderDefaultServer(render),
+      renderDefaultBackendServer(render),
       renderStatusServer(model),
       ...(hasLua(model.options) ? [renderControlServer(render)] : []),
     ],
@@ -97,23 +97,26 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
 
 /** Renders the server on the control socket, through which the controller pushes data to shared memory. */
 function renderControlServer({ model: { settings, options }, paths }: RenderModel): ConfigNode {
-  return luaServer(paths.controlSocket, [...withoutModsecurity(settings, options), ...withoutErrorPages(settings)])
+  return renderLuaControlServer(paths.controlSocket, [
+    ...renderModsecurityOptOut(settings, options),
+    ...renderErrorPageOptOut(settings),
+  ])
 }
 
 function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
   if (!hasLua(model.options)) return []
-  const sharedDicts = { ...configuredDicts(model.settings), ...paths.sharedDicts }
+  const sharedDicts = { ...configuredSharedDictSizes(model.settings), ...paths.sharedDicts }
   // The most requests a second for which a worker records metrics.
   const maxBatchSize = model.options.metrics ? paths.maxMetricsBatch : 0
   const lua = { luaDir: paths.luaDir, sharedDicts, maxBatchSize }
-  return [...luaHttpDirectives(lua, model.options), luaLog()]
+  return [...renderLuaHttpSetup(lua, model.options), luaLogHook()]
 }
 
 function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
   return [
     directive('include', literal(paths.mimeTypes)),
     // On reload, nginx before 1.25.4 drops the requests that are waiting for a thread.
-    ...(hasSafeThreads(model.options) ? [directive('aio', 'threads')] : []),
+    ...(hasSafeAioThreads(model.options) ? [directive('aio', 'threads')] : []),
     directive('tcp_nopush', 'on'),
     directive('tcp_nodelay', 'on'),
     directive('log_subrequest', 'on'),
@@ -128,7 +131,7 @@ function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
 /** Renders hash table sizes that are large enough for the server names in this configuration. */
 function renderHashSizes(
   { settings, servers, wwwRedirects }: Model,
-  listedNames: readonly NamePattern[],
+  listedNames: readonly ServerNamePattern[],
 ): ConfigNode[] {
   const names = [
     ...listedNames.map(({ name }) => name),
@@ -172,7 +175,7 @@ function renderTls({ model, filePath }: RenderModel): ConfigNode[] {
   ]
 }
 
-function renderResponse({ settings, global }: Model): ConfigNode[] {
+function renderResponseDefaults({ settings, global }: Model): ConfigNode[] {
   const codes = settings['custom-http-errors']
   return [
     ...global.responseHeaders.map(([name, value]) =>
@@ -181,7 +184,7 @@ function renderResponse({ settings, global }: Model): ConfigNode[] {
     ...(codes.length > 0 && !settings['disable-proxy-intercept-errors']
       ? [directive('proxy_intercept_errors', 'on')]
       : []),
-    ...globalErrorDirectives(settings),
+    ...renderGlobalErrorPages(settings),
     // `geo` only defines a constant here. lua/kubewire/redirect.lua reads it for redirects to HTTPS.
     block('geo', ['$redirect_code'], [directive('default', settings['http-redirect-code'])]),
   ]
@@ -197,22 +200,22 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
     [],
     [
       directive('listen', listenArgument('127.0.0.1', options.statusPort)),
-      ...withoutErrorPages(settings),
-      ...withoutModsecurity(settings, options),
+      ...renderErrorPageOptOut(settings),
+      ...renderModsecurityOptOut(settings, options),
       directive('access_log', 'off'),
       // Keeps Ingresses from exposing this server. nginx adds these headers to proxied requests and auth subrequests,
       // and 444 closes the connection without a response.
       ...['$http_x_real_ip', '$http_x_forwarded_for'].map((name) => block('if', [name], [directive('return', 444)])),
       block('location', ['=', literal(options.healthCheckPath)], [directive('return', 200)]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),
-      ...(hasLua(options) ? [block('location', ['=', '/configuration/backends'], [luaListBackends()])] : []),
+      ...(hasLua(options) ? [block('location', ['=', '/configuration/backends'], [luaListBackendsHandler()])] : []),
       block('location', ['/'], [directive('return', 404)]),
     ],
   )
 }
 
 /** Renders the built-in default backend, which answers 404. It is used if no default backend Service is configured. */
-function renderDefaultServer(render: RenderModel): ConfigNode {
+function renderDefaultBackendServer(render: RenderModel): ConfigNode {
   const { options, settings } = render.model
   const reuse = settings['reuse-port'] ? ['reuseport'] : []
   // nginx rejects unknown variables, so the trace variables are declared if a log format, header or snippet reads one.
@@ -222,8 +225,8 @@ function renderDefaultServer(render: RenderModel): ConfigNode {
     [],
     [
       directive('listen', listenArgument('127.0.0.1', options.defaultServerPort), 'default_server', ...reuse),
-      ...withoutErrorPages(settings),
-      ...renderOwnBodyLimit(render),
+      ...renderErrorPageOptOut(settings),
+      ...renderDefaultBodyLimit(render),
       // These variables are set here only to declare them. No other server may set them at server level, because a
       // subrequest runs its server's rewrite directives again and would reset the values of the main request.
       directive('set', '$proxy_upstream_name', literal('internal')),

@@ -9,14 +9,14 @@ import { mirror } from '../../read/annotations/mirror.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /** The directives of an outer block. Maps each directive name to the serialized arguments of all its occurrences. */
-export type Inherited = ReadonlyMap<string, string>
+export type InheritedDirectives = ReadonlyMap<string, string>
 
 /** Indexes the directives of an outer block for `withoutInherited`. */
-export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
+export function indexInheritedDirectives(nodes: readonly ConfigNode[]): InheritedDirectives {
   const lists = new Map<string, Directive[]>()
   for (const node of nodes) {
     if (node.kind !== 'directive') continue
@@ -26,7 +26,7 @@ export function inheritedFrom(nodes: readonly ConfigNode[]): Inherited {
 }
 
 /** Removes the directives that a block would inherit unchanged from its outer block. */
-export function withoutInherited(nodes: readonly ConfigNode[], outer: Inherited): readonly ConfigNode[] {
+export function withoutInherited(nodes: readonly ConfigNode[], outer: InheritedDirectives): readonly ConfigNode[] {
   const byName = new Map<string, Directive[]>()
   for (const node of nodes) {
     if (node.kind === 'directive' && outer.has(node.name))
@@ -47,16 +47,16 @@ function argumentsText(list: readonly Directive[]): string {
  * snippets (raw nginx configuration from users), or helper locations for external authentication, mirroring or error
  * pages. Such blocks would inherit the defaults from `http`, whereas in ingress-nginx they do not get them.
  */
-export function mayHoist({ settings, servers }: Model): boolean {
+export function mayHoistDefaultsToHttp({ settings, servers }: Model): boolean {
   if (settings['http-snippet'] || settings['server-snippet'] || settings['location-snippet']) return false
-  return settings['custom-http-errors'].length === 0 && servers.every(hasOnlyPlainLocations)
+  return settings['custom-http-errors'].length === 0 && servers.every(hasNoSnippetsOrHelpers)
 }
 
 /**
  * Reports whether a server has no snippet and needs no helper location. `featureOf` returns a location's parsed value
  * for one group of annotations. The result is cached for each server object.
  */
-const hasOnlyPlainLocations = oncePerObject(
+const hasNoSnippetsOrHelpers = memoizeByIdentity(
   ({ snippet, locations }: Server) =>
     snippet === undefined &&
     locations.every(

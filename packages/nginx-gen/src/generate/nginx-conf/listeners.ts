@@ -6,20 +6,20 @@ import { type Argument, type ConfigNode, directive, list, literal, word } from '
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 
 /** Renders the HTTP and HTTPS `listen` directives of the server for `host`. */
 export function renderListeners(model: Model, host: string): readonly ConfigNode[] {
   if (host !== catchAllHost) return nonDefaultListeners(model)
   const reusePort = model.settings['reuse-port'] ? ['reuseport'] : []
-  return listenersOf(model, ['default_server', ...reusePort, ...backlogOf(model.options)])
+  return renderListenDirectives(model, ['default_server', ...reusePort, ...backlogParameter(model.options)])
 }
 
 // Cached per model, because thousands of servers have the same listeners.
-const nonDefaultListeners = oncePerObject((model: Model) => listenersOf(model, []))
+const nonDefaultListeners = memoizeByIdentity((model: Model) => renderListenDirectives(model, []))
 
-function listenersOf(model: Model, defaultServerParameters: readonly string[]): readonly ConfigNode[] {
+function renderListenDirectives(model: Model, defaultServerParameters: readonly string[]): readonly ConfigNode[] {
   const { settings, options } = model
   const listenParameters = [...(settings['use-proxy-protocol'] ? ['proxy_protocol'] : []), ...defaultServerParameters]
   // Newer versions of nginx enable HTTP/2 with a directive, and older ones with a parameter of `listen`.
@@ -74,7 +74,7 @@ export function listenArgument(address: string, port: number): Argument {
 }
 
 /** Returns the `backlog=` parameter of `listen`, which is `net.core.somaxconn`, or nothing if that is unknown. */
-export function backlogOf({ backlog }: ControllerOptions): readonly string[] {
+export function backlogParameter({ backlog }: ControllerOptions): readonly string[] {
   return backlog === undefined ? [] : [`backlog=${backlog}`]
 }
 

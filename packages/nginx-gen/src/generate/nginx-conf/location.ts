@@ -16,36 +16,36 @@ import {
   literal,
   regex,
 } from '../../language/syntax/node.ts'
-import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { speaksGrpc, upstreaming } from '../../read/annotations/backend-protocol.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { backendProtocolFamily, speaksGrpc } from '../../read/annotations/backend-protocol.ts'
 import { withGeneratedGroupNames } from '../../read/annotations/captures.ts'
-import { substitutePrefix } from '../../read/annotations/default-backend.ts'
-import { luaRewrite } from '../../read/annotations/lua-directives.ts'
+import { substituteBackendPrefix } from '../../read/annotations/default-backend.ts'
+import { luaRewriteHook } from '../../read/annotations/lua-directives.ts'
 import { luaCountsConnections } from '../../read/annotations/rate-limit.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
-import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
-import { hasLua, watchesSessions } from '../../read/flags/form.ts'
+import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
+import { hasLua, tracksOpenSessions } from '../../read/flags/form.ts'
 import {
   type Family,
   featureOf,
   type HostRedirect,
-  type Placed,
+  type LocationSection,
+  locationSections,
+  type PlacedOutput,
   type RenderContext,
-  type Slot,
-  slots,
 } from '../../read/model/annotation.ts'
 import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
 import { withoutInherited } from './inherit.ts'
-import { type RenderedSettings, type RenderModel, renderOwnBodyLimit, type SettingsKey } from './render-model.ts'
+import { type RenderedSettings, type RenderModel, renderDefaultBodyLimit, type SettingsKey } from './render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
-import { type RouteVariable, withRoute } from './route-directives.ts'
+import { type RouteVariable, withRouteVariables } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
-import { overridesHsts, renderVariablesIfRead, withSnippetContext } from './snippet-context.ts'
+import { overridesHsts, renderVariablesIfRead, resolveSnippetConflicts } from './snippet-context.ts'
 import { renderStaticRedirect, renderStaticUnavailable, upstreamArgument } from './static-balancing.ts'
-import { withTlsPool } from './tls-pools.ts'
+import { withTlsConnectionPool } from './tls-pools.ts'
 
 /** A `location` block, with the directives that it needs in the enclosing `server` and `http` blocks. */
 export interface RenderedLocation {
@@ -56,13 +56,13 @@ export interface RenderedLocation {
 
 /** Renders a location with both its route variables and its settings. */
 export function renderLocation(location: Location, server: Server, render: RenderModel): RenderedLocation {
-  const settings = locationSettings(location, server, render)
+  const settings = renderLocationSettings(location, server, render)
   return {
-    location: locationBlock(location, withRouteOf(location, settings.body, render)),
+    location: locationBlock(location, prependRouteVariables(location, settings.body, render)),
     server:
-      settings.redirects.length === 0
+      settings.hostRedirects.length === 0
         ? settings.server
-        : [...settings.server, ...settings.redirects.map(renderHostRedirect)],
+        : [...settings.server, ...settings.hostRedirects.map(renderHostRedirect)],
     http: settings.http,
   }
 }
@@ -73,18 +73,18 @@ const maxCachedKeys = 256
  * Returns the settings part of a location. The result is cached, because thousands of locations share a handful of
  * distinct settings.
  */
-export function locationSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
+export function renderLocationSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   // `denied` is the reason why the location must fail closed, such as a missing auth Secret.
-  if (location.denied !== undefined) return deniedSettings(location, server, render)
-  let cache = render.rendered.get(location.features)
+  if (location.denied !== undefined) return renderDeniedSettings(location, server, render)
+  let cache = render.locationSettingsCache.get(location.features)
   if (cache === undefined) {
     cache = new Map()
-    render.rendered.set(location.features, cache)
+    render.locationSettingsCache.set(location.features, cache)
   }
   const key = settingsKeyOf(location, server, render)
   let cached = cache.get(key)
   if (cached === undefined) {
-    cached = renderSettingsPart(location, server, render)
+    cached = renderSettingsUncached(location, server, render)
     // Bounds the cache. Some keys contain a path, and stay in the cache after that path has been removed.
     if (cache.size >= maxCachedKeys) cache.clear()
     cache.set(key, cached)
@@ -98,32 +98,36 @@ export function locationSettings(location: Location, server: Server, render: Ren
  * COMPAT: as in ingress-nginx, its log settings and host-wide redirects such as `app-root` still apply (nginx.tmpl,
  * Logs, Rewrite.AppRoot).
  */
-function deniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
+function renderDeniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const outputs = renderFamilies(
     location.features,
-    renderContext(location, server, render),
+    buildRenderContext(location, server, render),
     render.model.options.extraFamilies,
   )
-  const redirects = outputs.filter((output) => output.kind === 'host-redirect')
+  const hostRedirects = outputs.filter((output) => output.kind === 'host-redirect')
   const logs = outputs.flatMap((output) => (output.kind === 'location' && output.slot === 'logs' ? output.nodes : []))
   return {
-    body: [...logs, ...renderHsts(server, render), ...renderOwnBodyLimit(render), directive('return', 503)],
+    body: [...logs, ...renderHsts(server, render), ...renderDefaultBodyLimit(render), directive('return', 503)],
     server: [],
-    redirects,
+    hostRedirects,
     http: [],
   }
 }
 
-function renderSettingsPart(location: Location, server: Server, render: RenderModel): RenderedSettings {
-  const context = renderContext(location, server, render)
+function renderSettingsUncached(location: Location, server: Server, render: RenderModel): RenderedSettings {
+  const context = buildRenderContext(location, server, render)
   const outputs = [
     // Records each request, so that the controller can close it if it is still open when newer rules would deny it.
     ...renderSessionRecord(context),
     ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
-  // `withSnippetContext` drops generated directives that a snippet sets again. `withTlsPool` gives a location with
+  // `resolveSnippetConflicts` drops generated directives that a snippet sets again. `withTlsConnectionPool` gives a location with
   // backend TLS settings a separate connection pool.
-  const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)
+  const { body, http } = withTlsConnectionPool(
+    resolveSnippetConflicts(renderSlotDirectives(outputs, context, render)),
+    context,
+    render,
+  )
   const variables = renderVariablesIfRead(body, server, render.model)
   // Some annotation values are not rendered as directives. They go into the routing table that Lua reads for each
   // request, so that they can change without a reload.
@@ -132,9 +136,9 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   )
   return {
     data: data.length === 0 ? undefined : Object.assign({}, ...data),
-    body: withoutInherited([...variables, ...renderHsts(server, render), ...body], render.inherited),
+    body: withoutInherited([...variables, ...renderHsts(server, render), ...body], render.inheritedDirectives),
     server: outputs.flatMap((output) => (output.kind === 'server' ? output.nodes : [])),
-    redirects: outputs.filter((output) => output.kind === 'host-redirect'),
+    hostRedirects: outputs.filter((output) => output.kind === 'host-redirect'),
     http: [...http, ...outputs.flatMap((output) => (output.kind === 'http' ? output.nodes : []))],
   }
 }
@@ -151,7 +155,7 @@ function settingsKeyOf({ route, features }: Location, server: Server, { model }:
   if (startsWithAny(route.path, settings['no-auth-locations'])) flags |= keyFlags.skipsAuth
   if (route.ingress === undefined) flags |= keyFlags.isBuiltIn
   if (route.backend === defaultBackendName) flags |= keyFlags.usesDefaultBackend
-  if (route.backend.startsWith(substitutePrefix)) flags |= keyFlags.usesCustomDefaultBackend
+  if (route.backend.startsWith(substituteBackendPrefix)) flags |= keyFlags.usesCustomDefaultBackend
   const hasRewriteTarget = featureOf(features, rewrite).target !== undefined
   // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
   // the host, path and backend.
@@ -198,18 +202,18 @@ function renderFamilies(
   features: FeatureValues,
   context: RenderContext,
   extra: readonly Family<unknown>[],
-): readonly Placed[] {
+): readonly PlacedOutput[] {
   const all = extra.length === 0 ? families : [...families, ...extra]
   return all.flatMap((family) => family.render?.(featureOf(features, family), context) ?? [])
 }
 
 /** Builds the argument for the `render` function of each annotation family. */
-function renderContext(
+function buildRenderContext(
   location: Location,
   server: Server,
-  { model, filePath, paths, form }: RenderModel,
+  { model, filePath, paths, configForm }: RenderModel,
 ): RenderContext {
-  const isGrpc = speaksGrpc(featureOf(location.features, upstreaming), location.route.backend)
+  const isGrpc = speaksGrpc(featureOf(location.features, backendProtocolFamily), location.route.backend)
   return {
     location,
     server,
@@ -217,10 +221,10 @@ function renderContext(
     options: model.options,
     filePath,
     tempDir: paths.tempDir,
-    hasRouteData: form === 'route-data',
+    hasRouteData: configForm === 'route-data',
     // Lua takes over `limit-connections` only if there is no extension, because an extension may rely on nginx's own
     // directives.
-    mayCountConnections: watchesSessions(model.options) && model.options.hasExtension !== true,
+    mayCountConnections: tracksOpenSessions(model.options) && model.options.hasExtension !== true,
     setHeader: isGrpc ? 'grpc_set_header' : 'proxy_set_header',
   }
 }
@@ -235,25 +239,29 @@ const exactSign = literal('=')
 
 /** The nginx variables that identify a location's route. Logs, metrics and error pages read them. */
 export const routeVariables: readonly RouteVariable[] = [
-  { name: 'namespace', of: ({ ingress }) => ingress?.namespace ?? '' },
-  { name: 'ingress_name', of: ({ ingress }) => ingress?.name ?? '' },
-  { name: 'service_name', of: ({ serviceName }) => serviceName },
-  { name: 'service_port', of: ({ servicePort }) => servicePort },
-  { name: 'location_path', of: ({ rulePath }) => rulePath },
-  { name: 'proxy_upstream_name', of: ({ backend }) => backendLabel(backend) },
+  { name: 'namespace', valueFor: ({ ingress }) => ingress?.namespace ?? '' },
+  { name: 'ingress_name', valueFor: ({ ingress }) => ingress?.name ?? '' },
+  { name: 'service_name', valueFor: ({ serviceName }) => serviceName },
+  { name: 'service_port', valueFor: ({ servicePort }) => servicePort },
+  { name: 'location_path', valueFor: ({ rulePath }) => rulePath },
+  { name: 'proxy_upstream_name', valueFor: ({ backend }) => backendLabel(backend) },
 ]
 
-function withRouteOf(
+function prependRouteVariables(
   { route }: Location,
   settings: readonly ConfigNode[],
-  { model, backends, lastLocation }: RenderModel,
+  { model, backends, lastLocationCache }: RenderModel,
 ): readonly ConfigNode[] {
-  // `withRoute` also puts one `set` per variable before the settings, reusing those of the previous location if equal.
-  if (hasLua(model.options)) return withRoute(route, settings, routeVariables, lastLocation)
-  const sets = routeVariables.map(({ name, of }) => {
+  // `withRouteVariables` also puts one `set` per variable before the settings, reusing those of the previous location if equal.
+  if (hasLua(model.options)) return withRouteVariables(route, settings, routeVariables, lastLocationCache)
+  const sets = routeVariables.map(({ name, valueFor }) => {
     // Without Lua, this variable selects the upstream, so it must contain the choice between a backend and its canary.
     const isUpstream = name === 'proxy_upstream_name'
-    return directive('set', `$${name}`, isUpstream ? upstreamArgument(route.backend, backends) : literal(of(route)))
+    return directive(
+      'set',
+      `$${name}`,
+      isUpstream ? upstreamArgument(route.backend, backends) : literal(valueFor(route)),
+    )
   })
   return [...sets, ...settings]
 }
@@ -273,21 +281,25 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
  * Renders the directives of the settings part, ordered by "slot" (a section of the location, such as `auth` or
  * `proxy`). The caller removes those that the location inherits from `http` anyway.
  */
-function renderSettings(outputs: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
-  const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))
+function renderSlotDirectives(
+  outputs: readonly PlacedOutput[],
+  context: RenderContext,
+  render: RenderModel,
+): ConfigNode[] {
+  const bySlot = new Map<LocationSection, ConfigNode[]>(locationSections.map((slot) => [slot, []]))
   const headers: RequestHeader[] = []
   for (const output of outputs) {
     if (output.kind === 'location') bySlot.get(output.slot)?.push(...output.nodes)
     else if (output.kind === 'request-header') headers.push(output)
   }
-  bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.headers, headers), context.setHeader))
+  bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.requestHeaders, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
-  if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
+  if (snippet !== '') bySlot.get('snippet')?.push(renderUserSnippet(snippet))
   // Without Lua, the HTTPS redirect and the 503 go in the `return` slot, before the rewrite, because nginx skips
   // an `if` or `return` that follows `rewrite … break`. A Lua handler runs after all of those, wherever it is placed.
   const logicSlot = hasLua(context.options) ? 'rewrite' : 'return'
   bySlot.get(logicSlot)?.push(...renderRequestLogic(context, render))
-  return slots.flatMap((slot) => bySlot.get(slot) ?? [])
+  return locationSections.flatMap((slot) => bySlot.get(slot) ?? [])
 }
 
 /**
@@ -295,10 +307,10 @@ function renderSettings(outputs: readonly Placed[], context: RenderContext, rend
  * call if Lua is available, and plain directives otherwise.
  */
 function renderRequestLogic(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
-  if (hasLua(model.options)) return [luaRewrite(luaCountsConnections(context))]
+  if (hasLua(model.options)) return [luaRewriteHook(luaCountsConnections(context))]
   const { location, server } = context
   const redirect = featureOf(location.features, sslRedirect)
-  const mode = redirectMode(redirect, location.route.path, model.settings)
+  const mode = sslRedirectMode(redirect, location.route.path, model.settings)
   return [
     ...renderStaticRedirect(redirect, mode, server.certificate !== undefined, model),
     ...renderStaticUnavailable(location.route.backend, backends),

@@ -20,14 +20,14 @@ export function renderHttpLogs({ settings }: Model, paths: ConfigPaths): readonl
   const format = directive(
     'log_format',
     'upstreaminfo',
-    ...escapeOf(settings),
+    ...escapeParameter(settings),
     interpolated(settings['log-format-upstream']),
   )
   if (settings['disable-access-log'] || settings['disable-http-access-log'])
     return [format, directive('access_log', 'off')]
   const path = settings['http-access-log-path'] || settings['access-log-path']
   const params = settings['access-log-params'].split(' ').filter((text) => text !== '')
-  const target = settings['enable-syslog'] ? syslog(settings) : literal(accessLogPath(path, paths))
+  const target = settings['enable-syslog'] ? syslogTarget(settings) : literal(accessLogPath(path, paths))
   const logParams = settings['enable-syslog'] ? [] : params.map(literal)
   // `$loggable` is 0 for the URLs in the setting `skip-access-log-urls`.
   return [format, directive('access_log', target, 'upstreaminfo', ...logParams, 'if=$loggable')]
@@ -45,7 +45,7 @@ export function renderStreamLogs({ settings }: Model, paths: ConfigPaths): reado
 
 /** Renders `error_log`. The main context, `http` and `stream` all use the same directive. */
 export function renderErrorLog({ settings, options }: Model, paths: ConfigPaths): ConfigNode {
-  const target = settings['enable-syslog'] ? syslog(settings) : literal(errorLogPath(settings, paths))
+  const target = settings['enable-syslog'] ? syslogTarget(settings) : literal(errorLogPath(settings, paths))
   return directive('error_log', target, options.debugLog ? 'debug' : settings['error-log-level'])
 }
 
@@ -69,12 +69,12 @@ function isStdout(path: string): boolean {
   return path === 'stdout' || path === '/dev/stdout'
 }
 
-function escapeOf(settings: Model['settings']): Argument[] {
+function escapeParameter(settings: Model['settings']): Argument[] {
   if (settings['log-format-escape-none']) return [word('escape=none')]
   return settings['log-format-escape-json'] ? [word('escape=json')] : []
 }
 
-function syslog(settings: Model['settings']): Argument {
+function syslogTarget(settings: Model['settings']): Argument {
   const host = settings['syslog-host'] || '127.0.0.1'
   const address = familyOf(host) === 6 ? `[${host}]` : host
   // Joins the parts into one argument, with no separator.

@@ -10,24 +10,24 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, block, type ConfigNode, directive, literal, word } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
-import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
-import { connectTimeout } from './gateway-streams.ts'
-import { backlogOf, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
+import { firstHopKeepalive, gatewaySecondHopSocket } from './gateway-passthrough.ts'
+import { streamConnectTimeout } from './gateway-streams.ts'
+import { backlogParameter, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
-import { ingressAddressSource, renderHopSource } from './real-ip.ts'
-import { renderRecordedTarget } from './sessions.ts'
-import { renderHeadlessPass } from './stream-script.ts'
-import { renderChoice, renderNamedTarget } from './stream-target.ts'
-import { mapKey, wildcardPattern } from './variables.ts'
+import { ingressAddressSource, renderPassthroughProxyBind } from './real-ip.ts'
+import { renderRecordingProxyPass } from './sessions.ts'
+import { renderHeadlessProxyPass } from './stream-script.ts'
+import { renderDnsNameProxyPass, renderWeightedTargets } from './stream-target.ts'
+import { escapeMapKey, wildcardHostRegex } from './variables.ts'
 
 /** A host whose TLS connections are passed through to `target`, the `address:port` of its backend. */
 interface PassthroughHost {
   readonly host: string
   readonly target: string
   /** The directives with which the host's second hop connects to the backend. */
-  readonly pass: readonly ConfigNode[]
+  readonly passDirectives: readonly ConfigNode[]
   /** The blocks that `pass` needs in the `stream` block, such as an upstream. */
-  readonly nodes: readonly ConfigNode[]
+  readonly streamBlocks: readonly ConfigNode[]
 }
 
 /**
@@ -38,18 +38,25 @@ export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessi
   const { options, servers } = model
   // The HTTPS server, which terminates TLS for all names that are not passed through.
   const httpsServer = word(`127.0.0.1:${options.passthroughProxyPort}`)
-  const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
+  const hosts = servers
+    .map((server) => buildPassthroughHost(server, options, paths))
+    .filter((host) => host !== undefined)
   // The HTTPS server may trust headers such as X-Forwarded-For only if the first hop's peer is a trusted proxy. If it
   // reads such headers, the first hop signals that trust by connecting from one of two loopback addresses.
-  const source = renderHopSource(ingressAddressSource(model), options.httpsPort, targetVariable, httpsServer.text)
-  // `source.server` and `recorded.pass` go into the first hop. The two `stream` fields have the maps that they need.
-  const recorded = renderRecordedTarget(targetVariable, httpsServer.text, recordsSessions)
+  const hopBind = renderPassthroughProxyBind(
+    ingressAddressSource(model),
+    options.httpsPort,
+    targetVariable,
+    httpsServer.text,
+  )
+  // `hopBind.server` and `recordedPass.pass` go into the first hop. The two `stream` fields have the maps that they need.
+  const recordedPass = renderRecordingProxyPass(targetVariable, httpsServer.text, recordsSessions)
   return [
-    ...source.stream,
-    ...recorded.stream,
-    ...hosts.flatMap(({ nodes }) => nodes),
+    ...hopBind.stream,
+    ...recordedPass.stream,
+    ...hosts.flatMap(({ streamBlocks }) => streamBlocks),
     renderSniMap(model, hosts, httpsServer, paths.streamDir),
-    renderFirstHop(model, source.server, recorded.pass),
+    renderFirstHop(model, hopBind.server, recordedPass.pass),
     ...renderSecondHops(hosts, paths.streamDir),
   ]
 }
@@ -62,7 +69,7 @@ const idleTimeout = directive('proxy_timeout', '7d')
 const halfClose = directive('proxy_half_close', 'on')
 
 /** Returns `undefined` if the server does not use passthrough. */
-function passthroughHost(
+function buildPassthroughHost(
   { host, passthrough, passthroughBackend: headlessBackend, locations }: Server,
   options: Model['options'],
   { streamScript }: ConfigPaths,
@@ -73,16 +80,21 @@ function passthroughHost(
   // with an `upstream` block.
   if (headlessBackend !== undefined) {
     if (streamScript !== undefined)
-      return { host, target, pass: [connectTimeout, ...renderHeadlessPass(headlessBackend, options)], nodes: [] }
-    const { value, nodes } = renderChoice([{ weight: 1, backend: headlessBackend }], options)
-    return { host, target, pass: [connectTimeout, directive('proxy_pass', value)], nodes }
+      return {
+        host,
+        target,
+        passDirectives: [streamConnectTimeout, ...renderHeadlessProxyPass(headlessBackend, options)],
+        streamBlocks: [],
+      }
+    const { value, nodes: streamBlocks } = renderWeightedTargets([{ weight: 1, backend: headlessBackend }], options)
+    return { host, target, passDirectives: [streamConnectTimeout, directive('proxy_pass', value)], streamBlocks }
   }
   if (parseIp(passthrough.address) !== undefined)
-    return { host, target, pass: [directive('proxy_pass', literal(target))], nodes: [] }
+    return { host, target, passDirectives: [directive('proxy_pass', literal(target))], streamBlocks: [] }
   // The backend is a DNS name. The controller limits nginx's DNS lookups per namespace, and this one counts against the
   // namespace of the Ingress for `/`. That is the last location, because locations are sorted longest first.
   const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
-  return { host, target, pass: renderNamedTarget(passthrough, namespace, options), nodes: [] }
+  return { host, target, passDirectives: renderDnsNameProxyPass(passthrough, namespace, options), streamBlocks: [] }
 }
 
 /** The socket is named after its target, so that after a reload the old workers still reach the same backend. */
@@ -102,20 +114,21 @@ function renderSniMap(
   // Adds the TLSRoutes of Gateways that share this first hop. `own` is set if a Gateway has a port of its own instead.
   for (const gatewayPort of model.gateway?.passthrough ?? [])
     if (gatewayPort.own === undefined)
-      for (const { hostname } of gatewayPort.hosts) nextHops.set(hostname, secondHop(gatewayPort, streamDir))
+      for (const { hostname } of gatewayPort.hosts)
+        nextHops.set(hostname, gatewaySecondHopSocket(gatewayPort, streamDir))
   const entries = [...nextHops].map(([host, nextHop]) => directive(sniKey(host), nextHop))
   return block('map', ['$ssl_preread_server_name', targetVariable], [directive('default', httpsServer), ...entries])
 }
 
 /** Returns the map key for a host. A wildcard becomes a case-insensitive regex (`~*`). */
 function sniKey(host: string): string {
-  return host.startsWith('*.') ? wildcardPattern(host).text.replace('~', '~*') : mapKey(host)
+  return host.startsWith('*.') ? wildcardHostRegex(host).text.replace('~', '~*') : escapeMapKey(host)
 }
 
 function renderFirstHop(model: Model, proxyBind: readonly ConfigNode[], proxyPass: ConfigNode): ConfigNode {
   const { options, settings } = model
   const usesProxyProtocol = settings['use-proxy-protocol']
-  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogParameter(options), firstHopKeepalive]
   const trusted = usesProxyProtocol ? settings['proxy-real-ip-cidr'] : []
   const children = [
     ...listenAddresses(model).map((address) =>
@@ -136,7 +149,7 @@ function renderFirstHop(model: Model, proxyBind: readonly ConfigNode[], proxyPas
 
 /** Renders one server for each distinct target. */
 function renderSecondHops(hosts: readonly PassthroughHost[], streamDir: string): readonly ConfigNode[] {
-  const passByTarget = new Map(hosts.map(({ target, pass }) => [target, pass]))
+  const passByTarget = new Map(hosts.map(({ target, passDirectives }) => [target, passDirectives]))
   return [...passByTarget]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([target, pass]) => {

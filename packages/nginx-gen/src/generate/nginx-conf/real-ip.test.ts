@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
-import { covers } from '../../simulate/address.ts'
-import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+import { rangeContains } from '../../simulate/address.ts'
+import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 
 const forwarded = { 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': '10.0.0.0/8' }
 const both = { ...forwarded, 'use-proxy-protocol': 'true' }
-const behindHop = (more) => shop({ configMap: { ...forwarded, ...more }, options: { sslPassthrough: true } })
+const behindHop = (more) => renderShop({ configMap: { ...forwarded, ...more }, options: { sslPassthrough: true } })
 const trustedInHttp = ({ tree }) =>
   tree
     .find(({ name }) => name === 'http')
@@ -19,7 +19,7 @@ it.each([
   (range, believed) => {
     const ranges = trustedInHttp(behindHop({ 'proxy-real-ip-cidr': range }))
     const addresses = ['127.0.0.1', '127.0.4.44', '127.0.4.45', '127.0.4.46', '203.0.113.1']
-    expect(addresses.filter((address) => ranges.some((one) => covers(one, address)))).toEqual(believed)
+    expect(addresses.filter((address) => ranges.some((one) => rangeContains(one, address)))).toEqual(believed)
   },
 )
 
@@ -35,13 +35,13 @@ it('with SSL passthrough, locations fall back to the PROXY protocol address, and
 })
 
 it('with forwarded headers and the PROXY protocol, trusts proxies in locations but not in the http block', () => {
-  const built = shop({ configMap: both })
+  const built = renderShop({ configMap: both })
   expect(trustedInHttp(built)).toEqual([])
   expect(locationLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
 })
 
 it('a server-snippet with its own real_ip_header keeps the trusted proxies, and locations do not override it', () => {
-  const built = shop({ configMap: { ...both, 'server-snippet': 'real_ip_header CF-Connecting-IP;' } })
+  const built = renderShop({ configMap: { ...both, 'server-snippet': 'real_ip_header CF-Connecting-IP;' } })
   expect(serverLines(built)).toContain('set_real_ip_from 10.0.0.0/8')
   expect(locationLines(built).join()).not.toContain('real_ip')
 })

@@ -12,7 +12,7 @@
 // X-Forwarded-For.
 //
 // 1. One source: the first try reads it, and there is no second try.
-// 2. A forwarding header behind the hop (`isHiddenByHop`): the first try reads the header. If that does not replace the
+// 2. A forwarding header behind the hop (`passthroughHidesClient`): the first try reads the header. If that does not replace the
 //    address, the second try reads the hop's PROXY header.
 // 3. The PROXY protocol and a forwarding header (`usesProtocolAndHeader`): nginx joins both in an *internal header*.
 //    The first try trusts no address, and the second try reads that header.
@@ -24,9 +24,9 @@ import type { Model } from '../../read/model/model.ts'
 import { headerVariable } from './request-headers.ts'
 
 /** How a port learns the client's address, and which proxies it trusts to report that address. */
-export interface ClientSource {
+export interface ClientAddressSource {
   /** The addresses and CIDR ranges of the trusted proxies. */
-  readonly trusted: readonly string[]
+  readonly trustedProxies: readonly string[]
   readonly usesProxyProtocol: boolean
   /**
    * The request header that carries the address, if any. With the PROXY protocol, this is an internal header that nginx
@@ -34,7 +34,7 @@ export interface ClientSource {
    */
   readonly header: string | undefined
   /** Whether HTTPS connections arrive through the hop, which reports its peer in a PROXY header. */
-  readonly isBehindHop: boolean
+  readonly isBehindPassthrough: boolean
 }
 
 /**
@@ -44,15 +44,15 @@ export interface ClientSource {
 const hopAddresses = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
 /** Returns the client source of the HTTP and HTTPS ports that serve Ingresses, according to the ConfigMap. */
-export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
+export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientAddressSource {
   const usesProxyProtocol = settings['use-proxy-protocol']
   const readsHeader = settings['use-forwarded-headers'] || (settings['enable-real-ip'] && !usesProxyProtocol)
   const header = settings[usesProxyProtocol ? 'forwarded-for-proxy-protocol-header' : 'forwarded-for-header']
   return {
-    trusted: usesProxyProtocol || readsHeader ? settings['proxy-real-ip-cidr'] : [],
+    trustedProxies: usesProxyProtocol || readsHeader ? settings['proxy-real-ip-cidr'] : [],
     usesProxyProtocol,
     header: readsHeader ? header : undefined,
-    isBehindHop: options.sslPassthrough,
+    isBehindPassthrough: options.sslPassthrough,
   }
 }
 
@@ -60,36 +60,38 @@ export function ingressAddressSource({ settings, options }: Pick<Model, 'setting
  * Returns the client source of one port of a Gateway that has its own Service. The Gateway's parameters override the
  * ConfigMap.
  */
-export function gatewaySource(
-  {
-    parameters = {},
-    isBehindPassthrough: isBehindHop = false,
-  }: Pick<GatewayPort, 'parameters' | 'isBehindPassthrough'>,
+export function gatewayAddressSource(
+  { parameters = {}, isBehindPassthrough = false }: Pick<GatewayPort, 'parameters' | 'isBehindPassthrough'>,
   model: Model,
-): ClientSource {
+): ClientAddressSource {
   const shared = ingressAddressSource(model)
   const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
-  if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol) return { ...shared, isBehindHop }
+  if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol)
+    return { ...shared, isBehindPassthrough }
   // A Gateway's own parameters give one source: the PROXY protocol if enabled, else X-Forwarded-For from its proxies.
   const readsHeader = trustedProxies !== undefined && !usesProxyProtocol
   const header = readsHeader ? 'X-Forwarded-For' : undefined
-  return { trusted: trustedProxies ?? [], usesProxyProtocol, header, isBehindHop }
+  return { trustedProxies: trustedProxies ?? [], usesProxyProtocol, header, isBehindPassthrough }
 }
 
 /**
  * Reports whether the hop can hide the client's address: a request without a trusted forwarding header keeps the hop's
  * loopback address until the second try.
  */
-export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: ClientSource): boolean {
-  return isBehindHop && header !== undefined && !usesProxyProtocol
+export function passthroughHidesClient({
+  isBehindPassthrough,
+  header,
+  usesProxyProtocol,
+}: ClientAddressSource): boolean {
+  return isBehindPassthrough && header !== undefined && !usesProxyProtocol
 }
 
 /**
  * Renders a `geo` block that sets `variable` to 1 if the connection comes from a proxy whose PROXY header is trusted,
  * and to 0 otherwise.
  */
-export function renderPeerTrust(source: ClientSource, variable: string): ConfigNode {
-  return renderIsInRanges('$realip_remote_addr', variable, proxiesOf(source))
+export function renderPeerTrust(source: ClientAddressSource, variable: string): ConfigNode {
+  return renderIsInRanges('$realip_remote_addr', variable, trustedProxyProtocolPeers(source))
 }
 
 /**
@@ -98,7 +100,11 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
  *
  * @param peerTrustVariable - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
  */
-export function renderSenderTrust(source: ClientSource, variable: string, peerTrustVariable: string): ConfigNode {
+export function renderSenderTrust(
+  source: ClientAddressSource,
+  variable: string,
+  peerTrustVariable: string,
+): ConfigNode {
   // Cases 2 and 3 (see above) must not read `$remote_addr`: nginx would cache it before the second try has set it.
   if (usesProtocolAndHeader(source)) {
     // Both the peer and the address in its PROXY header must be trusted. `renderInternalHeader` defines
@@ -108,44 +114,47 @@ export function renderSenderTrust(source: ClientSource, variable: string, peerTr
   }
   // `$realip_remote_addr` is the connection's peer. Its `$kubewire_` variant is the hop's peer instead of the hop. With
   // the PROXY protocol, the sender is the address in the PROXY header, which the first try has put in `$remote_addr`.
-  const peer = isHiddenByHop(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
-  return renderIsInRanges(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trusted)
+  const peer = passthroughHidesClient(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
+  return renderIsInRanges(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trustedProxies)
 }
 
 function renderIsInRanges(address: string, variable: string, ranges: readonly string[]): ConfigNode {
   return block('geo', [address, variable], [directive('default', 0), ...ranges.map((range) => directive(range, 1))])
 }
 
-/** Reports whether `isHiddenByHop` is true for any port. */
-export function hasHidingHop(model: Model): boolean {
-  const gatewaySources = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
-  return [ingressAddressSource(model), ...gatewaySources].some(isHiddenByHop)
+/** Reports whether `passthroughHidesClient` is true for any port. */
+export function anyPassthroughHidesClient(model: Model): boolean {
+  const gatewaySources = (model.gateway?.ports ?? []).map((port) => gatewayAddressSource(port, model))
+  return [ingressAddressSource(model), ...gatewaySources].some(passthroughHidesClient)
 }
 
 /** Renders the realip directives of the first try, for the `http` block or a server. */
-export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
-  const { trusted, header, isBehindHop } = source
-  if (isHiddenByHop(source)) return renderTry(header, [...trusted.flatMap(withoutUntrustedHop), hopAddresses.trusted])
+export function renderServerRealIp(source: ClientAddressSource): readonly ConfigNode[] {
+  const { trustedProxies, header, isBehindPassthrough } = source
+  if (passthroughHidesClient(source))
+    return renderRealIpDirectives(header, [...trustedProxies.flatMap(withoutUntrustedHop), hopAddresses.trusted])
   // Trusts no address yet: until nginx overwrites the internal header, it contains whatever the client sent.
-  if (usesProtocolAndHeader(source)) return renderTry(header, [])
-  return trusted.length > 0 || isBehindHop ? renderTry(header, proxiesOf(source)) : []
+  if (usesProtocolAndHeader(source)) return renderRealIpDirectives(header, [])
+  return trustedProxies.length > 0 || isBehindPassthrough
+    ? renderRealIpDirectives(header, trustedProxyProtocolPeers(source))
+    : []
 }
 
 /**
  * Renders the realip directives of the second try, which every location needs. Returns none if the first try is enough.
  */
-export function renderSecondTry(source: ClientSource): readonly ConfigNode[] {
-  if (isHiddenByHop(source)) return renderTry(undefined, [hopAddresses.both])
-  return usesProtocolAndHeader(source) ? renderTry(source.header, proxiesOf(source)) : []
+export function renderLocationRealIp(source: ClientAddressSource): readonly ConfigNode[] {
+  if (passthroughHidesClient(source)) return renderRealIpDirectives(undefined, [hopAddresses.both])
+  return usesProtocolAndHeader(source) ? renderRealIpDirectives(source.header, trustedProxyProtocolPeers(source)) : []
 }
 
 /** Renders the realip directives and variables of the `http` block. */
 export function renderRealIp(model: Model): readonly ConfigNode[] {
   const source = ingressAddressSource(model)
   return [
-    ...renderFirstTry(source),
+    ...renderServerRealIp(source),
     ...(usesProtocolAndHeader(source) ? renderInternalHeader(model.settings) : []),
-    ...(hasHidingHop(model) ? renderAddressVariables() : []),
+    ...(anyPassthroughHidesClient(model) ? renderAddressVariables() : []),
   ]
 }
 
@@ -157,16 +166,16 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
  * @param targetVariable - the nginx variable that holds the address to which the hop connects
  * @param httpsServer - the address of the HTTPS server that terminates TLS
  */
-export function renderHopSource(
-  source: ClientSource,
+export function renderPassthroughProxyBind(
+  source: ClientAddressSource,
   port: number,
   targetVariable: string,
   httpsServer: string,
 ): Record<'stream' | 'server', readonly ConfigNode[]> {
-  if (!isHiddenByHop(source)) return { stream: [], server: [] }
+  if (!passthroughHidesClient(source)) return { stream: [], server: [] }
   const sourceAddress = `$hop_address_${port}`
   const bindAddress = `$hop_bind_${port}`
-  const entries = source.trusted.map((range) => directive(range, hopAddresses.trusted))
+  const entries = source.trustedProxies.map((range) => directive(range, hopAddresses.trusted))
   return {
     stream: [
       block('geo', [sourceAddress], [directive('default', hopAddresses.untrusted), ...entries]),
@@ -178,17 +187,17 @@ export function renderHopSource(
 }
 
 /** Reports whether the port takes the client's address from both the PROXY protocol and a forwarding header. */
-function usesProtocolAndHeader({ header, usesProxyProtocol }: ClientSource): boolean {
+function usesProtocolAndHeader({ header, usesProxyProtocol }: ClientAddressSource): boolean {
   return usesProxyProtocol && header !== undefined
 }
 
 /** Returns the peers whose PROXY header is trusted. They include the hop, which by default connects from 127.0.0.1. */
-function proxiesOf({ trusted, isBehindHop }: ClientSource): readonly string[] {
-  return isBehindHop ? [...trusted, '127.0.0.1'] : trusted
+function trustedProxyProtocolPeers({ trustedProxies, isBehindPassthrough }: ClientAddressSource): readonly string[] {
+  return isBehindPassthrough ? [...trustedProxies, '127.0.0.1'] : trustedProxies
 }
 
 /** Renders the realip directives of one attempt. Without `header`, the address comes from the PROXY protocol. */
-function renderTry(header: string | undefined, trusted: readonly string[]): readonly ConfigNode[] {
+function renderRealIpDirectives(header: string | undefined, trusted: readonly string[]): readonly ConfigNode[] {
   return [
     directive('real_ip_header', literal(header ?? 'proxy_protocol')),
     directive('real_ip_recursive', 'on'),

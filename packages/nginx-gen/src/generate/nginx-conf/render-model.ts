@@ -8,19 +8,19 @@
 import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { families } from '../../read/annotations/registry.ts'
-import { type ConfigForm, chooseForm, hasLua } from '../../read/flags/form.ts'
+import { type ConfigForm, chooseConfigForm, hasLua } from '../../read/flags/form.ts'
 import { featureOf, type HostRedirect, type RenderContext } from '../../read/model/annotation.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RouteData } from '../../read/model/route-data.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
-import { type Inherited, inheritedFrom } from './inherit.ts'
+import { type InheritedDirectives, indexInheritedDirectives } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
 import { commonRequestHeaders, type RequestHeader, renderHeaders } from './request-headers.ts'
 import type { LastLocationCache } from './route-directives.ts'
-import { hasTenantDefaultContext } from './tls-context.ts'
+import { hasCustomCatchAllTls } from './tls-context.ts'
 
 /** The model, with the derived values and caches that all servers and locations share. */
 export interface RenderModel {
@@ -29,29 +29,29 @@ export interface RenderModel {
   readonly filePath: (name: string) => string
   readonly backends: ReadonlyMap<string, Backend>
   /** The request headers that nginx sends to every backend. */
-  readonly headers: readonly RequestHeader[]
+  readonly requestHeaders: readonly RequestHeader[]
   /**
    * Whether the directives of a location without annotations are written once in `http`, instead of in every location.
    */
-  readonly hoists: boolean
+  readonly hoistsDefaultsToHttp: boolean
   /**
-   * How much of the configuration is moved into Lua. `renderModelOf` sets `without-lua` or `server-blocks`, in which
+   * How much of the configuration is moved into Lua. `buildRenderModel` sets `without-lua` or `server-blocks`, in which
    * each host has a server block. Code that renders locations for the Lua router overrides the field.
    */
-  readonly form: ConfigForm
+  readonly configForm: ConfigForm
   /** The location defaults that are written in the `http` block. */
-  readonly defaults: readonly ConfigNode[]
+  readonly httpDefaults: readonly ConfigNode[]
   /**
    * An index of `defaults`, with which a location omits the directives that it inherits unchanged. It is empty unless
-   * `hoists` is true.
+   * `hoistsDefaultsToHttp` is true.
    */
-  readonly inherited: Inherited
+  readonly inheritedDirectives: InheritedDirectives
   /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
-  readonly rendered: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>
+  readonly locationSettingsCache: WeakMap<FeatureValues, Map<SettingsKey, RenderedSettings>>
   /** Caches the rendered server blocks. */
-  readonly servers: WeakMap<Server, RenderedServer>
+  readonly serverBlockCache: WeakMap<Server, RenderedServer>
   /** Caches the previous location, whose `set` directives the next one can often reuse. */
-  readonly lastLocation: LastLocationCache
+  readonly lastLocationCache: LastLocationCache
 }
 
 /** A cache key for the inputs of a location's settings, other than its annotation values. */
@@ -68,7 +68,7 @@ export interface RenderedSettings {
   readonly body: readonly ConfigNode[]
   readonly server: readonly ConfigNode[]
   /** Redirects that apply to the whole host, such as that of `app-root`. */
-  readonly redirects: readonly HostRedirect[]
+  readonly hostRedirects: readonly HostRedirect[]
   /** Values that Lua reads from the routing table, and that are therefore not in the directives. */
   readonly data?: RouteData | undefined
   readonly http: readonly ConfigNode[]
@@ -79,43 +79,43 @@ const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response'
 
 /**
  * Computes the values that all locations share. The caches of `previous` may be reused if the options, settings and
- * paths are unchanged. If `hoists` is true, the default directives of locations are written once in `http`.
+ * paths are unchanged. If `hoistsDefaultsToHttp` is true, the default directives of locations are written once in `http`.
  */
-export function renderModelOf(
+export function buildRenderModel(
   model: Model,
   paths: ConfigPaths,
   previous: RenderModel | undefined,
-  hoists: boolean,
+  hoistsDefaultsToHttp: boolean,
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
-  if (previous?.hoists === hoists && hasSameGlobalInputs(previous, model, paths))
+  if (previous?.hoistsDefaultsToHttp === hoistsDefaultsToHttp && hasSameGlobalInputs(previous, model, paths))
     return { ...previous, model, paths, backends, ...reusableCaches(previous, model, backends) }
-  const headers = commonRequestHeaders(model)
+  const requestHeaders = commonRequestHeaders(model)
   const filePath = (name: string): string => `${paths.filesDir}/${name}`
-  // Even without `hoists`, two defaults are written in the `http` block.
-  const defaults = hoists
+  // Even without `hoistsDefaultsToHttp`, two defaults are written in the `http` block.
+  const httpDefaults = hoistsDefaultsToHttp
     ? [
-        ...defaultDirectives(model, paths, filePath),
-        ...renderHeaders(headers, 'proxy_set_header'),
-        ...renderHeaders(headers, 'grpc_set_header'),
+        ...renderDefaultDirectives(model, paths, filePath),
+        ...renderHeaders(requestHeaders, 'proxy_set_header'),
+        ...renderHeaders(requestHeaders, 'grpc_set_header'),
       ]
     : [
         directive('client_body_buffer_size', literal(model.settings['client-body-buffer-size'])),
         directive('port_in_redirect', 'off'),
       ]
   return {
-    form: chooseForm(model.options, 'static'),
-    hoists,
+    configForm: chooseConfigForm(model.options, 'static'),
+    hoistsDefaultsToHttp,
     backends,
     model,
     paths,
     filePath,
-    headers,
-    defaults,
-    inherited: inheritedFrom(hoists ? defaults : []),
-    rendered: new WeakMap(),
-    servers: new WeakMap(),
-    lastLocation: { last: undefined },
+    requestHeaders,
+    httpDefaults,
+    inheritedDirectives: indexInheritedDirectives(hoistsDefaultsToHttp ? httpDefaults : []),
+    locationSettingsCache: new WeakMap(),
+    serverBlockCache: new WeakMap(),
+    lastLocationCache: { last: undefined },
   }
 }
 
@@ -124,13 +124,15 @@ function reusableCaches(
   previous: RenderModel,
   model: Model,
   backends: RenderModel['backends'],
-): Pick<RenderModel, 'rendered' | 'servers'> {
+): Pick<RenderModel, 'locationSettingsCache' | 'serverBlockCache'> {
   // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
-  if (!hasLua(model.options)) return { rendered: new WeakMap(), servers: unchangedServers(previous, model, backends) }
+  if (!hasLua(model.options))
+    return { locationSettingsCache: new WeakMap(), serverBlockCache: unchangedServers(previous, model, backends) }
   // `extraFamilies` are the annotations that a user's plug-in (an extension) adds. Their directives may depend on parts
   // of a location that the key of `rendered` does not cover, so that cache is dropped if there are any.
-  const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
-  return { rendered, servers: previous.servers }
+  const locationSettingsCache =
+    model.options.extraFamilies.length === 0 ? previous.locationSettingsCache : new WeakMap()
+  return { locationSettingsCache, serverBlockCache: previous.serverBlockCache }
 }
 
 /**
@@ -141,7 +143,7 @@ function unchangedServers(
   previous: RenderModel,
   model: Model,
   backends: RenderModel['backends'],
-): RenderModel['servers'] {
+): RenderModel['serverBlockCache'] {
   const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
   const hasSameBackends = ({ route }: Location): boolean => {
     if (!isSameBackend(route.backend)) return false
@@ -150,12 +152,12 @@ function unchangedServers(
   }
   const isSameServer = createServerComparison()
   const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
-  const stillValid: RenderModel['servers'] = new WeakMap()
+  const stillValid: RenderModel['serverBlockCache'] = new WeakMap()
   for (const server of model.servers) {
     const old = byHost.get(server.host)
     if (old === undefined) continue
     if (old !== server && !isSameServer(server, old)) continue
-    const rendered = previous.servers.get(old)
+    const rendered = previous.serverBlockCache.get(old)
     if (server.locations.every(hasSameBackends) && rendered) stillValid.set(server, rendered)
   }
   return stillValid
@@ -166,8 +168,8 @@ function unchangedServers(
  * locations share a few of them.
  */
 function createServerComparison(): (current: Server, old: Server) => boolean {
-  const isSameFeatures = oncePerObject((current: FeatureValues) =>
-    oncePerObject((old: FeatureValues) => deepEqual(old, current)),
+  const isSameFeatures = memoizeByIdentity((current: FeatureValues) =>
+    memoizeByIdentity((old: FeatureValues) => deepEqual(old, current)),
   )
   // These two compare one field separately, then overwrite it with the old value so that `deepEqual` checks the rest.
   const isSameLocation = (current: Location, old: Location | undefined): boolean =>
@@ -189,7 +191,7 @@ function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigP
     compared.global,
     compared.defaults,
     // Whether an Ingress has changed the default server's TLS settings, so that every server needs its own.
-    hasTenantDefaultContext(compared),
+    hasCustomCatchAllTls(compared),
   ]
   // Without Lua, `unchangedServers` compares servers with `deepEqual`. That is unreliable for the arbitrary values that
   // an extension may store in `features`, so nothing is reused then.
@@ -201,7 +203,7 @@ function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigP
  * Returns the inheritable directives of a location without annotations. The location is rendered once for HTTP and once
  * for gRPC, because each protocol has its own directives.
  */
-function defaultDirectives(
+function renderDefaultDirectives(
   model: Model,
   paths: ConfigPaths,
   filePath: (name: string) => string,
@@ -209,7 +211,7 @@ function defaultDirectives(
   const nodes = (['proxy_set_header', 'grpc_set_header'] as const).flatMap((setHeader) => {
     const context: RenderContext = {
       location: defaultLocation(model),
-      server: defaultServer,
+      server: emptyCatchAllServer,
       settings: model.settings,
       options: model.options,
       filePath,
@@ -221,7 +223,7 @@ function defaultDirectives(
       .flatMap((output) => (output.kind === 'location' && inheritedSlots.has(output.slot) ? output.nodes : []))
   })
   // The two renderings have most directives in common, so duplicates are removed.
-  return unique(nodes.filter((node) => !isDefaultProxyRedirect(node)))
+  return uniqueNodes(nodes.filter((node) => !isDefaultProxyRedirect(node)))
 }
 
 /** `proxy_redirect default` refers to a `proxy_pass`, so it is invalid outside a location. */
@@ -231,7 +233,7 @@ function isDefaultProxyRedirect(node: ConfigNode): boolean {
 }
 
 /** Removes nodes that are structurally equal to an earlier one, and keeps the order. */
-export function unique(nodes: readonly ConfigNode[]): readonly ConfigNode[] {
+export function uniqueNodes(nodes: readonly ConfigNode[]): readonly ConfigNode[] {
   if (nodes.length === 0) return nodes
   const byText = new Map<string, ConfigNode>()
   // Many nodes are the same object, which needs to be serialized only once.
@@ -262,7 +264,7 @@ function defaultLocation(model: Model): Location {
 }
 
 /** A catch-all server without locations or annotations, for rendering settings that belong to no particular host. */
-export const defaultServer: Server = {
+export const emptyCatchAllServer: Server = {
   host: catchAllHost,
   aliases: [],
   locations: [],
@@ -281,6 +283,8 @@ export const defaultServer: Server = {
  * Restores nginx's default body size limit, for a location that does not proxy and must not inherit `proxy-body-size`
  * from `http`.
  */
-export function renderOwnBodyLimit({ hoists, model }: RenderModel): readonly ConfigNode[] {
-  return hoists && model.settings['proxy-body-size'] !== '1m' ? [directive('client_max_body_size', '1m')] : []
+export function renderDefaultBodyLimit({ hoistsDefaultsToHttp, model }: RenderModel): readonly ConfigNode[] {
+  return hoistsDefaultsToHttp && model.settings['proxy-body-size'] !== '1m'
+    ? [directive('client_max_body_size', '1m')]
+    : []
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 
 describe('worker_connections', () => {
   const rows: readonly (readonly [string, { readonly [key: string]: string }, number | undefined, number])[] = [
@@ -31,6 +31,6 @@ describe('worker_connections', () => {
     ],
   ]
   it.each(rows)('%s', (_, configMap, openFiles, wanted) => {
-    expect(shop({ configMap, options: { openFiles } }).text).toContain(`worker_connections ${wanted};`)
+    expect(renderShop({ configMap, options: { openFiles } }).text).toContain(`worker_connections ${wanted};`)
   })
 })

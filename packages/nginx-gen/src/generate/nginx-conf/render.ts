@@ -2,20 +2,20 @@
 // host. Dynamic routing, which serves most hosts from a Lua routing table instead, reuses `renderTree`. Rendering is
 // pure.
 
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { usesGeoip2 } from '../../read/config-map/geoip2.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
-import { connectionsOf } from './connections.ts'
-import { type Router, renderHttp } from './http.ts'
-import { mayHoist } from './inherit.ts'
+import { workerConnectionsOf } from './connections.ts'
+import { type RouterServers, renderHttp } from './http.ts'
+import { mayHoistDefaultsToHttp } from './inherit.ts'
 import { renderErrorLog } from './logs.ts'
 import { type ConfigPaths, defaultConfigPaths } from './paths.ts'
 import { ingressAddressSource } from './real-ip.ts'
-import { type RenderModel, renderModelOf } from './render-model.ts'
-import { withSecondTry } from './second-try.ts'
-import { renderSettingsOf } from './settings.ts'
+import { buildRenderModel, type RenderModel } from './render-model.ts'
+import { withLocationRealIp } from './second-try.ts'
+import { renderContextSettings } from './settings.ts'
 import { renderStream } from './stream.ts'
 
 /**
@@ -47,12 +47,12 @@ export function createRenderer(): Renderer {
   let previous: RenderModel | undefined
   return {
     render: (model, paths = {}) => {
-      const render = renderModelOf(
+      const render = buildRenderModel(
         model,
-        { ...defaultConfigPaths, ...definedOptions(paths) },
+        { ...defaultConfigPaths, ...withoutUndefined(paths) },
         previous,
         // "Hoisting" writes the default directives of locations once, in the `http` block, instead of in each.
-        mayHoist(model),
+        mayHoistDefaultsToHttp(model),
       )
       previous = render
       return renderTree(render)
@@ -62,13 +62,17 @@ export function createRenderer(): Renderer {
 
 /**
  * Renders the whole of nginx.conf. `render` is the model together with the paths and other inputs of the rendering.
- * With dynamic routing, `router` is the one server that serves all hosts in the routing table, and `withBlocksOnly` is
+ * With dynamic routing, `router` is the one server that serves all hosts in the routing table, and `serverBlocksRender` is
  * `render` reduced to the hosts that keep their own server block.
  */
-export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
+export function renderTree(
+  render: RenderModel,
+  router?: RouterServers,
+  serverBlocksRender: RenderModel = render,
+): ConfigTree {
   // Behind a proxy, nginx's realip module tries twice to find the client's address: with the directives of the server,
-  // and then with those of the location. `withSecondTry` adds the location's directives where they are needed.
-  const http = withSecondTry([renderHttp(withBlocksOnly, router)], ingressAddressSource(render.model))
+  // and then with those of the location. `withLocationRealIp` adds the location's directives where they are needed.
+  const http = withLocationRealIp([renderHttp(serverBlocksRender, router)], ingressAddressSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }
 
@@ -90,12 +94,12 @@ function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   ]
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
-    ...renderProcess(model, paths, settings['main-snippet']),
+    ...renderMainAndEvents(model, paths, settings['main-snippet']),
   ]
 }
 
 /** Renders the directives of the main context that follow `load_module`, and the `events` block. */
-export function renderProcess(model: Model, paths: ConfigPaths, snippet: string): ConfigNode[] {
+export function renderMainAndEvents(model: Model, paths: ConfigPaths, snippet: string): ConfigNode[] {
   const { settings, options } = model
   // With `auto`, nginx counts all CPUs of the machine, although a container may be limited to a few of them.
   const usesCpuLimit = settings['worker-processes'] === 'auto' && options.cpus !== undefined
@@ -104,13 +108,13 @@ export function renderProcess(model: Model, paths: ConfigPaths, snippet: string)
     directive('pid', literal(paths.pidFile)),
     ...(paths.user === undefined ? [] : [directive('user', literal(paths.user))]),
     renderErrorLog(model, paths),
-    ...renderSettingsOf('main', mainSettings),
+    ...renderContextSettings('main', mainSettings),
     ...(snippet === '' ? [] : [raw(snippet)]),
     block(
       'events',
       [],
       [
-        ...renderSettingsOf('events', { ...settings, 'max-worker-connections': connectionsOf(model) }),
+        ...renderContextSettings('events', { ...settings, 'max-worker-connections': workerConnectionsOf(model) }),
         directive('use', 'epoll'),
         ...settings['debug-connections'].map((address) => directive('debug_connection', literal(address))),
       ],

@@ -10,7 +10,7 @@ import type { Route } from '../../read/model/location.ts'
 /** An nginx variable that describes a route, with the function that computes its value. */
 export interface RouteVariable {
   readonly name: string
-  readonly of: (route: Route) => string
+  readonly valueFor: (route: Route) => string
 }
 
 /** A mutable cache of the most recently built location, whose nodes the next location can reuse. */
@@ -29,7 +29,7 @@ export interface LastLocationCache {
  * Returns one `set` directive for each route variable, followed by `settings`. Updates `lastLocation`. All calls that
  * share a `lastLocation` must pass the same `variables`, because its directives are reused by position.
  */
-export function withRoute(
+export function withRouteVariables(
   route: Route,
   settings: readonly ConfigNode[],
   variables: readonly RouteVariable[],
@@ -39,8 +39,8 @@ export function withRoute(
   if (last !== undefined && last.settings === settings && isSameRoute(last.route, route)) return last.nodes
   const sets: Directive[] = []
   for (const [index, variable] of variables.entries()) {
-    const value = variable.of(route)
-    const isUnchanged = last !== undefined && variable.of(last.route) === value
+    const value = variable.valueFor(route)
+    const isUnchanged = last !== undefined && variable.valueFor(last.route) === value
     sets.push(isUnchanged ? (last.sets[index] as Directive) : setVariable(variable, value))
   }
   const nodes = [...sets, ...settings]

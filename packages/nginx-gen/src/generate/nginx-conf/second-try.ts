@@ -6,10 +6,10 @@
 
 import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
-import { replaceTexts } from '../../language/syntax/replace-texts.ts'
+import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { oncePerObjectAndInput } from '../../read/model/once-per-object.ts'
-import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
+import { memoizeByIdentityAndInput } from '../../read/model/once-per-object.ts'
+import { type ClientAddressSource, passthroughHidesClient, renderLocationRealIp } from './real-ip.ts'
 
 /**
  * Returns the nodes with the second try added to each location that does not configure realip itself. `source` says how
@@ -19,10 +19,10 @@ import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
  * be the hop's address until the second try. In that case, `$remote_addr` is also replaced by `$kubewire_remote_addr`,
  * which is the client's address in every phase.
  */
-export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource): readonly ConfigNode[] {
-  const realIpDirectives = renderSecondTry(source)
+export function withLocationRealIp(nodes: readonly ConfigNode[], source: ClientAddressSource): readonly ConfigNode[] {
+  const realIpDirectives = renderLocationRealIp(source)
   if (realIpDirectives.length === 0) return nodes
-  const isAddressHidden = isHiddenByHop(source)
+  const isAddressHidden = passthroughHidesClient(source)
 
   const rewriteNode = (node: ConfigNode): readonly ConfigNode[] => {
     // A snippet is raw text. It is parsed only if it may contain something to change, and kept if it does not parse.
@@ -31,7 +31,7 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
       return problems.length === 0 ? value.flatMap(rewriteNode) : [node]
     }
     if (node.kind === 'block') return [rewriteBlock(node)]
-    return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
+    return [isAddressHidden ? mapTextArguments(node, replaceRemoteAddr) : node]
   }
 
   const rewriteBlock = (node: Block): Block => {
@@ -48,7 +48,7 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
       node.name === 'location' &&
       !node.children.some((child) => hasDirective(child, 'real_ip_header', 'real_ip_recursive'))
     const children = node.children.flatMap((child) =>
-      isServer(child) ? cachedWithSecondTry(child, source) : rewriteNode(child),
+      isServer(child) ? cachedWithLocationRealIp(child, source) : rewriteNode(child),
     )
     if (needsDirectives) children.push(...realIpDirectives)
     return { ...node, args: isAddressHidden ? argsWithClientAddress(node) : node.args, children }
@@ -68,8 +68,8 @@ function withTrustedProxies(node: Block, realIpDirectives: readonly ConfigNode[]
 }
 
 /** Cached, so that an unchanged server remains the same object and is not printed again. */
-const cachedWithSecondTry = oncePerObjectAndInput((node: ConfigNode, source: ClientSource) =>
-  withSecondTry([node], source),
+const cachedWithLocationRealIp = memoizeByIdentityAndInput((node: ConfigNode, source: ClientAddressSource) =>
+  withLocationRealIp([node], source),
 )
 
 function isServer(node: ConfigNode): boolean {

@@ -9,52 +9,53 @@ import {
   aliasPatterns,
   ingressHostPattern,
   mayOverlap,
-  type NamePattern,
-  patternRegex,
+  type ServerNamePattern,
+  toServerNameRegex,
 } from '../../read/claims/name-pattern.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /**
- * The servers that go before (`early`) and after (`late`) the "listing" server block. The `server_name` of that block
+ * The servers that go before (`beforeListing`) and after (`afterListing`) the "listing" server block. The `server_name` of that block
  * lists the hosts that have no block of their own, because Lua serves them from the routing table.
  */
 export interface ServerOrder {
-  readonly early: readonly Server[]
-  readonly late: readonly Server[]
+  readonly beforeListing: readonly Server[]
+  readonly afterListing: readonly Server[]
 }
 
 /**
  * Splits the servers into an early and a late group. If any wildcard or regex alias may overlap a wildcard host, all
- * servers with wildcard or regex aliases go late; otherwise none does. `listed` has the names of the listing block.
+ * servers with wildcard or regex aliases go late; otherwise none does. `listedNames` has the names of the listing block.
  *
  * A late server that also has a wildcard host appears in both groups: early for its host and exact aliases, and late
  * for its wildcard and regex aliases.
  */
-export function orderServers(servers: readonly Server[], listed: readonly NamePattern[]): ServerOrder {
-  const aliased = servers.filter((server) => patternAliases(server).length > 0)
-  if (aliased.length === 0) return { early: servers, late: [] }
-  const names = [...listed, ...servers.map(({ host }) => ingressHostPattern(host))]
+export function orderServers(servers: readonly Server[], listedNames: readonly ServerNamePattern[]): ServerOrder {
+  const withPatternAliases = servers.filter((server) => patternAliases(server).length > 0)
+  if (withPatternAliases.length === 0) return { beforeListing: servers, afterListing: [] }
+  const names = [...listedNames, ...servers.map(({ host }) => ingressHostPattern(host))]
   // The wildcard hosts of Ingress rules match one label, and those of Gateway API routes match all subdomains.
   const wildcards = names.filter(({ match }) => match === 'one-label' || match === 'subdomains')
-  const overlapsWildcardHost = (alias: NamePattern): boolean =>
+  const overlapsWildcardHost = (alias: ServerNamePattern): boolean =>
     wildcards.some((wildcard) => mayOverlap(alias, wildcard))
-  if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
+  if (!withPatternAliases.flatMap(patternAliases).some(overlapsWildcardHost))
+    return { beforeListing: servers, afterListing: [] }
 
-  const early: Server[] = []
+  const beforeListing: Server[] = []
   for (const server of servers) {
-    if (patternAliases(server).length === 0) early.push(server)
-    else if (hasWildcardHost(server)) early.push({ ...server, aliases: exactAliases(server) })
+    if (patternAliases(server).length === 0) beforeListing.push(server)
+    else if (hasWildcardHost(server)) beforeListing.push({ ...server, aliases: exactAliases(server) })
   }
   // Sorted as nginx would rank the aliases, which is longest wildcard first.
-  aliased.sort((a, b) => longestWildcardAlias(b) - longestWildcardAlias(a))
-  const late = aliased.map((server): Server => {
+  withPatternAliases.sort((a, b) => longestWildcardAlias(b) - longestWildcardAlias(a))
+  const afterListing = withPatternAliases.map((server): Server => {
     const exact = hasWildcardHost(server) ? [] : exactAliases(server)
     const patterns = patternAliases(server).map((alias) =>
-      overlapsWildcardHost(alias) ? patternRegex(alias) : alias.name,
+      overlapsWildcardHost(alias) ? toServerNameRegex(alias) : alias.name,
     )
     return { ...server, aliases: [...exact, ...patterns] }
   })
-  return { early, late }
+  return { beforeListing, afterListing }
 }
 
 function hasWildcardHost({ host }: Server): boolean {
@@ -62,7 +63,7 @@ function hasWildcardHost({ host }: Server): boolean {
 }
 
 /** Returns the aliases of a server that are wildcards or regexes. */
-function patternAliases({ aliases }: Server): readonly NamePattern[] {
+function patternAliases({ aliases }: Server): readonly ServerNamePattern[] {
   return aliases.flatMap(patternsOf)
 }
 
@@ -75,6 +76,6 @@ function longestWildcardAlias(server: Server): number {
   return wildcards.reduce((maxLength, { name }) => Math.max(maxLength, name.length), 0)
 }
 
-function patternsOf(alias: string): readonly NamePattern[] {
+function patternsOf(alias: string): readonly ServerNamePattern[] {
   return aliasPatterns(alias).filter(({ match }) => match !== 'exact')
 }

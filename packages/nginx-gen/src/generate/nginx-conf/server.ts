@@ -15,26 +15,30 @@ import {
   regex,
   word,
 } from '../../language/syntax/node.ts'
-import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { errorLocation, globalErrorDirectives, withoutErrorPages } from '../../read/annotations/error-pages.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import {
+  renderErrorLocation,
+  renderErrorPageOptOut,
+  renderGlobalErrorPages,
+} from '../../read/annotations/error-pages.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import { defaultBackendName } from '../../read/model/backend.ts'
 import { type ClientAuth, catchAllHost, type Server, type WwwRedirect } from '../../read/model/server.ts'
 import { renderListeners } from './listeners.ts'
 import { renderLocation } from './location.ts'
-import { type RenderedServer, type RenderModel, renderOwnBodyLimit, unique } from './render-model.ts'
-import { renderRedirectContext, renderTlsContext } from './tls-context.ts'
-import { wildcardPattern } from './variables.ts'
+import { type RenderedServer, type RenderModel, renderDefaultBodyLimit, uniqueNodes } from './render-model.ts'
+import { renderTlsContext, renderWwwRedirectTlsContext } from './tls-context.ts'
+import { wildcardHostRegex } from './variables.ts'
 
 /**
  * Returns the `server` block of one host, and the directives that its locations need in the `http` block. The result is
  * cached in `render` until the options or settings change.
  */
 export function renderServer(server: Server, render: RenderModel): RenderedServer {
-  const cached = render.servers.get(server)
+  const cached = render.serverBlockCache.get(server)
   if (cached !== undefined) return cached
   const rendered = renderServerUncached(server, render)
-  render.servers.set(server, rendered)
+  render.serverBlockCache.set(server, rendered)
   return rendered
 }
 
@@ -50,13 +54,13 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...renderBlockedClients(render),
     ...(isDenied ? [directive('return', 403)] : renderClientAuth(server.clientAuth, render)),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
-    ...(server.snippet === undefined ? [] : [snippetNode(server.snippet)]),
+    ...(server.snippet === undefined ? [] : [renderUserSnippet(server.snippet)]),
     // What the locations need at server level, such as error page locations. Several may need the same node.
-    ...unique([...locations.flatMap((rendered) => rendered.server), ...globalErrorPages(render)]),
+    ...uniqueNodes([...locations.flatMap((rendered) => rendered.server), ...renderGlobalErrorLocations(render)]),
     ...locations.map((rendered) => rendered.location),
     ...(server.host === catchAllHost ? renderBuiltInLocations(render) : []),
     // COMPAT: the ConfigMap's snippet comes last, so nginx tries the regex locations of Ingresses before the snippet's.
-    ...(model.settings['server-snippet'] === '' ? [] : [snippetNode(model.settings['server-snippet'])]),
+    ...(model.settings['server-snippet'] === '' ? [] : [renderUserSnippet(model.settings['server-snippet'])]),
   ]
   return { server: block('server', [], children), http: locations.flatMap((rendered) => rendered.http) }
 }
@@ -75,9 +79,9 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
       directive('server_name', literal(from)),
       ...renderListeners(model, from),
       // The certificate directives, unless this server can use the TLS setup of the catch-all server.
-      ...renderRedirectContext(from, render),
+      ...renderWwwRedirectTlsContext(from, render),
       // This server has no error page locations, so it must not inherit the global `error_page` directives.
-      ...withoutErrorPages(model.settings),
+      ...renderErrorPageOptOut(model.settings),
       ...renderBlockedClients(render),
       directive('return', model.settings['http-redirect-code'], target),
     ],
@@ -86,7 +90,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
 
 function serverNames({ host, aliases }: Server): Argument[] {
   // An Ingress wildcard matches exactly one label, while nginx's `*.` matches several, so it becomes a regex.
-  const name = host.startsWith('*.') ? wildcardPattern(host) : literal(host)
+  const name = host.startsWith('*.') ? wildcardHostRegex(host) : literal(host)
   return [name, ...aliases.map((alias) => (alias.startsWith('~') ? regex(alias) : literal(alias)))]
 }
 
@@ -115,7 +119,7 @@ function renderClientAuth(auth: ClientAuth | undefined, { filePath, model }: Ren
     // 495 and 496 are nginx's codes for an invalid and a missing client certificate. A server with its own `error_page`
     // inherits none, so the global ones are repeated.
     nodes.push(directive('error_page', 495, 496, '=', interpolated(auth.errorPage)))
-    nodes.push(...globalErrorDirectives(model.settings))
+    nodes.push(...renderGlobalErrorPages(model.settings))
   }
   if (auth.matchCn !== undefined) {
     const unauthorized = directive('return', 403, literal('client certificate unauthorized'))
@@ -133,9 +137,9 @@ function renderBlockedClients({ model }: RenderModel): ConfigNode[] {
   ]
 }
 
-function globalErrorPages({ model }: RenderModel): ConfigNode[] {
+function renderGlobalErrorLocations({ model }: RenderModel): ConfigNode[] {
   const codes = model.settings['custom-http-errors']
-  return codes.map((code) => errorLocation(defaultBackendName, code, model))
+  return codes.map((code) => renderErrorLocation(defaultBackendName, code, model))
 }
 
 /**
@@ -152,8 +156,8 @@ function renderBuiltInLocations(render: RenderModel): ConfigNode[] {
     block(
       'location',
       [literal(options.healthCheckPath)],
-      // `renderOwnBodyLimit` restores nginx's default body size limit, instead of the inherited `proxy-body-size`.
-      [...renderOwnBodyLimit(render), directive('access_log', 'off'), directive('return', 200)],
+      // `renderDefaultBodyLimit` restores nginx's default body size limit, instead of the inherited `proxy-body-size`.
+      [...renderDefaultBodyLimit(render), directive('access_log', 'off'), directive('return', 200)],
     ),
     block(
       'location',

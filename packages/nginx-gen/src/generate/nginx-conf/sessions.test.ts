@@ -1,18 +1,23 @@
 import { describe, expect, it } from 'vitest'
-import { rangesToken } from '../../read/annotations/access-requirements.ts'
+import { addressListToken } from '../../read/annotations/access-requirements.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+import { settingsConfigMap, simpleIngress, snippetSettings, teaServiceObjects } from '../../testing/sync-objects.ts'
 
 const host = { addresses: [], webhookPort: undefined, hasResolver: true, sessionsDirectory: '/run/sessions' }
 const secrets = [secret('shop/users', { auth: 'ann:hash' }), secret('shop/ca', { 'ca.crt': pem.certificate })]
 
 function textOf(annotations, data = {}, { flags = { host }, extension = undefined } = {}) {
-  const objects = [...tea, ...secrets, site('web', annotations), settings({ ...withSnippets, ...data })]
+  const objects = [
+    ...teaServiceObjects,
+    ...secrets,
+    simpleIngress('web', annotations),
+    settingsConfigMap({ ...snippetSettings, ...data }),
+  ]
   const cluster = new SimulatedCluster(objects, flags, { routes: 'static' })
   cluster.pipeline.configure({}, { extension })
-  return cluster.updated().baseConfig.textWith([])
+  return cluster.updatePipeline().baseConfig.printWithClasses([])
 }
 
 describe('the access rules in a session record', () => {
@@ -24,7 +29,7 @@ describe('the access rules in a session record', () => {
     [basic, 'basic'],
     [{ ...basic, 'auth-url': 'http://sso.example/' }, 'basic external'],
     [{ ...basic, 'configuration-snippet': 'satisfy any;' }, 'basic any'],
-    [{ 'allowlist-source-range': '10.0.0.0/8' }, rangesToken('allowed', ['10.0.0.0/8'])],
+    [{ 'allowlist-source-range': '10.0.0.0/8' }, addressListToken('allowed', ['10.0.0.0/8'])],
     [{ 'auth-tls-secret': 'shop/ca' }, 'certificate'],
   ])('are, for the annotations %j, "%s"', (annotations, words) => {
     expect(recordIn(textOf(annotations))).toBe(words)
@@ -62,8 +67,10 @@ it.each([
 })
 
 it('declares the session variables even if no server has a location', () => {
-  const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
-  const text = new SimulatedCluster([...tea, denying], { host }).updated().baseConfig.textWith([])
+  const denying = simpleIngress('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
+  const text = new SimulatedCluster([...teaServiceObjects, denying], { host })
+    .updatePipeline()
+    .baseConfig.printWithClasses([])
   expect(['namespace', 'ingress_name', 'location_path'].filter((name) => !text.includes(`set $${name} `))).toEqual([])
 })
 

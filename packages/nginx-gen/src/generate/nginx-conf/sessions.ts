@@ -2,7 +2,7 @@
 // access rules that admitted it. The controller uses the records to close sessions that newer rules would reject.
 //
 // read/model/session.ts defines the record format, and lua/kubewire/session_watch.lua reports and closes the sessions.
-// `watchesSessions` reports whether this feature is enabled. In names, *login* means an authentication method: `basic`
+// `tracksOpenSessions` reports whether this feature is enabled. In names, *login* means an authentication method: `basic`
 // or `external`. The variables of an HTTP request are:
 //
 // - `$kubewire_session`: the record, as tab-separated fields. The first lists the access rules, such as `@basic any`.
@@ -17,29 +17,29 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   type AccessRequirements,
+  type AddressListName,
+  addressListToken,
+  certificateSubjectToken,
   parseRanges,
-  type RangeList,
-  rangesToken,
   readAccessRequirements,
-  subjectToken,
 } from '../../read/annotations/access-requirements.ts'
-import { isInSnippets } from '../../read/annotations/as-data.ts'
+import { snippetsHaveDirective } from '../../read/annotations/as-data.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
-import { watchesSessions } from '../../read/flags/form.ts'
-import { at, featureOf, inHttp, type Placed, type RenderContext } from '../../read/model/annotation.ts'
-import { serviceOf } from '../../read/model/location.ts'
+import { tracksOpenSessions } from '../../read/flags/form.ts'
+import { at, featureOf, inHttp, type PlacedOutput, type RenderContext } from '../../read/model/annotation.ts'
+import { serviceRefOf } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
-import { printOrigin, requestFields } from '../../read/model/session.ts'
-import { mapKey } from './variables.ts'
+import { printOwnerAndServices, requestSessionFields } from '../../read/model/session.ts'
+import { escapeMapKey } from './variables.ts'
 
 /**
  * Defines `$kubewire_request` in the `http` block. All fields are joined in one variable, because each variable that
  * Lua reads adds cost to every request.
  */
 export function renderSessionVariables({ options }: Model): readonly ConfigNode[] {
-  if (!watchesSessions(options)) return []
+  if (!tracksOpenSessions(options)) return []
   // `volatile` makes nginx evaluate the variable again after an internal redirect.
-  const entries = [directive('volatile'), directive('default', interpolated(requestFields.join('\t')))]
+  const entries = [directive('volatile'), directive('default', interpolated(requestSessionFields.join('\t')))]
   return [block('map', [literal(''), '$kubewire_request'], entries)]
 }
 
@@ -48,7 +48,7 @@ export function renderSessionVariables({ options }: Model): readonly ConfigNode[
  * set, and if the catch-all server denies all requests there may be no location that sets them.
  */
 export function renderSessionDeclarations({ options }: Model): readonly ConfigNode[] {
-  if (!watchesSessions(options)) return []
+  if (!tracksOpenSessions(options)) return []
   const names = [
     'namespace',
     'ingress_name',
@@ -64,9 +64,9 @@ export function renderSessionDeclarations({ options }: Model): readonly ConfigNo
  * Renders the directives that record a request. They go at the start of a location, before a snippet or a rewrite can
  * change the request.
  */
-export function renderSessionRecord(context: RenderContext): readonly Placed[] {
+export function renderSessionRecord(context: RenderContext): readonly PlacedOutput[] {
   const { location, server, settings, options } = context
-  if (!watchesSessions(options)) return []
+  if (!tracksOpenSessions(options)) return []
   const requirements = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
   const addressMayChange = mayChangeAddress(context)
   // The leading `@` distinguishes a request from the other record formats.
@@ -97,7 +97,7 @@ function mayChangeAddress(context: RenderContext): boolean {
   if ('hasExtension' in options && options.hasExtension === true) return true
   const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
   // A snippet can configure realip, or use `more_set_input_headers` to change the header that realip reads.
-  return isInSnippets(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
+  return snippetsHaveDirective(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
 }
 
 /**
@@ -113,15 +113,15 @@ function listRuleTokens(requirements: AccessRequirements, context: RenderContext
   const areRangesInTable =
     sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
   // `allowed` and `denied` are the location's source ranges, and `blocked` is the ConfigMap's `block-cidrs`.
-  const lists: readonly RangeList[] = areRangesInTable ? ['blocked'] : ['allowed', 'denied', 'blocked']
+  const lists: readonly AddressListName[] = areRangesInTable ? ['blocked'] : ['allowed', 'denied', 'blocked']
   const tokens = lists
     .filter((list) => requirements[list].length > 0)
-    .map((list) => rangesToken(list, requirements[list]))
+    .map((list) => addressListToken(list, requirements[list]))
   tokens.push(...requirements.logins)
   if (requirements.satisfiesAny) tokens.push('any')
   if (clientAuth?.kind !== 'verify') return tokens
   if (clientAuth.verifyClient === 'on') tokens.push('certificate')
-  if (clientAuth.matchCn !== undefined) tokens.push(subjectToken(clientAuth.matchCn))
+  if (clientAuth.matchCn !== undefined) tokens.push(certificateSubjectToken(clientAuth.matchCn))
   return tokens
 }
 
@@ -130,7 +130,7 @@ function listRuleTokens(requirements: AccessRequirements, context: RenderContext
  * password, then the external auth service. `$kubewire_login` contains that method, or the name of a variable that
  * contains it. lua/kubewire/requests.lua reads it.
  */
-function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed[] {
+function renderUsedAuthMethod(requirements: AccessRequirements): readonly PlacedOutput[] {
   const [firstMethod = '', secondMethod] = requirements.logins
   // The name of a variable that is empty for an allowed address, and `firstMethod` for any other.
   const byAddress = `kubewire_login_${hashText(JSON.stringify(requirements)).slice(0, 16)}`
@@ -145,7 +145,7 @@ function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed
 
 /** Marks requests as externally authenticated, in the shared location of a route with an ExternalAuth filter. */
 export function renderFilterAuthMethod({ options }: Model): readonly ConfigNode[] {
-  return watchesSessions(options) ? [directive('set', '$kubewire_filter_login', 'external')] : []
+  return tracksOpenSessions(options) ? [directive('set', '$kubewire_filter_login', 'external')] : []
 }
 
 /**
@@ -170,9 +170,13 @@ function renderAuthMethodByAddress(
 
 /**
  * Returns a map from each HTTPS port to the SNI names that it passes through. Each name maps to its origin: one string,
- * from `printOrigin`, that names the Ingress or route and its Services.
+ * from `printOwnerAndServices`, that names the Ingress or route and its Services.
  */
-function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
+function passthroughOriginsByPort({
+  servers,
+  gateway,
+  options,
+}: Model): ReadonlyMap<number, ReadonlyMap<string, string>> {
   const byPort = new Map<number, Map<string, string>>()
   const add = (port: number, name: string, origin: string): void => {
     const origins = byPort.get(port) ?? new Map<string, string>()
@@ -183,7 +187,7 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
     // Locations are sorted longest first, so the last is `/`, whose Service gets the connections.
     const root = locations.at(-1)?.route
     if (passthrough !== undefined && root?.ingress !== undefined)
-      add(options.httpsPort, host, printOrigin(root.ingress, [serviceOf(root)]))
+      add(options.httpsPort, host, printOwnerAndServices(root.ingress, [serviceRefOf(root)]))
   }
   // `own` is set for a Gateway that has its own Service. Other Gateways use the same HTTPS port as Ingresses.
   for (const { own: ownPorts, hosts } of gateway?.passthrough ?? [])
@@ -191,7 +195,8 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
       // The `stream` server that reads the SNI name records the session before a later one picks the backend, so all
       // Services are listed.
       const services = targets.flatMap(({ backend }) => backend?.service ?? [])
-      if (route !== undefined) add(ownPorts?.localPort ?? options.httpsPort, hostname, printOrigin(route, services))
+      if (route !== undefined)
+        add(ownPorts?.localPort ?? options.httpsPort, hostname, printOwnerAndServices(route, services))
     }
   return byPort
 }
@@ -200,17 +205,17 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
  * Reports whether any HTTPS port has SSL passthrough connections that must be recorded. An njs (nginx JavaScript)
  * script records them.
  */
-export function recordsPassthrough(model: Model): boolean {
-  return watchesSessions(model.options) && passthroughNames(model).size > 0
+export function recordsPassthroughSessions(model: Model): boolean {
+  return tracksOpenSessions(model.options) && passthroughOriginsByPort(model).size > 0
 }
 
 /** Renders the variables with which the njs script records SSL passthrough sessions, for the `stream` block. */
 export function renderPassthroughRecording(model: Model): readonly ConfigNode[] {
-  const byPort = passthroughNames(model)
+  const byPort = passthroughOriginsByPort(model)
   const byName = [...byPort].map(([port, names]) => {
     const entries = [...names]
       .sort(([a], [b]) => compareText(a, b))
-      .map(([name, origin]) => directive(name === '*' ? 'default' : mapKey(name), literal(origin)))
+      .map(([name, origin]) => directive(name === '*' ? 'default' : escapeMapKey(name), literal(origin)))
     return block('map', ['$ssl_preread_server_name', `$stream_origin_${port}`], [directive('hostnames'), ...entries])
   })
   const ports = [...byPort.keys()].map((port) => directive(String(port), `$stream_origin_${port}`))
@@ -229,7 +234,7 @@ export function renderPassthroughRecording(model: Model): readonly ConfigNode[] 
  * @param target - the nginx variable that contains the connection's destination
  * @param httpsServer - the value of `target` for the HTTPS server, which terminates TLS
  */
-export function renderRecordedTarget(
+export function renderRecordingProxyPass(
   target: string,
   httpsServer: string,
   recordsSessions: boolean,

@@ -4,7 +4,7 @@
 
 import { type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
 import { definedVariables, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { escapedRequestUri } from '../../read/annotations/external-auth-render.ts'
+import { renderEscapedRequestUri } from '../../read/annotations/external-auth-render.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 
@@ -27,7 +27,7 @@ const singleValued =
  * Adjusts a location's directives to its snippets. Drops a generated directive if a snippet sets the same single-valued
  * one. If a snippet sets one of the `computedVariables` or `sessionVariables`, the old value is restored after it.
  */
-export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
+export function resolveSnippetConflicts(body: readonly ConfigNode[]): readonly ConfigNode[] {
   // A `raw` node is the text of a snippet.
   const texts = body.filter((node) => node.kind === 'raw').map(({ text }) => text)
   if (texts.length === 0) return body
@@ -57,23 +57,23 @@ function yieldsToSnippet({ name, args }: Directive): boolean {
 
 /**
  * Sets three variables that ingress-nginx sets in every location. Setting one costs time on each request, so it is done
- * only if its name occurs in the location, the server's snippet or `globalText`.
+ * only if its name occurs in the location, the server's snippet or `globalVariableReaders`.
  */
 export function renderVariablesIfRead(
   body: readonly ConfigNode[],
   server: Server,
   model: Model,
 ): readonly ConfigNode[] {
-  const text = `${JSON.stringify(body)} ${server.snippet} ${globalText(model)}`
+  const text = `${JSON.stringify(body)} ${server.snippet} ${globalVariableReaders(model)}`
   return [
     ...(/\$\{?proxy_host\b/.test(text) ? [directive('set', '$proxy_host', '$proxy_upstream_name')] : []),
-    ...(/\$\{?escaped_request_uri\b/.test(text) ? [escapedRequestUri(model)] : []),
+    ...(/\$\{?escaped_request_uri\b/.test(text) ? [renderEscapedRequestUri(model)] : []),
     ...(/\$\{?balancer_ewma_score\b/.test(text) ? [directive('set', '$balancer_ewma_score', -1)] : []),
   ]
 }
 
 /** Joins the global snippets, log format and response headers, any of which may read a location's variables. */
-function globalText({ settings, global }: Model): string {
+function globalVariableReaders({ settings, global }: Model): string {
   return [
     settings['http-snippet'],
     settings['server-snippet'],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { describeRequests } from '../../testing/describe-requests.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 import { renderConfig } from './render.ts'
 
 const options = { balancing: 'static' } as const
@@ -18,7 +18,7 @@ function withCanary() {
   }
   const one = ingress('shop/next', { rules }, annotations)
   const later = { ...one, metadata: { ...one.metadata, creationTimestamp: '2026-01-02T00:00:00Z' } }
-  return shop({ options, objects: [service('shop/next'), endpointSlice('shop/next', ['10.244.1.9']), later] })
+  return renderShop({ options, objects: [service('shop/next'), endpointSlice('shop/next', ['10.244.1.9']), later] })
 }
 
 describeRequests('a canary without Lua', withCanary().tree, [
@@ -37,20 +37,20 @@ describeRequests('a canary without Lua', withCanary().tree, [
 
 describe('a configuration without Lua', () => {
   it('loads no Lua module and lists the endpoints in nginx.conf', () => {
-    const { text } = shop({ options })
+    const { text } = renderShop({ options })
     expect(text).not.toMatch(/lua/)
     expect(text).toContain('server 10.244.1.5:8080;')
     expect(text).toContain('proxy_pass http://$proxy_upstream_name;')
   })
 
   it('answers 503 for a backend without endpoints', () => {
-    expect(locationLines(shop({ options, objects: [endpointSlice('shop/tea', [])] }))).toContain('return 503')
+    expect(locationLines(renderShop({ options, objects: [endpointSlice('shop/tea', [])] }))).toContain('return 503')
   })
 
   it('redirects to HTTPS with a return directive for force-ssl-redirect', () => {
-    const forced = shop({ options, annotations: { 'force-ssl-redirect': 'true' } })
+    const forced = renderShop({ options, annotations: { 'force-ssl-redirect': 'true' } })
     expect(locationLines(forced)).toContain('return 308 https://$redirect_host$slashless_uri')
-    expect(locationLines(shop({ options })).join()).not.toContain('return 308')
+    expect(locationLines(renderShop({ options })).join()).not.toContain('return 308')
   })
 
   it('reads certificates from disk', () => {
@@ -58,7 +58,7 @@ describe('a configuration without Lua', () => {
       rules: [{ host: 'a.tea.example' }],
       tls: [{ hosts: ['a.tea.example'], secretName: 'tls' }],
     })
-    const built = shop({
+    const built = renderShop({
       options,
       objects: [tls, secret('shop/tls', { 'tls.crt': pem.certificate, 'tls.key': pem.key })],
     })
@@ -70,12 +70,12 @@ describe('a configuration without Lua', () => {
 
 describeRequests(
   'rewrite-target without Lua',
-  shop({ options, annotations: { 'rewrite-target': '/new', 'force-ssl-redirect': 'true' } }).tree,
+  renderShop({ options, annotations: { 'rewrite-target': '/new', 'force-ssl-redirect': 'true' } }).tree,
   [['tea.example/', '308', 'redirects to HTTPS before it rewrites the path']],
 )
 
 it('without Lua, the server of a www redirect has the certificate for its host', () => {
-  const { value } = shop({ options, annotations: { 'from-to-www-redirect': 'true' } }).translation
+  const { value } = renderShop({ options, annotations: { 'from-to-www-redirect': 'true' } }).translation
   const model = { ...value, tls: { ...value.tls, hosts: { 'www.tea.example': 'abc' } } }
   expect(serverLines({ tree: renderConfig(model) }, 'www.tea.example').join()).toContain('/pair-abc.pem')
 })

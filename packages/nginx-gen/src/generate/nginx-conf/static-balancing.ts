@@ -72,25 +72,25 @@ export function renderStaticUnavailable(name: string, backends: Backends): reado
  * Renders maps for the `http` block: `$redirect_host` (the requested host, `$best_http_host`, without its port), and
  * the choice between each backend and its canary.
  */
-export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
+export function renderStaticHttpMaps(backends: Backends): readonly ConfigNode[] {
   const host = block(
     'map',
     ['$best_http_host', '$redirect_host'],
     [directive('default', '$best_http_host'), directive('~^(?<bare_host>[^:]+):', '$bare_host')],
   )
-  return [host, ...[...backends.values()].flatMap((backend) => renderChoice(backend, backends))]
+  return [host, ...[...backends.values()].flatMap((backend) => renderCanaryMaps(backend, backends))]
 }
 
 /**
  * Renders the maps that set `$upstream_ID` to a backend or its canary. The header decides first, then the cookie, then
  * the weight. They are rendered in reverse, because each map has the result of the next rule as its default.
  */
-function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
-  const found = canaryOf(main.name, backends)
-  if (found === undefined) return []
-  const { canary, policy } = found
+function renderCanaryMaps(main: Backend, backends: Backends): readonly ConfigNode[] {
+  const canaryInfo = canaryOf(main.name, backends)
+  if (canaryInfo === undefined) return []
+  const { canary, policy } = canaryInfo
   const id = idOf(main.name)
-  const choice: Choice = { id, main: literal(main.name), canary: literal(canary) }
+  const choice: CanaryChoice = { id, main: literal(main.name), canary: literal(canary) }
   const nodes: ConfigNode[] = []
   // The outcome of the rules that are rendered so far. A rule that the canary does not use has no map.
   let result = choice.main
@@ -113,14 +113,17 @@ function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] 
 }
 
 /** The two upstreams to choose between, and the suffix of their variable names. */
-interface Choice {
+interface CanaryChoice {
   readonly id: string
   readonly main: TextArgument
   readonly canary: TextArgument
 }
 
 /** Renders the random split by canary weight. Returns `undefined` if the weight is 0. */
-function renderWeight({ weight, weightTotal }: CanaryPolicy, { id, main, canary }: Choice): ConfigNode | undefined {
+function renderWeight(
+  { weight, weightTotal }: CanaryPolicy,
+  { id, main, canary }: CanaryChoice,
+): ConfigNode | undefined {
   const share = Math.min(Math.max(weight / weightTotal, 0), 1)
   if (share === 0) return undefined
   const entries =
@@ -137,7 +140,7 @@ function renderChoiceByValue(
   source: string,
   fallback: TextArgument,
   keys: readonly string[],
-  { id, main, canary }: Choice,
+  { id, main, canary }: CanaryChoice,
 ): ConfigNode {
   const decisions =
     keys.length > 0

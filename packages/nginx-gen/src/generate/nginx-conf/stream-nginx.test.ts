@@ -2,7 +2,7 @@ import { snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { configMap } from '../../testing/objects.ts'
-import { gateway, gatewayBasics, gatewayObject } from '../../testing/sync-objects.ts'
+import { gateway, gatewayBaseObjects, gatewayObject } from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { defaultConfigPaths } from './paths.ts'
 import { renderStreamNginx } from './stream-nginx.ts'
@@ -10,7 +10,7 @@ import { renderStreamNginx } from './stream-nginx.ts'
 function modelOf(tcpService, settings = {}) {
   const spec = { parentRefs: [{ name: 'edge' }], rules: [{ backendRefs: [{ name: 'tea', port: 80 }] }] }
   const objects = [
-    ...gatewayBasics,
+    ...gatewayBaseObjects,
     gateway('shop/edge', [{ protocol: 'TCP', port: 5432 }]),
     gatewayObject('TCPRoute', 'db', spec),
     configMap('ingress/tcp', { '9000': tcpService }),

@@ -7,12 +7,12 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
-import { luaStreamWatch } from '../../read/annotations/lua-directives.ts'
-import { watchesSessions } from '../../read/flags/form.ts'
+import { renderLuaStreamSessionWatch } from '../../read/annotations/lua-directives.ts'
+import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
-import { streamConnectionsOf } from './connections.ts'
+import { streamWorkerConnectionsOf } from './connections.ts'
 import type { ConfigPaths } from './paths.ts'
-import { renderProcess } from './render.ts'
+import { renderMainAndEvents } from './render.ts'
 import {
   renderMapSizes,
   renderStreamRealIp,
@@ -20,7 +20,7 @@ import {
   renderStreamSettings,
   streamSnippetsOf,
 } from './stream.ts'
-import { renderScript } from './stream-script.ts'
+import { renderNjsScriptSetup } from './stream-script.ts'
 import { renderTempPaths } from './temp-paths.ts'
 
 /** The environment of the TCP/UDP nginx. */
@@ -41,7 +41,7 @@ export interface StreamNginxOptions {
  * Returns the script's file name in `tables/`. The name is a hash of the content, so a release that changes the script
  * causes a reload.
  */
-export const scriptName = (script: string): string => `${hashText(script)}.js`
+export const njsScriptFileName = (script: string): string => `${hashText(script)}.js`
 
 /**
  * The upper limit for `worker-processes: auto`. Each worker needs several MiB even when idle, and relaying bytes takes
@@ -55,10 +55,10 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   const tables = `${directory}/tables`
   const hasNjs = script !== undefined
   const options = { ...model.options, cpus: Math.min(model.options.cpus ?? 1, maxAutomaticWorkers) }
-  const settings = { ...model.settings, 'max-worker-connections': streamConnectionsOf(model) }
+  const settings = { ...model.settings, 'max-worker-connections': streamWorkerConnectionsOf(model) }
   // Whether workers close open sessions that the current access rules deny. This needs the njs script to record the
   // sessions, and Lua to close them.
-  const closesDeniedSessions = hasNjs && watchesSessions(options)
+  const closesDeniedSessions = hasNjs && tracksOpenSessions(options)
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
   if (closesDeniedSessions) modules.push('ndk_http_module', 'ngx_http_lua_module')
@@ -70,8 +70,8 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
     ...renderSnippetModules(model, modules),
     // The main context and the `events` block. The last argument is empty to omit the rest of `main-snippet`.
-    ...renderProcess({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
-    renderStatus(directory, closesDeniedSessions ? luaStreamWatch(paths.luaDir) : []),
+    ...renderMainAndEvents({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
+    renderStatusHttpBlock(directory, closesDeniedSessions ? renderLuaStreamSessionWatch(paths.luaDir) : []),
     block(
       'stream',
       [],
@@ -79,11 +79,15 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
         ...renderStreamSettings(model, paths),
         ...(model.stream.some(({ acceptsProxyProtocol }) => acceptsProxyProtocol) ? renderStreamRealIp(model) : []),
         ...(hasNjs
-          ? renderScript({ file: `${tables}/${scriptName(script)}`, tables }, options.streamPort, options)
+          ? renderNjsScriptSetup(
+              { file: `${tables}/${njsScriptFileName(script)}`, tables },
+              options.streamPort,
+              options,
+            )
           : []),
         ...(hasNjs || hostnameCount === 0 ? [] : renderMapSizes(hostnameCount)),
-        ...renderStreamServers(model, paths, { isStreamOnly: true, isScripted: hasNjs }),
-        ...renderSnippetSettings(model),
+        ...renderStreamServers(model, paths, { isStreamOnly: true, usesNjsScript: hasNjs }),
+        ...renderSnippetDirectives(model),
       ],
     ),
   ]
@@ -91,7 +95,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
 
 /** Copies from the ConfigMap's `main-snippet` the `load_module` directives for stream modules other than `loaded`. */
 function renderSnippetModules({ settings }: Model, loaded: readonly string[]): readonly ConfigNode[] {
-  return statementsOf(settings['main-snippet'])
+  return splitSnippetStatements(settings['main-snippet'])
     .filter(({ name, text }) => name === 'load_module' && text.includes('ngx_stream_'))
     .filter(({ text }) => !loaded.some((moduleName) => text.includes(moduleName)))
     .map(({ text }) => raw(text))
@@ -101,9 +105,9 @@ function renderSnippetModules({ settings }: Model, loaded: readonly string[]): r
  * Copies the stream snippets, except for their `server` and `upstream` blocks. Those run in the HTTP nginx, where the
  * controller can find the Ingress with a broken snippet by running `nginx -t`.
  */
-function renderSnippetSettings(model: Model): readonly ConfigNode[] {
+function renderSnippetDirectives(model: Model): readonly ConfigNode[] {
   return streamSnippetsOf(model)
-    .flatMap(statementsOf)
+    .flatMap(splitSnippetStatements)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
     .map(({ text }) => raw(text))
 }
@@ -112,7 +116,7 @@ function renderSnippetSettings(model: Model): readonly ConfigNode[] {
  * Renders a minimal `http` block that serves connection counters for the controller's metrics. It also holds the `lua`
  * directives, whose timers run in the same workers as the streams.
  */
-function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode {
+function renderStatusHttpBlock(directory: string, lua: readonly ConfigNode[]): ConfigNode {
   const server = [directive('listen', literal(`unix:${directory}/control/status.sock`)), directive('stub_status')]
   return block(
     'http',
@@ -128,7 +132,7 @@ function renderStatus(directory: string, lua: readonly ConfigNode[]): ConfigNode
 }
 
 /** Splits a snippet into its top-level statements, and returns the name and source text of each. */
-function statementsOf(snippet: string): readonly { readonly name: string; readonly text: string }[] {
+function splitSnippetStatements(snippet: string): readonly { readonly name: string; readonly text: string }[] {
   const lines = snippet.split('\n')
   const nodes = parseConfig(snippet).value.flatMap((node) => {
     if (node.kind === 'raw' || node.position === undefined) return []

@@ -7,19 +7,19 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
-import { watchesSessions } from '../../read/flags/form.ts'
+import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { StreamBackend } from '../../read/model/stream.ts'
 import type { ConfigPaths } from './paths.ts'
 import { closingUpstream } from './stream-target.ts'
 
 /** Returns the name of the table file that lists a backend's endpoints. */
-export function tableName({ service, protocol, port }: StreamBackend): string {
+export function backendTableName({ service, protocol, port }: StreamBackend): string {
   return hashText(JSON.stringify([service.namespace, service.name, protocol, port]))
 }
 
 /** Returns the headless Services that are targets of TLS passthrough on an HTTPS port. */
-export function headlessBackends({ servers, gateway }: Model): readonly StreamBackend[] {
+export function headlessPassthroughBackends({ servers, gateway }: Model): readonly StreamBackend[] {
   const targets = (gateway?.passthrough ?? []).flatMap(({ hosts }) => hosts).flatMap((host) => host.targets)
   return [
     ...servers.flatMap(({ passthroughBackend }) => passthroughBackend ?? []),
@@ -35,19 +35,19 @@ export function headlessBackends({ servers, gateway }: Model): readonly StreamBa
  *
  * @param dnsPort - the UDP port of the DNS server; each of the two nginx processes needs its own
  */
-export function renderScript(
+export function renderNjsScriptSetup(
   { file, tables }: NonNullable<ConfigPaths['streamScript']>,
   dnsPort: number,
   options: ControllerOptions,
 ): readonly ConfigNode[] {
-  const sessions = watchesSessions(options) ? options.host?.sessionsDirectory : undefined
+  const sessions = tracksOpenSessions(options) ? options.host?.sessionsDirectory : undefined
   return [
     directive('js_import', 'streams', 'from', literal(file)),
     directive('js_var', '$stream_tables', literal(tables)),
     // The directory in which the script records sessions, so that those that a later change denies can be closed. The
     // empty string disables this.
     directive('js_var', '$stream_sessions', literal(sessions ?? '')),
-    // The table file of a headless Service (see `renderHeadlessPass`). If it is empty, the script goes by the port.
+    // The table file of a headless Service (see `renderHeadlessProxyPass`). If it is empty, the script goes by the port.
     directive('js_var', '$stream_backend'),
     directive('js_set', '$stream_endpoint', 'streams.target'),
     directive('js_var', '$stream_dns_response'),
@@ -73,7 +73,7 @@ export function renderScript(
  *
  * @param dnsPort - the UDP port of the script's DNS server; the default is the one in the TCP/UDP nginx
  */
-export function renderScriptedPass(
+export function renderNjsProxyPass(
   { streamPort, ipv6 }: ControllerOptions,
   dnsPort: number = streamPort,
 ): readonly ConfigNode[] {
@@ -84,11 +84,11 @@ export function renderScriptedPass(
 }
 
 /** Renders a `proxy_pass` to the endpoint that the script picks from a headless Service. */
-export function renderHeadlessPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
+export function renderHeadlessProxyPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
   return [
-    directive('set', '$stream_backend', tableName(backend)),
+    directive('set', '$stream_backend', backendTableName(backend)),
     // These directives go into the HTTP nginx. There, the script's DNS server listens on the UDP port that has the same
     // number as the default server's TCP port.
-    ...renderScriptedPass(options, options.defaultServerPort),
+    ...renderNjsProxyPass(options, options.defaultServerPort),
   ]
 }

@@ -15,24 +15,24 @@
 
 import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
-import { whyForbidden } from '../../read/destinations/policy.ts'
-import { watchesSessions } from '../../read/flags/form.ts'
+import { whyDestinationForbidden } from '../../read/destinations/policy.ts'
+import { tracksOpenSessions } from '../../read/flags/form.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { printOrigin } from '../../read/model/session.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { printOwnerAndServices } from '../../read/model/session.ts'
 import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
-import { rangesOf, servedHosts } from './gateway-streams.ts'
-import { tableName } from './stream-script.ts'
+import { effectiveSourceRanges, servedStreamHosts } from './gateway-streams.ts'
+import { backendTableName } from './stream-script.ts'
 
 /** Maps file names to contents. A backend's file comes before the files of the ports that refer to it. */
 export type StreamTables = ReadonlyMap<string, string>
 
-/** One weighted target of a hostname. `backend` and `origin` are file names; an empty `backend` means no endpoints. */
+/** One weighted target of a hostname. `backend` and `originFile` are file names; an empty `backend` means no endpoints. */
 interface WeightedFiles {
   readonly weight: number
-  readonly backend: string
-  readonly origin?: string
+  readonly backendFile: string
+  readonly originFile?: string
 }
 
 /** The exclusive upper bound of the random number that the script draws for each session. */
@@ -41,12 +41,12 @@ const drawLimit = 1e9
  * For failover, a TCP target is a DNS name that encodes a group of endpoint addresses (see `withFailoverTargets`). This
  * is the number of IPv6 addresses that fit into one name.
  */
-const groupSize = 6
+const failoverGroupSize = 6
 /**
  * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
  * connections could overflow a socket buffer.
  */
-const maxOwnNames = 64
+const maxPerEndpointNames = 64
 
 /**
  * Renders the tables of all stream ports.
@@ -57,7 +57,7 @@ const maxOwnNames = 64
 export function renderStreamTables(
   model: Model,
   resolve: (name: string) => readonly string[],
-  headless: readonly StreamBackend[],
+  headlessBackends: readonly StreamBackend[],
 ): StreamTables {
   const tables = new Map<string, string>()
   // Adds a backend's file and returns its name, or an empty string if the backend has no usable endpoint.
@@ -75,36 +75,36 @@ export function renderStreamTables(
 
   // A port of the TCP and UDP ConfigMaps has one backend, for any hostname.
   for (const { protocol, port, endpoints } of model.stream) {
-    const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol, endpoints)
-    tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
+    const backendFile = addBackend(hashText(JSON.stringify([protocol, port])), protocol, endpoints)
+    tables.set(`${protocol.toLowerCase()}-${port}`, printRows(buildWeightedRows('*', [{ weight: 1, backendFile }])))
   }
   // Cached, because all hostnames of a route share its backends.
-  const addStreamBackend = oncePerObject((backend: StreamBackend) =>
-    addBackend(tableName(backend), backend.protocol, backend.endpoints),
+  const addStreamBackend = memoizeByIdentity((backend: StreamBackend) =>
+    addBackend(backendTableName(backend), backend.protocol, backend.endpoints),
   )
   // Adds the BACKEND and ORIGIN files of a route's target, and returns their names.
   const addTarget = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): WeightedFiles => {
     const name = backend ? addStreamBackend(backend) : ''
-    const recordsOrigin = route !== undefined && watchesSessions(model.options)
-    if (name === '' || !recordsOrigin) return { weight, backend: name }
-    const text = printOrigin(route, backend && [backend.service])
+    const recordsOrigin = route !== undefined && tracksOpenSessions(model.options)
+    if (name === '' || !recordsOrigin) return { weight, backendFile: name }
+    const text = printOwnerAndServices(route, backend && [backend.service])
     tables.set(hashText(text), text)
-    return { weight, backend: name, origin: hashText(text) }
+    return { weight, backendFile: name, originFile: hashText(text) }
   }
   for (const stream of model.gateway?.streams ?? []) {
-    const rows = servedHosts(stream, model).flatMap(({ hostname, route, targets }) => {
+    const rows = servedStreamHosts(stream, model).flatMap(({ hostname, route, targets }) => {
       const targetFiles = targets.map((target) => addTarget(route, target))
-      return rowsOf(hostname, targetFiles)
+      return buildWeightedRows(hostname, targetFiles)
     })
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
     const portFile = `${transport}-${stream.localPort}`
-    tables.set(`${portFile}.ranges`, printRanges(rangesOf(stream, model)))
+    tables.set(`${portFile}.ranges`, printRanges(effectiveSourceRanges(stream, model)))
     tables.set(portFile, printRows(rows.sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
-  for (const backend of headless) {
+  for (const backend of headlessBackends) {
     const hasFile = addStreamBackend(backend) !== ''
-    if (!hasFile) tables.set(tableName(backend), '')
+    if (!hasFile) tables.set(backendTableName(backend), '')
   }
   return tables
 }
@@ -120,18 +120,18 @@ function usableEndpoints(
       const addresses = parseIp(host) ? [host] : resolve(host)
       return addresses.map((address) => ({ address, port }))
     })
-    .filter((endpoint) => whyForbidden({ ...endpoint, use: 'endpoint' }, options) === undefined)
+    .filter((endpoint) => whyDestinationForbidden({ ...endpoint, purpose: 'endpoint' }, options) === undefined)
 }
 
 /** Prints a `.ranges` file. An empty `allowed` list allows all addresses. */
-function printRanges({ allowed, denied }: ReturnType<typeof rangesOf>): string {
+function printRanges({ allowed, denied }: ReturnType<typeof effectiveSourceRanges>): string {
   const allowRows = rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0'])
   return printRows([...allowRows, ...rangeRows('deny', denied)])
 }
 
 /** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
 function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
-  const spans = ranges.map((range) => spanOf(action, range))
+  const spans = ranges.map((range) => rangeBoundKeys(action, range))
   spans.sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
   // The end of the last range that was kept.
   let covered = ''
@@ -148,7 +148,7 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
  * Returns the first and last address of a range as keys, such as `allow4-0a000000`. The keys of one IP family have a
  * fixed width, so they can be compared as text.
  */
-function spanOf(action: 'allow' | 'deny', range: string): { readonly first: string; readonly last: string } {
+function rangeBoundKeys(action: 'allow' | 'deny', range: string): { readonly first: string; readonly last: string } {
   const [address = '', prefixLength] = range.split('/')
   const family = address.includes(':') ? 6 : 4
   const bits = family === 6 ? 128 : 32
@@ -163,18 +163,18 @@ function spanOf(action: 'allow' | 'deny', range: string): { readonly first: stri
  * Returns the rows that split a hostname's sessions by weight. A row without a backend makes the script close the
  * connection.
  */
-function rowsOf(hostname: string, targetFiles: readonly WeightedFiles[]): string[] {
+function buildWeightedRows(hostname: string, targetFiles: readonly WeightedFiles[]): string[] {
   const key = hashText(hostname)
   const total = targetFiles.reduce((sum, { weight }) => sum + weight, 0)
   if (total === 0) return [`${key} ${drawLimit - 1}`]
   const rows: string[] = []
   let cumulativeWeight = 0
-  for (const { weight, backend, origin } of targetFiles) {
+  for (const { weight, backendFile, originFile } of targetFiles) {
     if (weight === 0) continue
     cumulativeWeight += weight
     const lastDraw = Math.ceil((cumulativeWeight / total) * drawLimit) - 1
-    const row = `${key} ${String(lastDraw).padStart(9, '0')} ${backend}`
-    rows.push(origin === undefined ? row : `${row} ${origin}`)
+    const row = `${key} ${String(lastDraw).padStart(9, '0')} ${backendFile}`
+    rows.push(originFile === undefined ? row : `${row} ${originFile}`)
   }
   return rows
 }
@@ -194,17 +194,17 @@ function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly st
 
 /** Distributes the addresses evenly over groups, and returns for each address a DNS name that encodes its group. */
 function failoverNames(addresses: readonly string[]): readonly string[] {
-  const groupCount = Math.ceil(addresses.length / groupSize)
+  const groupCount = Math.ceil(addresses.length / failoverGroupSize)
   const groups = Array.from({ length: groupCount }, (): string[] => [])
   for (const [index, address] of addresses.entries()) groups[index % groupCount]?.push(hexOf(address))
   // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its first
-  // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxOwnNames`
+  // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxPerEndpointNames`
   // endpoints, a group shares one name.
-  const hasOwnNames = addresses.length <= maxOwnNames
+  const hasPerEndpointNames = addresses.length <= maxPerEndpointNames
   const names: string[] = []
   for (const group of groups)
     for (const index of group.keys()) {
-      const first = hasOwnNames ? index : 0
+      const first = hasPerEndpointNames ? index : 0
       names.push([...group.slice(first), ...group.slice(0, first), 'addresses.invalid'].join('.'))
     }
   return names

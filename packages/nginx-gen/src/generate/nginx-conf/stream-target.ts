@@ -12,33 +12,33 @@ import {
   literal,
   type TextArgument,
 } from '../../language/syntax/node.ts'
-import { destinationName, renderDestinationResolver } from '../../read/destinations/query-name.ts'
+import { encodeDestinationName, renderDestinationResolver } from '../../read/destinations/query-name.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { BackendEndpoint } from '../../read/model/backend.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
 
 /** The name of the upstream that closes connections. It appears in nginx's "no live upstreams" log message. */
-const noEndpoints = 'no-endpoints'
+const closingUpstreamName = 'no-endpoints'
 /** An upstream without endpoints, which closes every connection that is passed to it. */
-export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
+export const closingUpstream: ConfigNode = renderUpstream(closingUpstreamName, [])
 
 /** How one nginx process serves TCP and UDP. */
 export interface StreamMode {
   /** Whether this is the separate nginx process for TCP and UDP ports, which serves no HTTP traffic. */
   readonly isStreamOnly: boolean
   /** Whether an njs (nginx JavaScript) script picks the targets, instead of their being written into nginx.conf. */
-  readonly isScripted: boolean
+  readonly usesNjsScript: boolean
 }
 
 /**
- * The address that `proxy_pass` connects to, with the `upstream` or `server` block that defines it, if one is needed.
+ * The address that `proxy_pass` connects to, with the `definingBlock` or `server` block that defines it, if one is needed.
  */
 export interface PassTarget {
   readonly address: string
-  readonly upstream?: ConfigNode
+  readonly definingBlock?: ConfigNode
 }
 
-/** Renders an `upstream` block. If there are no endpoints, the upstream closes every connection. */
+/** Renders an `definingBlock` block. If there are no endpoints, the upstream closes every connection. */
 export function renderUpstream(name: string, endpoints: readonly BackendEndpoint[]): ConfigNode {
   const servers = endpoints.map(({ address, port }) => directive('server', literal(joinHostPort(address, port))))
   // nginx requires at least one `server`. The address of one that is marked `down` is never used.
@@ -49,19 +49,19 @@ export function renderUpstream(name: string, endpoints: readonly BackendEndpoint
  * Renders a `proxy_pass` to a DNS name that nginx resolves for each connection. In a constant `proxy_pass`, a name that
  * does not resolve would make every reload fail.
  */
-export function renderNamedTarget(
+export function renderDnsNameProxyPass(
   endpoint: BackendEndpoint,
   namespace: string,
   options: ControllerOptions,
 ): readonly ConfigNode[] {
-  return renderPass(literal(addressOf(endpoint, namespace, options)), options)
+  return renderVariableProxyPass(literal(addressOf(endpoint, namespace, options)), options)
 }
 
 /**
  * Renders a `proxy_pass` through a variable. `value` is an address, a DNS name, an upstream or a variable that contains
  * one.
  */
-export function renderPass(value: TextArgument, options: ControllerOptions): readonly ConfigNode[] {
+export function renderVariableProxyPass(value: TextArgument, options: ControllerOptions): readonly ConfigNode[] {
   return [
     // With `hasResolver`, the controller answers nginx's DNS queries, so add a `resolver` directive that points to it.
     ...(options.host?.hasResolver ? [renderDestinationResolver(options)] : []),
@@ -74,21 +74,21 @@ export function renderPass(value: TextArgument, options: ControllerOptions): rea
 }
 
 /**
- * Returns a value for `renderPass` that chooses among the targets by weight, and the blocks that it needs in `stream`.
+ * Returns a value for `renderVariableProxyPass` that chooses among the targets by weight, and the blocks that it needs in `stream`.
  * `hopOf` can replace a target with an intermediate stream server that forwards to it.
  */
-export function renderChoice(
+export function renderWeightedTargets(
   targets: readonly StreamTarget[],
   options: ControllerOptions,
   hopOf: (target: StreamTarget) => PassTarget | undefined = () => undefined,
 ): { readonly value: TextArgument; readonly nodes: readonly ConfigNode[] } {
   const weighted = targets.map((target) => {
-    const passTarget = hopOf(target) ?? targetOf(target, options)
+    const passTarget = hopOf(target) ?? buildPassTarget(target, options)
     return { ...passTarget, weight: target.weight }
   })
   const shares = weighted.map(({ address, weight }) => ({ address, weight }))
-  const upstreams = weighted.flatMap(({ upstream }) => upstream ?? [])
-  if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
+  const upstreams = weighted.flatMap(({ definingBlock }) => definingBlock ?? [])
+  if (shares[0] === undefined) return { value: literal(closingUpstreamName), nodes: [closingUpstream] }
   if (shares.length === 1) return { value: literal(shares[0].address), nodes: upstreams }
   // The variable is named after a hash of `shares`, so equal splits get the same name.
   const variable = `$split_${hashText(JSON.stringify(shares)).slice(0, 24)}`
@@ -112,13 +112,14 @@ function renderSplit(
   return block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))])
 }
 
-/** Returns the address for a target. A single endpoint is used directly, and several need an `upstream` block. */
-function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTarget {
+/** Returns the address for a target. A single endpoint is used directly, and several need an `definingBlock` block. */
+function buildPassTarget({ backend }: StreamTarget, options: ControllerOptions): PassTarget {
   const [first, second] = backend?.endpoints ?? []
-  if (backend === undefined || first === undefined) return { address: noEndpoints, upstream: closingUpstream }
+  if (backend === undefined || first === undefined)
+    return { address: closingUpstreamName, definingBlock: closingUpstream }
   if (second === undefined) return { address: addressOf(first, backend.service.namespace ?? 'default', options) }
   const address = `stream-${hashText(JSON.stringify(backend.endpoints))}`
-  return { address, upstream: renderUpstream(address, backend.endpoints) }
+  return { address, definingBlock: renderUpstream(address, backend.endpoints) }
 }
 
 /**
@@ -127,5 +128,8 @@ function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTa
  */
 function addressOf({ address, port }: BackendEndpoint, namespace: string, { host }: ControllerOptions): string {
   const isResolvedByController = host?.hasResolver === true && parseIp(address) === undefined
-  return joinHostPort(isResolvedByController ? destinationName(address, port, 'endpoint', namespace) : address, port)
+  return joinHostPort(
+    isResolvedByController ? encodeDestinationName(address, port, 'endpoint', namespace) : address,
+    port,
+  )
 }

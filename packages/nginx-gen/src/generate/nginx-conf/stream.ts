@@ -17,11 +17,11 @@ import { listenAddresses, listenArgument, renderProxyProtocolTimeout } from './l
 import { renderErrorLog, renderStreamLogs } from './logs.ts'
 import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
-import { type RenderModel, unique } from './render-model.ts'
+import { type RenderModel, uniqueNodes } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
-import { recordsPassthrough, renderPassthroughRecording } from './sessions.ts'
-import { renderScript, renderScriptedPass } from './stream-script.ts'
-import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
+import { recordsPassthroughSessions, renderPassthroughRecording } from './sessions.ts'
+import { renderNjsProxyPass, renderNjsScriptSetup } from './stream-script.ts'
+import { renderDnsNameProxyPass, renderUpstream, type StreamMode } from './stream-target.ts'
 
 /** Renders the `stream` block of the HTTP nginx, or nothing if no port, snippet or log setting needs it. */
 export function renderStream({ model, paths }: RenderModel): readonly ConfigNode[] {
@@ -37,7 +37,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   if (!isNeeded) return []
   // The njs script records open SSL passthrough connections, so that those that newer access rules reject can be
   // closed.
-  const recordsSessions = paths.streamScript !== undefined && recordsPassthrough(model)
+  const recordsSessions = paths.streamScript !== undefined && recordsPassthroughSessions(model)
   return [
     block(
       'stream',
@@ -46,13 +46,13 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         ...renderStreamSettings(model, paths),
         ...renderStreamRealIp(model),
         ...(routesByHostname ? renderMapSizes(hostnameCount) : []),
-        ...unique([
-          ...renderStreamServers(model, paths, { isStreamOnly: false, isScripted: false }),
+        ...uniqueNodes([
+          ...renderStreamServers(model, paths, { isStreamOnly: false, usesNjsScript: false }),
           // nginx fails over between endpoints only if a DNS name resolves to several, so the script runs a small DNS
           // server. Its UDP port has the same number as the TCP port of the built-in default backend.
           ...(paths.streamScript === undefined
             ? []
-            : renderScript(paths.streamScript, options.defaultServerPort, options)),
+            : renderNjsScriptSetup(paths.streamScript, options.defaultServerPort, options)),
           ...(recordsSessions ? renderPassthroughRecording(model) : []),
           ...renderGatewayPassthrough(model, paths, recordsSessions),
           ...(options.sslPassthrough ? renderPassthrough(model, paths, recordsSessions) : []),
@@ -86,14 +86,14 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
   const streams = model.gateway?.streams ?? []
   if (model.stream.length + streams.length === 0) return []
   // No `upstream` blocks are needed if the njs script picks the endpoints.
-  const withUpstreams = mode.isScripted
+  const withUpstreams = mode.usesNjsScript
     ? []
     : model.stream.filter((service) => !isResolvedPerConnection(service, model, paths))
   return [
     ...renderSessionZones(),
     ...withUpstreams.map((service) => renderUpstream(upstreamName(service), service.endpoints)),
-    ...unique([
-      ...model.stream.map((service) => renderService(service, model, paths, mode)),
+    ...uniqueNodes([
+      ...model.stream.map((service) => renderConfigMapPortServer(service, model, paths, mode)),
       ...streams.flatMap((stream) => renderGatewayStream(stream, model, mode)),
     ]),
   ]
@@ -136,7 +136,12 @@ export function renderStreamRealIp({ settings }: Model): readonly ConfigNode[] {
   return settings['proxy-real-ip-cidr'].map((range) => directive('set_real_ip_from', literal(range)))
 }
 
-function renderService(service: StreamService, model: Model, paths: ConfigPaths, mode: StreamMode): ConfigNode {
+function renderConfigMapPortServer(
+  service: StreamService,
+  model: Model,
+  paths: ConfigPaths,
+  mode: StreamMode,
+): ConfigNode {
   const { settings } = model
   const isUdp = service.protocol === 'UDP'
   // Without `reuseport`, the datagrams of one UDP session would reach different workers.
@@ -153,15 +158,15 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths,
       directive('proxy_next_upstream', settings['proxy-stream-next-upstream'] ? 'on' : 'off'),
       directive('proxy_next_upstream_timeout', literal(settings['proxy-stream-next-upstream-timeout'])),
       directive('proxy_next_upstream_tries', settings['proxy-stream-next-upstream-tries']),
-      ...(mode.isScripted ? renderScriptedPass(model.options) : renderTarget(service, model, paths)),
+      ...(mode.usesNjsScript ? renderNjsProxyPass(model.options) : renderServiceProxyPass(service, model, paths)),
       ...(service.sendsProxyProtocol ? [directive('proxy_protocol', 'on')] : []),
     ],
   )
 }
 
-function renderTarget(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
+function renderServiceProxyPass(service: StreamService, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const [first] = service.endpoints
   return first === undefined || !isResolvedPerConnection(service, model, paths)
     ? [directive('proxy_pass', upstreamName(service))]
-    : renderNamedTarget(first, service.service.namespace ?? 'default', model.options)
+    : renderDnsNameProxyPass(first, service.service.namespace ?? 'default', model.options)
 }

@@ -4,15 +4,15 @@
 // Most servers therefore have none. Their connections keep the context of the listener's default server, in which Lua
 // has already chosen the certificate by SNI name (nginx 1.22 ngx_http_ssl_module: merge, servername callback).
 //
-// Lua can choose the certificate in two hooks: the ClientHello hook (`luaClientHello`), and the later certificate hook
-// (`luaCertificate`). With `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
+// Lua can choose the certificate in two hooks: the ClientHello hook (`luaClientHelloHook`), and the later certificate hook
+// (`luaCertificateHook`). With `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
-import { luaCertificate, luaClientHello } from '../../read/annotations/lua-directives.ts'
+import { luaCertificateHook, luaClientHelloHook } from '../../read/annotations/lua-directives.ts'
 import { hasLua } from '../../read/flags/form.ts'
-import { choosesServerByHello } from '../../read/flags/nginx-version.ts'
+import { selectsServerAtClientHello } from '../../read/flags/nginx-version.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import type { ConfigPaths } from './paths.ts'
 
@@ -27,38 +27,40 @@ interface ModelAndPaths {
  */
 export function renderTlsContext(server: Server, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
   const isDefault = server.host === catchAllHost
-  if (!isDefault && !ownsTlsContext(server, model)) return []
+  if (!isDefault && !needsOwnTlsContext(server, model)) return []
   // Without Lua, nginx reads the host's certificate from a file. With Lua, the default certificate is a placeholder
   // that the hook replaces.
   const hasFile = !hasLua(model.options) && hasOwnCertificate(server)
-  const pair = renderPair(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
+  const pair = renderCertificateAndKey(
+    hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate,
+  )
   if (!hasLua(model.options)) return pair
   // If other servers share the default server's context, its ClientHello hook chooses their certificates, because it
   // runs before nginx selects a server. In all other cases, each context has a certificate hook.
-  const usesClientHello = isDefault && !needsEveryContext(model)
-  return [...pair, usesClientHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
+  const usesClientHello = isDefault && !needsTlsContextPerServer(model)
+  return [...pair, usesClientHello ? luaClientHelloHook() : luaCertificateHook(model.settings['enable-ocsp'])]
 }
 
 /**
  * Renders the certificate of a server that only redirects to or from `www.` (`from-to-www-redirect`). Returns nothing
  * if the default server's context is enough.
  */
-export function renderRedirectContext(host: string, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
+export function renderWwwRedirectTlsContext(host: string, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
   const hasFile = !hasLua(model.options) && hasOwnCertificate({ certificate })
-  if (!hasFile && !needsEveryContext(model)) return []
-  const pair = renderPair(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
-  return hasLua(model.options) ? [...pair, luaCertificate(model.settings['enable-ocsp'])] : pair
+  if (!hasFile && !needsTlsContextPerServer(model)) return []
+  const pair = renderCertificateAndKey(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
+  return hasLua(model.options) ? [...pair, luaCertificateHook(model.settings['enable-ocsp'])] : pair
 }
 
 /** Renders the directives for a PEM file that contains both a certificate and its key. */
-function renderPair(path: string): readonly ConfigNode[] {
+function renderCertificateAndKey(path: string): readonly ConfigNode[] {
   const file = literal(path)
   return [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
 }
 
-function ownsTlsContext(server: Server, model: Model): boolean {
-  return needsEveryContext(model) || hasTlsSettings(server, model)
+function needsOwnTlsContext(server: Server, model: Model): boolean {
+  return needsTlsContextPerServer(model) || hasTlsSettings(server, model)
 }
 
 /** Reports whether the server has settings that nginx reads from the TLS context, before there is a request. */
@@ -76,7 +78,7 @@ function hasTlsSettings(server: Server, { options }: Model): boolean {
  * Reports whether a tenant has changed the TLS settings of the default server, through an Ingress without a host. If
  * so, other servers must not share that context, or those settings would apply to them too.
  */
-export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject((model: Model) =>
+export const hasCustomCatchAllTls: (model: Model) => boolean = memoizeByIdentity((model: Model) =>
   model.servers.some((server) => server.host === catchAllHost && hasTlsSettings(server, model)),
 )
 
@@ -84,12 +86,12 @@ export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject(
 const tlsDirective = /\bssl_/
 
 /** Reports whether every server needs its own TLS context, instead of sharing that of the default server. */
-function needsEveryContext(model: Model): boolean {
+function needsTlsContextPerServer(model: Model): boolean {
   const { settings, options } = model
-  if (hasTenantDefaultContext(model)) return true
+  if (hasCustomCatchAllTls(model)) return true
   // From nginx 1.29.2, the server is selected by SNI before Lua gets the ClientHello. Each server then needs its own
   // hook, and only a server with its own context can have one.
-  if (choosesServerByHello(options) && hasLua(options)) return true
+  if (selectsServerAtClientHello(options) && hasLua(options)) return true
   // The ClientHello hook is too early for OCSP stapling. nginx takes the later certificate hook from the server that
   // matches the name, so each server needs that hook, and with it a context.
   if (settings['enable-ocsp'] && hasLua(options)) return true

@@ -10,13 +10,13 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
 import { plainTree } from '../../language/syntax/plain.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
-import { luaUpstream } from '../../read/annotations/lua-directives.ts'
+import { renderLuaBalancer } from '../../read/annotations/lua-directives.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import type { RenderContext } from '../../read/model/annotation.ts'
 import type { RenderModel } from './render-model.ts'
-import { renderBackend, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
+import { renderBackendUpstream, renderKeepalive, renderNoKeepalive } from './upstreams.ts'
 
 /** A location's directives, and the `upstream` blocks that they need in `http`. */
 export interface PooledLocation {
@@ -28,7 +28,7 @@ export interface PooledLocation {
  * Rewrites the `proxy_pass` or `grpc_pass` of a location with backend TLS settings to use a separate pool. Other
  * locations are returned unchanged.
  */
-export function withTlsPool(
+export function withTlsConnectionPool(
   body: readonly ConfigNode[],
   { location, server }: RenderContext,
   render: RenderModel,
@@ -65,7 +65,7 @@ export function withTlsPool(
       ]),
       http: names
         .flatMap((name) => backends.get(name) ?? [])
-        .map((backend) => renderBackend({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
+        .map((backend) => renderBackendUpstream({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
     }
   }
   const keepalive = hasVariable ? withoutReuse : renderKeepalive(model)
@@ -73,7 +73,7 @@ export function withTlsPool(
   return {
     // nginx uses the upstream's name as the default TLS server name. Keep the name that the shared upstream would give.
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
-    http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
+    http: [block('upstream', [name], [...renderLuaBalancer(), ...keepalive])],
   }
 }
 

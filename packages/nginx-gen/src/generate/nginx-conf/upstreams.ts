@@ -3,10 +3,10 @@
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { luaUpstream } from '../../read/annotations/lua-directives.ts'
+import { renderLuaBalancer } from '../../read/annotations/lua-directives.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { hasLua } from '../../read/flags/form.ts'
-import { keepsAliveByDefault } from '../../read/flags/nginx-version.ts'
+import { hasDefaultUpstreamKeepalive } from '../../read/flags/nginx-version.ts'
 import type { Backend } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { staticEndpoints } from './static-balancing.ts'
@@ -14,13 +14,13 @@ import { staticEndpoints } from './static-balancing.ts'
 /** Renders the shared Lua upstream, or one upstream per backend if Lua is not used. */
 export function renderUpstreams(model: Model): readonly ConfigNode[] {
   if (hasLua(model.options)) {
-    return [block('upstream', ['upstream_balancer'], [...luaUpstream(), ...renderKeepalive(model)])]
+    return [block('upstream', ['upstream_balancer'], [...renderLuaBalancer(), ...renderKeepalive(model)])]
   }
-  return model.backends.map((backend) => renderBackend(backend, renderKeepalive(model)))
+  return model.backends.map((backend) => renderBackendUpstream(backend, renderKeepalive(model)))
 }
 
 /** Renders an `upstream` block that lists the endpoints of a backend. Endpoints that are DNS names are omitted. */
-export function renderBackend(backend: Backend, keepalive: readonly ConfigNode[]): ConfigNode {
+export function renderBackendUpstream(backend: Backend, keepalive: readonly ConfigNode[]): ConfigNode {
   const servers = staticEndpoints(backend).map(({ address, port }) =>
     directive('server', literal(joinHostPort(address, port))),
   )
@@ -45,5 +45,5 @@ export function renderKeepalive({ settings, options }: Model): readonly ConfigNo
 
 /** Disables keepalive in an upstream. Only nginx versions that enable it by default need a directive for that. */
 export function renderNoKeepalive(options: ControllerOptions): readonly ConfigNode[] {
-  return keepsAliveByDefault(options) ? [directive('keepalive', 0)] : []
+  return hasDefaultUpstreamKeepalive(options) ? [directive('keepalive', 0)] : []
 }

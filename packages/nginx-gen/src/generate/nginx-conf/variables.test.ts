@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 /** Returns the `map` block that defines a variable, on one line. */
 function mapOf(name: string, configMap: { readonly [key: string]: string }): string {
-  const { text } = shop({ configMap })
+  const { text } = renderShop({ configMap })
   return new RegExp(`map \\S+ \\$${name} \\{[^}]*\\}`).exec(text)?.[0].replaceAll(/\s+/g, ' ') ?? ''
 }
 
@@ -31,7 +31,7 @@ describe('the client scheme in $pass_access_scheme', () => {
   })
 
   it('is sent to backends as X-Forwarded-Proto by a directive in the http block', () => {
-    expect(shop({}).text).toContain('proxy_set_header X-Forwarded-Proto $pass_access_scheme;')
-    expect(locationLines(shop({})).join()).not.toContain('X-Forwarded-Proto')
+    expect(renderShop({}).text).toContain('proxy_set_header X-Forwarded-Proto $pass_access_scheme;')
+    expect(locationLines(renderShop({})).join()).not.toContain('X-Forwarded-Proto')
   })
 })

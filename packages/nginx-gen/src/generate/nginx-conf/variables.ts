@@ -14,9 +14,9 @@ import {
   word,
 } from '../../language/syntax/node.ts'
 import { literalDollar } from '../../language/syntax/quote.ts'
-import { ingressHostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
+import { ingressHostPattern, toServerNameRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
-import { hasHidingHop } from './real-ip.ts'
+import { anyPassthroughHidesClient } from './real-ip.ts'
 import { headerVariable } from './request-headers.ts'
 
 /** Renders the `map` blocks of all shared variables. */
@@ -121,16 +121,16 @@ function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
   const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
   // nginx's `$proxy_add_x_forwarded_for` is not usable: it appends the address that the realip module has substituted,
-  // not that of the TCP peer. `hasHidingHop` means that SSL passthrough relays connections through nginx's own stream
+  // not that of the TCP peer. `anyPassthroughHidesClient` means that SSL passthrough relays connections through nginx's own stream
   // server, which hides the peer. `$kubewire_realip_remote_addr` then has the address of the real peer.
-  const peer = hasHidingHop(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
+  const peer = anyPassthroughHidesClient(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')
   return [map(header, '$full_x_forwarded_for', ['default', `${header}, ${last}`], ['', last])]
 }
 
 function renderLoggable({ settings }: Model): readonly ConfigNode[] {
-  const skipped = withoutDuplicateKeys(settings['skip-access-log-urls']).map((url) => directive(mapKey(url), '0'))
+  const skipped = withoutDuplicateKeys(settings['skip-access-log-urls']).map((url) => directive(escapeMapKey(url), '0'))
   return [block('map', ['$request_uri', '$loggable'], [directive('default', '1'), ...skipped])]
 }
 
@@ -141,7 +141,7 @@ function renderBlocked(source: string, name: string, patterns: readonly string[]
     block(
       'map',
       [source, name],
-      [directive('default', '0'), ...withoutDuplicateKeys(patterns).map((key) => directive(mapKey(key), '1'))],
+      [directive('default', '0'), ...withoutDuplicateKeys(patterns).map((key) => directive(escapeMapKey(key), '1'))],
     ),
   ]
 }
@@ -154,7 +154,7 @@ function withoutDuplicateKeys(keys: readonly string[]): readonly string[] {
 }
 
 /** Escapes a map key with a backslash if nginx would read it as a keyword, such as `default`. */
-export function mapKey(text: string): string {
+export function escapeMapKey(text: string): string {
   return /^(?:default|hostnames|include|volatile)$/.test(text) ? `\\${text}` : text
 }
 
@@ -174,6 +174,6 @@ function mapValue(value: string): TextArgument {
  * Returns the regex for a wildcard host such as `*.example.org`. The wildcard matches exactly one label, and captures
  * it.
  */
-export function wildcardPattern(host: string): TextArgument {
-  return regex(patternRegex(ingressHostPattern(host)))
+export function wildcardHostRegex(host: string): TextArgument {
+  return regex(toServerNameRegex(ingressHostPattern(host)))
 }

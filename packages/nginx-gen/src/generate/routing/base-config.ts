@@ -22,115 +22,142 @@ import {
   regex,
 } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
-import { luaRoute } from '../../read/annotations/lua-directives.ts'
-import { aliasPatterns, createOverlapTest, ingressHostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
+import { luaRoutingHook } from '../../read/annotations/lua-directives.ts'
+import {
+  aliasPatterns,
+  createOverlapTest,
+  ingressHostPattern,
+  toServerNameRegex,
+} from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
-import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
-import type { Router } from '../nginx-conf/http.ts'
+import { catchAllHost, type Server, type ServerNamePattern } from '../../read/model/server.ts'
+import type { RouterServers } from '../nginx-conf/http.ts'
 import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
 import type { RenderedServer, RenderModel } from '../nginx-conf/render-model.ts'
-import { withSecondTry } from '../nginx-conf/second-try.ts'
-import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
-import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
+import { withLocationRealIp } from '../nginx-conf/second-try.ts'
+import { renderSharedRouter, withHeaderDefaultsRestored } from './gateway-headers.ts'
+import {
+  hasCatchAllIngress,
+  renderGatewayHttp,
+  renderListedNamesServer,
+  renderSharedServers,
+} from './gateway-servers.ts'
 import { isGatewaySettingsClass } from './gateway-settings-class.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
-import { blockPatterns, createNeedsListing, listedNames, namesOfHosts, namesWithoutServer } from './listed-names.ts'
+import {
+  createNeedsListing,
+  namesOfHosts,
+  namesWithoutServer,
+  selectListedNames,
+  serverBlockPatterns,
+} from './listed-names.ts'
 import { type HostPlan, whyNoRouter, wwwRedirectsNeedBlocks } from './plan-hosts.ts'
-import { placeholderServerName, routerParts, routerServer } from './router-server.ts'
-import { type Routing, routesOf } from './routing.ts'
-import { servingName, withServingName } from './serving-name.ts'
+import { placeholderServerName, renderRouterParts, renderRouterServer } from './router-server.ts'
+import { buildRoutingTable, type RoutingContext } from './routing.ts'
+import { servingNameMap, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { solverPaths } from './solver-paths.ts'
+import { acmeSolverPaths } from './solver-paths.ts'
 import { challengesOf, withChallengeLocations } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
 /**
  * A rendered base configuration, with the routing table for the hosts of its model. `hash` identifies it, and
- * `treeWith` returns nginx.conf with the given settings classes inserted.
+ * `renderWithClasses` returns nginx.conf with the given settings classes inserted.
  */
 export interface BaseConfig {
   readonly hash: string
-  readonly treeWith: (classes: readonly SettingsClass[]) => ConfigTree
-  readonly table: RouteTable
+  readonly renderWithClasses: (classes: readonly SettingsClass[]) => ConfigTree
+  readonly routingTable: RouteTable
   /** The settings classes that the routes use, by name. Empty if the configuration has no router. */
-  readonly used: ReadonlyMap<string, SettingsClass>
+  readonly usedSettingsClasses: ReadonlyMap<string, SettingsClass>
   /** For each host, whether it is routed or keeps its server block, and why it keeps it. */
-  readonly hosts: readonly HostPlan[]
+  readonly hostPlans: readonly HostPlan[]
 }
 
 /**
  * Renders the base configuration of a model, in the first of three variants that applies: the router serves Ingress
  * hosts and Gateways, it serves only Gateways, or there is no router.
  */
-export function renderBaseConfig(routing: Routing): BaseConfig {
-  const hosts = planHosts(routing)
-  const { treeWith, table, used } =
-    renderFullRouting(routing, hosts) ?? renderGatewayRouting(routing, hosts) ?? renderWithoutRouter(routing)
-  return { hash: hashText(printConfig(treeWith([]))), treeWith, table, used, hosts }
+export function renderBaseConfig(routing: RoutingContext): BaseConfig {
+  const hostPlans = planHosts(routing)
+  const { renderWithClasses, routingTable, usedSettingsClasses } =
+    renderFullRouting(routing, hostPlans) ?? renderGatewayRouting(routing, hostPlans) ?? renderWithoutRouter(routing)
+  return {
+    hash: hashText(printConfig(renderWithClasses([]))),
+    renderWithClasses,
+    routingTable,
+    usedSettingsClasses,
+    hostPlans,
+  }
 }
 
 /**
  * Returns the complete configuration. If it has a router, its first line is the comment `routes are data, frame HASH`,
  * where "frame" means the base configuration. From that hash, a restarted controller learns what nginx is running.
  */
-export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
-  return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
+export function renderCompleteConfig(
+  { hash, renderWithClasses, usedSettingsClasses }: BaseConfig,
+  classes: readonly SettingsClass[],
+): ConfigTree {
+  return usedSettingsClasses.size === 0
+    ? renderWithClasses([])
+    : [comment(`routes are data, frame ${hash}`), ...renderWithClasses(classes)]
 }
 
-type RenderedParts = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
+type RenderedParts = Pick<BaseConfig, 'renderWithClasses' | 'routingTable' | 'usedSettingsClasses'>
 
 /**
  * Renders the variant in which the router serves Ingress hosts. Returns `undefined` if it is impossible or unneeded.
  */
-function renderFullRouting(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
+function renderFullRouting(routing: RoutingContext, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { model } = render
   if (whyNoRouter(model) !== undefined) return undefined
   // `hosts` has one plan for each server, in the same order.
-  const routed = model.servers.filter((_, index) => hosts[index]?.kind === 'routed')
-  const withBlocks = model.servers.filter((_, index) => hosts[index]?.kind !== 'routed')
+  const routedServers = model.servers.filter((_, index) => hosts[index]?.kind === 'routed')
+  const serversWithBlocks = model.servers.filter((_, index) => hosts[index]?.kind !== 'routed')
   const redirectsNeedBlocks = wwwRedirectsNeedBlocks(model)
   const redirectServers = redirectsNeedBlocks ? model.wwwRedirects : []
   const redirectRoutes = redirectsNeedBlocks ? [] : model.wwwRedirects
   // `namesWithoutServer` adds the other names in the routing table, such as the hostnames of Gateway API routes.
-  const namesToList = listedNames(
-    [...namesOfHosts(routed, redirectRoutes), ...namesWithoutServer(model)],
-    withBlocks,
+  const namesToList = selectListedNames(
+    [...namesOfHosts(routedServers, redirectRoutes), ...namesWithoutServer(model)],
+    serversWithBlocks,
     redirectServers,
   )
   // The router is nginx's default server, unless the catch-all host needs a server block.
-  const isDefaultServer = routed.some(({ host }) => host === catchAllHost)
+  const isDefaultServer = routedServers.some(({ host }) => host === catchAllHost)
   const hasGatewayPorts = Boolean(model.gateway?.ports.length)
   const needsRouter = isDefaultServer || namesToList.length > 0 || hasGatewayPorts
   if (!needsRouter) return undefined
-  const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: redirectServers } }
+  const blocksRender = { ...render, model: { ...model, servers: serversWithBlocks, wwwRedirects: redirectServers } }
   // A client must not reach a host that requires client certificates over a TLS connection to another host. nginx
   // rejects that (421) only if the connection's SNI name matched some `server_name`, so the router's server must then
   // match every name.
-  const matchesEverySni = withBlocks.some(
+  const matchesEverySni = serversWithBlocks.some(
     ({ clientAuth, snippet }) => clientAuth !== undefined || snippet?.includes('ssl_verify_client'),
   )
-  const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
+  const renderWithClasses = (classes: readonly SettingsClass[]): ConfigTree => {
     const { gateway } = model
     const router = renderRouter(render, classes, { namesToList, isDefaultServer, matchesEverySni })
     const tree = renderTree(render, router, blocksRender)
     const gatewayHttp =
       gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
-    return withRouterHttp(withSharedAddress(tree, model, classes), gatewayHttp)
+    return withRouterHttp(withGatewayPortSharing(tree, model, classes), gatewayHttp)
   }
-  const { table, used } = routesOf(routed, redirectRoutes, routing)
-  // Adds the classes of nginx's own paths, such as the health check, so `used` is never empty when there is a router.
-  const builtIn = routerParts(render).builtInPaths.map(
+  const { routingTable, usedSettingsClasses } = buildRoutingTable(routedServers, redirectRoutes, routing)
+  // Adds the classes of nginx's own paths, such as the health check, so `usedSettingsClasses` is never empty when there is a router.
+  const builtIn = renderRouterParts(render).builtInPaths.map(
     ({ settingsClass }) => [settingsClass.name, settingsClass] as const,
   )
-  return { table, used: new Map([...used, ...builtIn]), treeWith }
+  return { routingTable, usedSettingsClasses: new Map([...usedSettingsClasses, ...builtIn]), renderWithClasses }
 }
 
 /** Which servers run the router, and for which names. */
 interface RouterLayout {
   /** The names of the listing server. */
-  readonly namesToList: readonly NamePattern[]
+  readonly namesToList: readonly ServerNamePattern[]
   readonly isDefaultServer: boolean
   /** Whether the default server also gets a `server_name` that matches every name. */
   readonly matchesEverySni: boolean
@@ -141,24 +168,28 @@ function renderRouter(
   render: RenderModel,
   classes: readonly SettingsClass[],
   { namesToList, isDefaultServer, matchesEverySni }: RouterLayout,
-): Router {
+): RouterServers {
   const { model } = render
   // With Gateway API, one server handles both Ingresses and Gateway routes, so it gets a router for both. `head` is
   // the directives that precede the server's locations.
-  const routerNodes = model.gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
+  const routerNodes = model.gateway ? renderSharedRouter(model) : { head: [], router: luaRoutingHook() }
   const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
-    const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
+    const head = [...renderRouterParts(render, name).head, ...extraNodes, ...routerNodes.head]
     // `~.` matches every name. nginx takes the first regex that matches, and the default server comes last.
     if (matchesEverySni && name === catchAllHost) head.push(directive('server_name', regex('~.')))
-    return routerServer(head, classes, [routerNodes.router])
+    return renderRouterServer(head, classes, [routerNodes.router])
   }
   // If the router is not the default server, the listing server is its only one, and is needed even without names.
   const needsListing = namesToList.length > 0 || !isDefaultServer
-  const listing = needsListing ? serverOf(placeholderServerName, renderNames(namesToList)) : undefined
+  const listing = needsListing ? serverOf(placeholderServerName, renderServerNames(namesToList)) : undefined
   const listingPart = listing && { server: listing.server, names: namesToList }
-  if (isDefaultServer) return { ...serverOf(catchAllHost, []), listing: listingPart }
+  if (isDefaultServer) return { ...serverOf(catchAllHost, []), hostListingServer: listingPart }
   // A comment takes the place of the router's default server.
-  return { server: comment('an Ingress has the default server'), http: listing?.http ?? [], listing: listingPart }
+  return {
+    server: comment('an Ingress has the default server'),
+    http: listing?.http ?? [],
+    hostListingServer: listingPart,
+  }
 }
 
 /**
@@ -166,19 +197,19 @@ function renderRouter(
  * request headers, which the router's server may relax, and get locations for the ACME challenges that Gateway API
  * routes answer on their hosts.
  */
-function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly SettingsClass[]): ConfigTree {
+function withGatewayPortSharing(tree: ConfigTree, model: Model, classes: readonly SettingsClass[]): ConfigTree {
   if (model.gateway === undefined) return tree
   return withChallengeLocations(
-    withDefaultsRestored(tree, model),
+    withHeaderDefaultsRestored(tree, model),
     challengesOf(model.gateway),
     classes.filter(isGatewaySettingsClass),
     model,
   )
 }
 
-function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
+function renderServerNames(names: readonly ServerNamePattern[]): readonly ConfigNode[] {
   return names.map((pattern) =>
-    directive('server_name', pattern.match === 'exact' ? literal(pattern.name) : regex(patternRegex(pattern))),
+    directive('server_name', pattern.match === 'exact' ? literal(pattern.name) : regex(toServerNameRegex(pattern))),
   )
 }
 
@@ -186,7 +217,7 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
  * Renders the variant in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
  * Ingresses (those with only challenge paths) on the hosts of Gateway API routes.
  */
-function renderGatewayRouting(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
+function renderGatewayRouting(routing: RoutingContext, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { model } = render
   const { gateway, servers } = model
@@ -198,43 +229,47 @@ function renderGatewayRouting(routing: Routing, hosts: readonly HostPlan[]): Ren
   const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
   // In this variant, `planHosts` routes no hosts other than those of solvers.
   const solvers = servers.filter((_, index) => hosts[index]?.kind === 'routed')
-  const withBlocks = servers.filter((server) => !solvers.includes(server))
-  const blocksRender = { ...render, model: { ...model, servers: withBlocks } }
+  const serversWithBlocks = servers.filter((server) => !solvers.includes(server))
+  const blocksRender = { ...render, model: { ...model, servers: serversWithBlocks } }
   const namesToList = [
-    ...listedNames(namesWithoutServer(model).filter(overlapsAlias), servers, model.wwwRedirects),
+    ...selectListedNames(namesWithoutServer(model).filter(overlapsAlias), servers, model.wwwRedirects),
     ...namesOfHosts(solvers, []),
   ]
-  const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
-    const listing =
+  const renderWithClasses = (classes: readonly SettingsClass[]): ConfigTree => {
+    const hostListingServer =
       namesToList.length > 0
-        ? { server: renderListingServer(renderNames(namesToList), classes, render), names: namesToList }
+        ? { server: renderListedNamesServer(renderServerNames(namesToList), classes, render), names: namesToList }
         : undefined
     // A comment takes the place of the Ingresses' router.
-    const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
-    const tree = withSharedAddress(renderTree(render, router, blocksRender), model, classes)
+    const router = {
+      server: comment('only Gateways are routed'),
+      http: classes.flatMap(({ http }) => http),
+      hostListingServer,
+    }
+    const tree = withGatewayPortSharing(renderTree(render, router, blocksRender), model, classes)
     return withRouterHttp(tree, [
       // nginx's realip module tries twice to replace the client address: when it has read the request, and just before
-      // the access checks. `withSecondTry` adds the directives for the second attempt to each location.
-      ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(model)),
+      // the access checks. `withLocationRealIp` adds the directives for the second attempt to each location.
+      ...withLocationRealIp(renderSharedServers(gateway, classes, render), ingressAddressSource(model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
   }
-  return { ...routesOf([...fallbackServers, ...solvers], [], routing), treeWith }
+  return { ...buildRoutingTable([...fallbackServers, ...solvers], [], routing), renderWithClasses }
 }
 
-function renderWithoutRouter({ render }: Routing): RenderedParts {
+function renderWithoutRouter({ render }: RoutingContext): RenderedParts {
   const tree = renderTree(render)
-  return { treeWith: () => tree, table: {}, used: new Map() }
+  return { renderWithClasses: () => tree, routingTable: {}, usedSettingsClasses: new Map() }
 }
 
-/** Decides for each server whether it is `routed`, or is `static` and keeps its server block. */
-function planHosts({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
+/** Decides for each server whether it is `routedServers`, or is `static` and keeps its server block. */
+function planHosts({ render: { model }, inspectServer }: RoutingContext): readonly HostPlan[] {
   const noRouterReason = whyNoRouter(model)
   // Even if Ingress hosts cannot be routed in general, the hosts of some ACME solvers must be.
   const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
   return model.servers.map((server): HostPlan => {
     const globalReason = solvers.has(server) ? undefined : noRouterReason
-    const reason = globalReason ?? inspectServer(server).reason
+    const reason = globalReason ?? inspectServer(server).whyServerBlock
     return reason === undefined ? { host: server.host, kind: 'routed' } : { host: server.host, kind: 'static', reason }
   })
 }
@@ -252,10 +287,10 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
   // Skip a host that a wildcard Ingress host (pattern `one-label`, such as `*.example.org`) covers. Its other paths
   // belong to that Ingress, which takes precedence over a route.
   const isUnderWildcardHost = createOverlapTest(
-    blockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
+    serverBlockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
   )
   return model.servers.filter((server) => {
-    if (solverPaths(server) === undefined) return false
+    if (acmeSolverPaths(server) === undefined) return false
     const name = ingressHostPattern(server.host)
     const hasRoute = hasHostlessRoute || isRouteHost(name)
     return hasRoute && !isUnderWildcardHost(name)
@@ -266,9 +301,9 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
 function withRouterHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {
   // Each worker compiles a path regex once and caches it, so the cache must be large.
   const regexCache = directive('lua_regex_cache_max_entries', 16384)
-  // Replaces `$server_name` by `$serving_name`, the host that the router matched. The `servingName` map defines it.
+  // Replaces `$server_name` by `$serving_name`, the host that the router matched. The `servingNameMap` map defines it.
   const renamed = withServingName(appendToHttp(tree, extraNodes))
-  return appendToHttp(renamed, [regexCache, servingName])
+  return appendToHttp(renamed, [regexCache, servingNameMap])
 }
 
 function appendToHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {

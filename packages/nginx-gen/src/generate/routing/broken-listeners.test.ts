@@ -1,17 +1,24 @@
 // Checks that the hostname of an invalid listener never falls through to a less specific listener.
 
 import { describe, expect, it } from 'vitest'
-import { wholeData } from '../../control/sync/pending.ts'
+import { allDynamicData } from '../../control/sync/pending.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  gateway,
+  gatewayBaseObjects,
+  gatewayObject,
+  httpRoute,
+  simpleIngress,
+} from '../../testing/sync-objects.ts'
 import { matchGateway } from './gateway-match.ts'
 
 const host = 'pay.own.example'
 const pair = (key, tlsKey = pem.key) => secret(key, { 'tls.crt': pem.certificate, 'tls.key': tlsKey })
 const common = [
-  gatewayBasics[0],
+  gatewayBaseObjects[0],
   ...backend('shop/tea', '10.20.3.4'),
   ...backend('blog/tea', '10.20.3.5'),
   pair('shop/good'),
@@ -43,7 +50,7 @@ function routesOf(broader = 'shop/edge') {
 
 /** Returns the namespace whose route gets a connection for a host on port 443. */
 function receiverOf(objects, flags, name = host) {
-  const pipeline = new SimulatedCluster([...common, ...objects], flags).updated()
+  const pipeline = new SimulatedCluster([...common, ...objects], flags).updatePipeline()
   const { ports, streams = [], passthrough = [] } = pipeline.model().gateway
   const passed = [...streams, ...passthrough].flatMap(({ hosts }) => hosts)
   const exact = passed.find(({ hostname }) => hostname === name)
@@ -52,7 +59,7 @@ function receiverOf(objects, flags, name = host) {
   if (stream !== undefined) return stream.route?.namespace
   const socket = String(ports.find(({ scheme }) => scheme === 'https')?.localPort ?? 'https')
   const request = { host: name, uri: '/', args: '', method: 'GET', headers: new Map() }
-  return matchGateway(wholeData(pipeline.outputs).routes, socket, request)?.matches[0]?.source[1]
+  return matchGateway(allDynamicData(pipeline.outputs).routes, socket, request)?.matches[0]?.source[1]
 }
 
 const faults = [
@@ -162,16 +169,16 @@ describe("alongside another namespace's Gateway on the shared address", () => {
   })
 
   it('the host of an invalid listener does not fall through to a catch-all Ingress with a server block', () => {
-    const catchAll = site('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
-    const pipeline = new SimulatedCluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
-    expect(pipeline.baseConfig.textWith([])).toContain(`server_name ${host};`)
-    expect(wholeData(pipeline.outputs).routes).toHaveProperty([`Xhttps ${host}`])
+    const catchAll = simpleIngress('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
+    const pipeline = new SimulatedCluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updatePipeline()
+    expect(pipeline.baseConfig.printWithClasses([])).toContain(`server_name ${host};`)
+    expect(allDynamicData(pipeline.outputs).routes).toHaveProperty([`Xhttps ${host}`])
   })
 })
 
 describe('the status of a listener', () => {
   const statusOf = (cluster) => {
-    const [{ listeners }] = cluster.updated().model().gateway.resolution.gateways
+    const [{ listeners }] = cluster.updatePipeline().model().gateway.resolution.gateways
     const { status, reason } = listeners[0].conditions.find(({ type }) => type === 'ResolvedRefs')
     return [status, reason, listeners[0].fault === undefined]
   }

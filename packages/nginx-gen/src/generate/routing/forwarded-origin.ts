@@ -8,15 +8,22 @@
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { type ClientSource, ingressAddressSource, renderPeerTrust, renderSenderTrust } from '../nginx-conf/real-ip.ts'
+import {
+  type ClientAddressSource,
+  ingressAddressSource,
+  renderPeerTrust,
+  renderSenderTrust,
+} from '../nginx-conf/real-ip.ts'
 
 /**
  * Renders the `map` blocks for the ports that Gateways share with Ingresses. The router reads their variables only
  * after it has matched a Gateway API route, so they do not affect Ingresses.
  */
-export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
+export function renderSharedForwardedMaps(model: Model): readonly ConfigNode[] {
   const source = ingressAddressSource(model)
-  return model.settings['use-forwarded-headers'] ? renderMaps('shared', source, source.usesProxyProtocol) : []
+  return model.settings['use-forwarded-headers']
+    ? renderSchemeAndPortMaps('shared', source, source.usesProxyProtocol)
+    : []
 }
 
 /**
@@ -27,7 +34,7 @@ export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
  */
 export function renderForwardedOrigin(
   { parameters, localPort, isAssumedShared }: GatewayPort,
-  source: ClientSource,
+  source: ClientAddressSource,
   { settings }: Model,
 ): Record<'http' | 'router', readonly ConfigNode[]> {
   const usesForwardedProto = parameters?.usesForwardedProto === true
@@ -37,24 +44,24 @@ export function renderForwardedOrigin(
   // parameter `use-forwarded-proto` goes by the X-Forwarded-* headers alone.
   const usesGlobalProxyProtocol = settings['use-proxy-protocol'] && source.usesProxyProtocol
   const readsProxyPort = usesGlobalProxyProtocol && !usesForwardedProto
-  const forRedirects = [
+  const redirectVariables = [
     directive('set', '$gateway_forwarded_scheme', `$gateway_scheme_${id}`),
     directive('set', '$gateway_forwarded_port', `$gateway_port_${id}`),
   ]
   return {
-    http: renderMaps(id, source, readsProxyPort),
+    http: renderSchemeAndPortMaps(id, source, readsProxyPort),
     // `$pass_access_scheme` is sent to backends as X-Forwarded-Proto. Redirects use the forwarded values only with
     // `use-forwarded-proto` or `isAssumedShared`. Tools that run without a cluster set the latter: they give every
     // Gateway its own ports, even one that would really use the shared ports, and must then behave as those do.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
-      ...(usesForwardedProto || isAssumedShared ? forRedirects : []),
+      ...(usesForwardedProto || isAssumedShared ? redirectVariables : []),
     ],
   }
 }
 
 /** A regex that matches the numbers 1 to 65535. */
-const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5][0-9]{4}|[1-9][0-9]{0,3}'
+const portNumberPattern = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5][0-9]{4}|[1-9][0-9]{0,3}'
 
 /**
  * Defines `$gateway_scheme_ID` and `$gateway_port_ID`. The port is empty if the listener's port applies.
@@ -62,7 +69,11 @@ const portNumber = '6553[0-5]|655[0-2][0-9]|65[0-4][0-9]{2}|6[0-4][0-9]{3}|[1-5]
  * @param readsProxyPort - whether the destination port of a PROXY header is the fallback for missing forwarded headers;
  * port 443 then means HTTPS
  */
-function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): readonly ConfigNode[] {
+function renderSchemeAndPortMaps(
+  id: string,
+  source: ClientAddressSource,
+  readsProxyPort: boolean,
+): readonly ConfigNode[] {
   // The peer opens the connection and sends any PROXY header. The sender wrote the HTTP headers. They differ behind a
   // load balancer that uses the PROXY protocol, because it only relays those headers.
   const senderTrust = `$gateway_trusts_${id}`
@@ -94,7 +105,7 @@ function renderMaps(id: string, source: ClientSource, readsProxyPort: boolean): 
       `${senderTrust}:$http_x_forwarded_port:$http_x_forwarded_proto`,
       `$gateway_port_${id}`,
       directive('default', readsProxyPort ? proxyPort : literal('')),
-      directive(`~^1:(?<forwarded_port>${portNumber}):`, '$forwarded_port'),
+      directive(`~^1:(?<forwarded_port>${portNumberPattern}):`, '$forwarded_port'),
       directive('~*^1:[^:]*:http$', 80),
       directive('~*^1:[^:]*:https$', 443),
     ),

@@ -8,13 +8,18 @@
 import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
-import { corsHeaders, type Echo, originsRegex } from '../../read/model/cors-policy.ts'
-import { gatewayBackendName, wholeMatch } from '../../read/model/gateway.ts'
+import { buildCorsHeaders, type EchoedRequestHeader, originsRegex } from '../../read/model/cors-policy.ts'
+import { anchorRegex, gatewayBackendName } from '../../read/model/gateway.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { headerVariable } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry, AuthEntry, CorsEntry } from './gateway-entry.ts'
-import { authHeaderVariable, isUsualAuthHeader, managedVariable, valueVariable } from './header-variables.ts'
-import type { ServedTarget } from './target-features.ts'
+import {
+  authHeaderVariable,
+  headerValueVariable,
+  isPredeclaredAuthHeader,
+  managedHeaderVariable,
+} from './header-variables.ts'
+import type { EffectiveTarget } from './target-features.ts'
 import { redirectsAfterAccessCheck } from './target-features.ts'
 
 /**
@@ -22,9 +27,9 @@ import { redirectsAfterAccessCheck } from './target-features.ts'
  * `features` holds the Ingress-style settings that apply to the target, such as source ranges. `isExempt` is true if
  * the target is exempt from access rules because it only answers ACME challenges.
  */
-export function actionOf(
+export function buildActionEntry(
   rule: ResolvedRule,
-  { target: { backend, filters, failure }, isExempt, features }: ServedTarget,
+  { target: { backend, filters, failure }, isExempt, features }: EffectiveTarget,
   isGrpc: boolean,
   { headers: managedHeaders, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
 ): ActionEntry | undefined {
@@ -41,19 +46,19 @@ export function actionOf(
     redirect: redirect && redirectWithoutPath,
     // False becomes `undefined` here and below, so that the field is omitted from the JSON.
     redirectsLate: redirectsAfterAccessCheck(filters, features) || undefined,
-    path: path && pathOf(path),
+    path: path && encodeReplacementPath(path),
     request: requestChangesOf(filters, managedHeaders),
-    response: unlessEmpty(filters.responseHeaders),
-    cors: cors && corsOf(cors),
-    mirrors: unlessEmpty(
+    response: undefinedIfEmpty(filters.responseHeaders),
+    cors: cors && buildCorsEntry(cors),
+    mirrors: undefinedIfEmpty(
       filters.mirrors.map(({ backend, fraction }) => ({ backend: gatewayBackendName(backend), fraction })),
     ),
-    requestTimeout: secondsOf(rule.requestTimeoutMs),
-    backendTimeout: secondsOf(rule.backendTimeoutMs),
+    requestTimeout: toTimeoutSeconds(rule.requestTimeoutMs),
+    backendTimeout: toTimeoutSeconds(rule.backendTimeoutMs),
     // A rule with a timeout but no `retry` still fails over to two more endpoints, but not after a timeout.
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
-    auth: authenticates ? authOf(externalAuth, managedHeaders, settings) : undefined,
+    auth: authenticates ? buildAuthEntry(externalAuth, managedHeaders, settings) : undefined,
     // For an exempt target, Lua accepts only requests that look like ACME challenges.
     isChallenge: isExempt || undefined,
   }
@@ -64,20 +69,20 @@ export function actionOf(
 
 /** Returns the changes of the RequestHeaderModifier filter, followed by the `Host` that a URLRewrite filter sets. */
 function requestChangesOf(
-  { requestHeaders, rewrite }: ServedTarget['target']['filters'],
+  { requestHeaders, rewrite }: EffectiveTarget['target']['filters'],
   managedHeaders: readonly RequestHeader[],
 ): ActionEntry['request'] {
   const hostChange: readonly HeaderChange[] =
     rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
   const changes = [...requestHeaders, ...hostChange].map((change) => {
     const isManaged = managedHeaders.some(({ name }) => name.toLowerCase() === change.name.toLowerCase())
-    return { ...change, variable: isManaged ? managedVariable(change.name) : undefined }
+    return { ...change, variable: isManaged ? managedHeaderVariable(change.name) : undefined }
   })
-  return unlessEmpty(changes)
+  return undefinedIfEmpty(changes)
 }
 
 /** Converts an ExternalAuth filter. */
-function authOf(
+function buildAuthEntry(
   { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
   managedHeaders: readonly RequestHeader[],
   settings: Settings,
@@ -88,31 +93,31 @@ function authOf(
   // `X-Forwarded-For`. The first such change and all later ones are therefore applied after the access checks.
   const addressHeaders = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']]
   const addressVariables = addressHeaders.map(headerVariable)
-  // Headers are compared by their nginx variables. `headerVariable` includes the `$`, and `valueVariable` does not.
+  // Headers are compared by their nginx variables. `headerVariable` includes the `$`, and `headerValueVariable` does not.
   const firstAddressChange = changes.findIndex(({ name }) =>
-    addressVariables.includes(`$${valueVariable(name, managedHeaders)}`),
+    addressVariables.includes(`$${headerValueVariable(name, managedHeaders)}`),
   )
   return {
     // Common headers, such as `cookie`, reach the auth service through variables. Each pair is the variable to fill and
     // the variable to copy from.
     sent: requestHeaders
-      .filter(isUsualAuthHeader)
-      .map((name) => [authHeaderVariable(name), valueVariable(name, managedHeaders)]),
+      .filter(isPredeclaredAuthHeader)
+      .map((name) => [authHeaderVariable(name), headerValueVariable(name, managedHeaders)]),
     // The number of header changes that Lua applies before the auth subrequest.
     changesBefore: firstAddressChange === -1 ? changes.length : firstAddressChange,
-    path: rewrite?.path && pathOf(rewrite.path),
+    path: rewrite?.path && encodeReplacementPath(rewrite.path),
     host: rewrite?.hostname,
     backend: gatewayBackendName(backend),
     pathPrefix,
-    copied: unlessEmpty(responseHeaders.map((name) => name.toLowerCase())),
-    variables: Object.fromEntries(managedHeaders.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
+    copied: undefinedIfEmpty(responseHeaders.map((name) => name.toLowerCase())),
+    variables: Object.fromEntries(managedHeaders.map(({ name }) => [name.toLowerCase(), managedHeaderVariable(name)])),
   }
 }
 
 /**
  * Returns `undefined` for an empty list, because Lua can test for a missing field more cheaply than for an empty one.
  */
-export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+export function undefinedIfEmpty<T>(list: readonly T[]): readonly T[] | undefined {
   return list.length === 0 ? undefined : list
 }
 
@@ -122,7 +127,7 @@ export function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
  */
 const longestTimeoutMs = 2 ** 31 - 1000
 
-function secondsOf(ms: number | undefined): number | undefined {
+function toTimeoutSeconds(ms: number | undefined): number | undefined {
   if (ms === undefined) return undefined
   const limitedMs = ms === 0 ? longestTimeoutMs : Math.min(ms, longestTimeoutMs)
   return limitedMs / 1000
@@ -132,7 +137,10 @@ function secondsOf(ms: number | undefined): number | undefined {
  * Percent-encodes a replacement path and gives it a leading slash. Escapes that it already has are kept. A prefix loses
  * its trailing slash.
  */
-function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
+function encodeReplacementPath({
+  replaceFullPath,
+  replacePrefixMatch = '',
+}: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
   // `escapePath` turns an existing escape such as `%20` into `%2520`, which the first replacement undoes.
   const escaped = escapePath(replaceFullPath ?? replacePrefixMatch)
     .replaceAll(/%25(?=[0-9a-f]{2})/gi, '%')
@@ -143,7 +151,7 @@ function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRew
 }
 
 /** Converts a CORS filter. In its origins, `*` may match several DNS labels (`many-labels`). */
-function corsOf({
+function buildCorsEntry({
   allowOrigins = [],
   allowMethods = [],
   allowHeaders = [],
@@ -155,13 +163,13 @@ function corsOf({
   const origins = allowOrigins.map((origin) => origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'))
   // Browsers take `*` literally in a request with credentials. For `*`, the response therefore repeats the request
   // header named by `echoes`. `exposeHeaders` has nothing to repeat, so it drops `*` if credentials are allowed.
-  const listOrEcho = (list: readonly string[], echoes: string): string | Echo =>
+  const listOrEcho = (list: readonly string[], echoes: string): string | EchoedRequestHeader =>
     list.join() === '*' ? { echoes } : list.join(', ')
   return {
-    origins: wholeMatch(originsRegex(origins, 'many-labels')),
-    response: corsHeaders({
+    origins: anchorRegex(originsRegex(origins, 'many-labels')),
+    response: buildCorsHeaders({
       origin: { echoes: 'origin' },
-      credentials: allowCredentials,
+      allowsCredentials: allowCredentials,
       methods: listOrEcho(allowMethods, 'access-control-request-method'),
       headers: listOrEcho(allowHeaders, 'access-control-request-headers'),
       exposeHeaders: exposeHeaders.filter((name) => name !== '*' || !allowCredentials).join(', '),

@@ -4,16 +4,16 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'
-import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import { renderModsecurityOptOut } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
-import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
-import { authHeaderVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
+import { type RouteUpstreamTls, renderBackendTls, renderUpstreamPool } from './gateway-upstream.ts'
+import { authHeaderVariable, headerValueVariable, predeclaredAuthHeaders } from './header-variables.ts'
 
 /** The parts of an ExternalAuth filter that must be written into nginx.conf. */
 export interface AuthTransport {
   /**
-   * The filter's `allowedHeaders`, except the `usualAuthHeaders`: common ones such as `Cookie`, which every auth
+   * The filter's `allowedHeaders`, except the `predeclaredAuthHeaders`: common ones such as `Cookie`, which every auth
    * subrequest declares anyway.
    */
   readonly headers: readonly string[]
@@ -31,19 +31,19 @@ const hopByHop = /^(?:transfer-encoding|keep-alive|te|upgrade|expect)$/i
  * auth response's headers. The result lists the directives by context: `body` for the route's location, `server` and
  * `http`.
  */
-export function renderAuth(
+export function renderAuthSubrequest(
   { headers, tls }: AuthTransport,
   bufferSize: string,
   render: RenderModel,
-): Omit<RenderedSettings, 'redirects'> {
+): Omit<RenderedSettings, 'hostRedirects'> {
   const { settings, options } = render.model
   // The `upstream` block through which the auth service is reached.
-  const pool = renderPool('proxy', tls, render)
+  const pool = renderUpstreamPool('proxy', tls, render)
   const scheme = tls === undefined ? 'http' : 'https'
   const children = [
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
-    ...withoutModsecurity(settings, options),
+    ...renderModsecurityOptOut(settings, options),
     // Neither an inherited error page nor an internal redirect may replace the auth service's response. Any
     // `error_page` cancels the inherited ones, and nginx never generates 306.
     directive('error_page', 306, '/'),
@@ -58,7 +58,7 @@ export function renderAuth(
     directive('proxy_pass_request_body', 'off'),
     directive('proxy_pass_request_headers', 'off'),
     directive('proxy_method', '$request_method'),
-    ...renderHeaders(headersOf(headers, render.headers), 'proxy_set_header'),
+    ...renderHeaders(buildSubrequestHeaders(headers, render.requestHeaders), 'proxy_set_header'),
     directive('proxy_http_version', '1.1'),
     directive('proxy_buffer_size', literal(bufferSize)),
     directive('proxy_buffers', 4, literal(bufferSize)),
@@ -74,28 +74,34 @@ export function renderAuth(
   return {
     body: [directive('auth_request', path)],
     server: [block('location', ['=', path], children)],
-    // The empty maps declare one variable for each of the `usualAuthHeaders`. Lua fills it if the filter allows that
+    // The empty maps declare one variable for each of the `predeclaredAuthHeaders`. Lua fills it if the filter allows that
     // header.
     http: [
       pool.node,
-      ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${authHeaderVariable(name)}`], [])),
+      ...predeclaredAuthHeaders.map((name) => block('map', [literal(''), `$${authHeaderVariable(name)}`], [])),
     ],
   }
 }
 
 /**
- * Returns the headers of the auth subrequest: the filter's `allowed` headers, the `usualAuthHeaders`, `Authorization`,
- * and `X-Ingress-Hops`, the counter that detects proxy loops. `managed` are the headers that nginx sets itself, such
+ * Returns the headers of the auth subrequest: the filter's `allowedHeaders` headers, the `predeclaredAuthHeaders`, `Authorization`,
+ * and `X-Ingress-Hops`, the counter that detects proxy loops. `managedHeaders` are the headers that nginx sets itself, such
  * as X-Forwarded-For. For those, the auth service gets nginx's value rather than the client's.
  */
-function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
-  const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])
-  const passed = [...names]
+function buildSubrequestHeaders(
+  allowedHeaders: readonly string[],
+  managedHeaders: readonly RequestHeader[],
+): readonly RequestHeader[] {
+  const names = new Set(['authorization', 'x-ingress-hops', ...allowedHeaders.map((name) => name.toLowerCase())])
+  const forwardedHeaders = [...names]
     .filter((name) => !hopByHop.test(name))
-    .map((name) => ({ name, value: word(`$${valueVariable(name, managed)}`) }))
-  const usual = usualAuthHeaders.map((name) => ({ name, value: word(`$${authHeaderVariable(name)}`) }))
+    .map((name) => ({ name, value: word(`$${headerValueVariable(name, managedHeaders)}`) }))
+  const predeclaredHeaders = predeclaredAuthHeaders.map((name) => ({
+    name,
+    value: word(`$${authHeaderVariable(name)}`),
+  }))
   return withHeaders(
-    [...usual, ...passed],
+    [...predeclaredHeaders, ...forwardedHeaders],
     [
       { name: 'Host', value: word('$gateway_auth_host') },
       { name: 'Content-Length', value: literal('0') },

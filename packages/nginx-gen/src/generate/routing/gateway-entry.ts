@@ -13,7 +13,7 @@
 //   `exact`, `prefix` and `patterns` map a path to an index in that list.
 // - `S` and a hash: a value that entries refer to by its key, such as the *targets* (backendRefs) of a rule.
 //
-// `MatchEntry` and `TargetEntry` describe the data after those keys are resolved. `PrintedEntry` and the `Stored…`
+// `MatchEntry` and `TargetEntry` describe the data after those keys are resolved. `StoredRulesEntry` and the `Stored…`
 // types describe it as it is stored.
 
 import { groupBy } from '@kubewire/kube-model'
@@ -40,7 +40,7 @@ export function listenerKey(socket: string, hostname: string): string {
  * Returns the key that marks a hostname whose Gateway is rejected, so that its requests do not fall through to
  * catch-all rules.
  */
-export function closedKey(socket: string, hostname: string): string {
+export function rejectedHostKey(socket: string, hostname: string): string {
   return `X${socket} ${hostname}`
 }
 
@@ -48,7 +48,7 @@ export function closedKey(socket: string, hostname: string): string {
  * Returns the key that marks `hostname` as owned by a namespace other than `namespace`. On the shared address, it stops
  * the routes of `namespace` that have no hostnames from serving that host.
  */
-export function foreignKey(namespace: string, hostname: string): string {
+export function foreignHostKey(namespace: string, hostname: string): string {
   return `O${namespace} ${hostname}`
 }
 
@@ -72,7 +72,7 @@ export function partKey(key: string, part: number): string {
  * Returns the part, from 1 to `partCount`, that stores the matches for a path. Readers search all parts, so correctness
  * does not depend on this hash.
  */
-export function partOf(path: string): number {
+export function partForPath(path: string): number {
   let sum = 0
   // A simple string hash. 65,521 is the largest prime below 2¹⁶.
   for (let i = 0; i < path.length; i++) sum = (sum * 31 + path.charCodeAt(i)) % 65_521
@@ -117,7 +117,7 @@ export interface TargetEntry extends RouteEntry {
   readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
   /**
-   * The `sharedKey` of the names of the request headers that nginx sets. Lua drops a client's header that spells one of
+   * The `contentKey` of the names of the request headers that nginx sets. Lua drops a client's header that spells one of
    * these names with underscores, such as `X_Real_IP` for `X-Real-IP`.
    */
   readonly reserved?: string
@@ -202,14 +202,14 @@ export interface CorsEntry {
  * Returns a content-based key for a shared value, such as an action or the targets of a rule. Entries refer to the
  * value by this key, so the table stores it only once.
  */
-export function sharedKey(text: string): string {
+export function contentKey(text: string): string {
   return `S${hashText(text)}`
 }
 
 /** A match in its serialized form, with the fields needed to index it. */
 export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'pattern', string | undefined>> {
   /**
-   * The JSON of the match. Its `targets` field is a `sharedKey`. Its `path` field is the value for nginx's
+   * The JSON of the match. Its `targets` field is a `contentKey`. Its `path` field is the value for nginx's
    * `$location_path`, and is omitted if that equals the prefix.
    */
   readonly text: string
@@ -253,8 +253,8 @@ export function printRulesEntry(
   // targets, which name the classes, are stored under other keys, so `needs` repeats the names here.
   const needs = classes.map((className) => ({ class: className }))
   // The matches are already JSON, so `routes` is left out here and appended as text.
-  const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
-  return withJsonField(head, 'routes', `[${routes.join()}]`)
+  const jsonWithoutRoutes = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
+  return withJsonField(jsonWithoutRoutes, 'routes', `[${routes.join()}]`)
 }
 
 /** Returns the path of a match for the path index. `route` is the position of the first match with that path. */
@@ -272,15 +272,15 @@ function withJsonField(objectJson: string, name: string, valueJson: string): str
 }
 
 /**
- * The targets of a rule as stored in the table. Each has the `sharedKey` of its action instead of the action, and does
+ * The targets of a rule as stored in the table. Each has the `contentKey` of its action instead of the action, and does
  * not set `$location_path`.
  */
 export interface StoredTargets extends Pick<MatchEntry, 'source'> {
   readonly targets: readonly (Omit<TargetEntry, 'action'> & { readonly action: string | undefined })[]
 }
 
-/** An entry as it is stored. `parts` is the number of further parts, and `targets` is a `sharedKey`. */
-interface PrintedEntry extends Omit<RulesEntry, 'routes'> {
+/** An entry as it is stored. `parts` is the number of further parts, and `targets` is a `contentKey`. */
+interface StoredRulesEntry extends Omit<RulesEntry, 'routes'> {
   readonly parts?: number
   readonly routes: readonly (Omit<MatchEntry, 'targets'> & { readonly path?: string; readonly targets: string })[]
 }
@@ -297,7 +297,7 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
   }
   // A target's `set` lists the nginx variables to set, as `[name, value, name, value, …]`. Stored targets are shared
   // between paths and so lack `$location_path`, which is added here from the match.
-  const withTargets = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
+  const withTargets = ({ path, targets: key, ...match }: StoredRulesEntry['routes'][number]): MatchEntry => {
     const { source, targets } = readJson<StoredTargets>(key)
     const withPath = targets.map(({ action, ...target }) => ({
       ...target,
@@ -306,12 +306,12 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
     }))
     return { ...match, source, targets: withPath }
   }
-  const { parts = 0, ...head } = { ...entryDefaults, ...readJson<PrintedEntry>(entryKey) }
-  const exact = { ...head.exact }
-  const prefix = { ...head.prefix }
-  const routes = head.routes.map(withTargets)
+  const { parts = 0, ...mainEntry } = { ...entryDefaults, ...readJson<StoredRulesEntry>(entryKey) }
+  const exact = { ...mainEntry.exact }
+  const prefix = { ...mainEntry.prefix }
+  const routes = mainEntry.routes.map(withTargets)
   for (let part = 1; part <= parts; part++) {
-    const partEntry = { ...entryDefaults, ...readJson<PrintedEntry>(partKey(entryKey, part)) }
+    const partEntry = { ...entryDefaults, ...readJson<StoredRulesEntry>(partKey(entryKey, part)) }
     // Each part counts its routes from 0, so its indexes are shifted when the parts are merged.
     const offset = routes.length
     for (const [path, routeIndex] of Object.entries(partEntry.exact)) exact[path] = offset + routeIndex
@@ -319,5 +319,5 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
     for (const match of partEntry.routes)
       routes.push(withTargets(match.next === undefined ? match : { ...match, next: offset + match.next }))
   }
-  return { ...head, exact, prefix, routes }
+  return { ...mainEntry, exact, prefix, routes }
 }

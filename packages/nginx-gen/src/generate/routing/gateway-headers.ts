@@ -7,13 +7,13 @@
 import { type ConfigNode, type ConfigTree, directive, lua } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry } from './gateway-entry.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The kinds of header that a server accepts in addition to what the ConfigMap allows. */
-interface AcceptedHeaders {
+interface HeaderRelaxations {
   readonly underscores: boolean
   readonly longLines: boolean
 }
@@ -23,7 +23,7 @@ interface AcceptedHeaders {
  * configures it. Underscores also stay disabled if a snippet (raw nginx configuration in the ConfigMap) may change a
  * header, or read one before Lua has removed spoofed spellings such as `X_Real_IP`.
  */
-export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
+export function headerRelaxationsOf({ settings }: Model): HeaderRelaxations {
   const snippet = settings['server-snippet']
   const snippetUsesHeaders =
     /\$http_|location|_lua|underscores_in|error_page/.test(snippet) ||
@@ -36,10 +36,10 @@ export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
 }
 
 /**
- * Like `acceptedHeaders`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
+ * Like `headerRelaxationsOf`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
  * that address can restore the default.
  */
-function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
+function sharedAddressRelaxations(model: Model): HeaderRelaxations {
   const { settings, options } = model
   // All Gateways use this address if they get no Services of their own (no `serviceType`). Otherwise only those listed
   // in `--shared-gateways` do.
@@ -47,7 +47,7 @@ function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
   // A server in the `http-snippet` could listen on this address, and would not get the hook that restores the defaults.
   const canRestoreDefaults = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
   if (!canRestoreDefaults) return { underscores: false, longLines: false }
-  const { underscores, longLines } = acceptedHeaders(model)
+  const { underscores, longLines } = headerRelaxationsOf(model)
   // Lua can restore only nginx's default behaviour, so these two settings must have their default values.
   return {
     underscores: underscores && settings['ignore-invalid-headers'],
@@ -56,7 +56,7 @@ function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
 }
 
 /** Renders the directives that make a server accept these kinds of header. */
-export function renderAcceptedHeaders({ underscores, longLines }: AcceptedHeaders): readonly ConfigNode[] {
+export function renderHeaderRelaxations({ underscores, longLines }: HeaderRelaxations): readonly ConfigNode[] {
   return [
     ...(underscores ? [directive('underscores_in_headers', 'on')] : []),
     ...(longLines ? [directive('large_client_header_buffers', 4, '32k')] : []),
@@ -70,10 +70,10 @@ export function renderSharedRouter(model: Model): {
   readonly head: readonly ConfigNode[]
   readonly router: ConfigNode
 } {
-  const accepted = acceptedOnSharedAddress(model)
+  const relaxations = sharedAddressRelaxations(model)
   return {
-    head: renderAcceptedHeaders(accepted),
-    router: lua('rewrite_by_lua_block', `kubewire.route_shared(${accepted.underscores},${accepted.longLines})`),
+    head: renderHeaderRelaxations(relaxations),
+    router: lua('rewrite_by_lua_block', `kubewire.route_shared(${relaxations.underscores},${relaxations.longLines})`),
   }
 }
 
@@ -82,25 +82,28 @@ export function renderSharedRouter(model: Model): {
  * own. These servers need it because the headers that precede `Host` are parsed with the settings of another server:
  * the default one, or the one selected by SNI.
  */
-export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
-  const accepted = acceptedOnSharedAddress(model)
-  if (!accepted.underscores && !accepted.longLines) return tree
+export function withHeaderDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
+  const relaxations = sharedAddressRelaxations(model)
+  if (!relaxations.underscores && !relaxations.longLines) return tree
   const restore = (node: ConfigNode): ConfigNode => {
     if (node.kind !== 'block') return node
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
-    const hook = node.name === 'server' ? renderRestoringHook(node.children, accepted) : undefined
+    const hook = node.name === 'server' ? renderRestoringHook(node.children, relaxations) : undefined
     return hook === undefined ? node : { ...node, children: [...node.children, hook] }
   }
   return tree.map(restore)
 }
 
 /** Returns the hook for a server with these directives, or `undefined` if the server gets none. */
-function renderRestoringHook(directives: readonly ConfigNode[], accepted: AcceptedHeaders): ConfigNode | undefined {
+function renderRestoringHook(
+  directives: readonly ConfigNode[],
+  relaxations: HeaderRelaxations,
+): ConfigNode | undefined {
   const serverText = directives.map(nameOrSnippetText).join(' ')
   if (!/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua')) return undefined
   // A setting is restored only if the server does not configure it itself.
-  const restoresUnderscores = accepted.underscores && !/underscores_in|ignore_invalid/.test(serverText)
-  const restoresLongLines = accepted.longLines && !/header_buffer/.test(serverText)
+  const restoresUnderscores = relaxations.underscores && !/underscores_in|ignore_invalid/.test(serverText)
+  const restoresLongLines = relaxations.longLines && !/header_buffer/.test(serverText)
   if (!restoresUnderscores && !restoresLongLines) return undefined
   return lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${restoresUnderscores},${restoresLongLines})`)
 }
@@ -117,7 +120,7 @@ const headerDirective = /(?:_set_header|more_(?:set|clear)_input_headers)\s+(?:-
  * Returns the request headers that a settings class (a named location shared by routes) sets or clears, including those
  * in auth subrequests and snippets.
  */
-const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
+const headerNamesSetBy = memoizeByIdentity(({ location, server }: SettingsClass) => {
   const matches = printConfig([location, ...server]).matchAll(headerDirective)
   return Array.from(matches, ([, name = '']) => name)
 })
@@ -125,21 +128,21 @@ const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
 /**
  * Returns the reserved header names as JSON, for `drop_aliases` in Lua. These are headers that nginx sets or clears.
  * Lua drops their other spellings from a request, such as `X_Real_IP` for `X-Real-IP`, because CGI programs and nginx
- * variables treat both alike. `managed` has the headers that nginx sets for the backend, and `action` has the filters
+ * variables treat both alike. `managedHeaders` has the headers that nginx sets for the backend, and `action` has the filters
  * of the Gateway API rule. `action.auth.copied` names the headers copied from the auth service's response.
  */
 export function printReservedHeaders(
   settingsClass: SettingsClass,
-  managed: readonly RequestHeader[],
+  managedHeaders: readonly RequestHeader[],
   action: ActionEntry | undefined,
 ): string {
-  const changed = [...managed, ...(action?.request ?? [])].map(({ name }) => name)
+  const changed = [...managedHeaders, ...(action?.request ?? [])].map(({ name }) => name)
   const names = [
     'Content-Length',
     'Transfer-Encoding',
     ...changed,
     ...(action?.auth?.copied ?? []),
-    ...namesSetBy(settingsClass),
+    ...headerNamesSetBy(settingsClass),
   ]
   const entries = names.map((name) => name.toLowerCase()).map((name) => [name.replaceAll('_', '-'), name])
   // The names are nested, because Lua adds fields such as `version` to the top level of a table entry.

@@ -8,15 +8,15 @@
 
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import {
   challengeSocket,
-  closedKey,
-  foreignKey,
+  foreignHostKey,
   listenerKey,
   type MatchEntry,
   parseRulesEntry,
   type RulesEntry,
+  rejectedHostKey,
   rulesKey,
   type ValueEntry,
 } from './gateway-entry.ts'
@@ -39,16 +39,16 @@ type PartlyKnownRequest = Omit<GatewayRequest, 'headers'> & {
 /** The listener and the matches that one socket has for a request. */
 export interface GatewayMatch {
   /** The hostname of the most specific listener that covers the request's host. */
-  readonly listener: string
+  readonly listenerHostname: string
   /** The route hostnames that cover the host, most specific first. */
-  readonly hostnames: readonly string[]
+  readonly routeHostnames: readonly string[]
   /**
    * The matches that the request satisfies, in order of precedence. The first one wins. On the shared address, the list
    * is also empty if the winning route has no hostnames and another namespace owns the host.
    */
   readonly matches: readonly MatchEntry[]
   /** Returns every match of these hostnames, including those that the request does not satisfy. */
-  readonly all: () => readonly MatchEntry[]
+  readonly allMatches: () => readonly MatchEntry[]
   /** Whether the result may differ from nginx's, because JavaScript cannot reliably evaluate one of the regexes. */
   readonly isUncertain: boolean
 }
@@ -60,60 +60,65 @@ export interface GatewayEntries {
 }
 
 /** Wraps a routing table, and parses each entry on first use. */
-export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((table: RouteTable): GatewayEntries => {
-  const parsed = new Map<string, RulesEntry>()
-  return {
-    hasEntry: (key) => key in table,
-    rulesEntry: (key) => {
-      if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
-      return parsed.get(key)
-    },
-  }
-})
+export const gatewayEntriesOf: (table: RouteTable) => GatewayEntries = memoizeByIdentity(
+  (table: RouteTable): GatewayEntries => {
+    const parsed = new Map<string, RulesEntry>()
+    return {
+      hasEntry: (key) => key in table,
+      rulesEntry: (key) => {
+        if (key in table && !parsed.has(key)) parsed.set(key, parseRulesEntry(key, table))
+        return parsed.get(key)
+      },
+    }
+  },
+)
 
 /**
  * Matches a request against the listeners and rules of a socket. Returns `undefined` if no listener covers the host, or
  * if the host belongs to a rejected Gateway and no rules other than catch-all ones cover it.
  */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
-  return matchEntries(entriesOf(table), socket, request, () => false)
+  return matchGatewayEntries(gatewayEntriesOf(table), socket, request, () => false)
 }
 
 /**
  * Like `matchGateway`, for a request whose headers are only partly known. A condition on a header for which
- * `isUnknown` returns true counts as satisfied.
+ * `isHeaderUnknown` returns true counts as satisfied.
  */
-export function matchEntries(
+export function matchGatewayEntries(
   { hasEntry, rulesEntry }: GatewayEntries,
   socket: string,
   request: PartlyKnownRequest,
-  isUnknown: (header: string) => boolean,
+  isHeaderUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
   // The host itself, and then ever broader wildcards, down to `anyHostname`.
-  const names = coveringHostnames(request.host)
+  const candidateHostnames = coveringHostnames(request.host)
   // `challengeSocket` is a pseudo-socket for ACME challenges. It has its own rules, but uses the listeners of `http`.
   const listenerSocket = socket === challengeSocket ? 'http' : socket
-  const listener = names.find((name) => hasEntry(listenerKey(listenerSocket, name)))
-  if (listener === undefined) return undefined
+  const listenerHostname = candidateHostnames.find((name) => hasEntry(listenerKey(listenerSocket, name)))
+  if (listenerHostname === undefined) return undefined
   // One entry for each route hostname that covers the host. The entry's `name` is that hostname.
-  const entries = names.flatMap((name) => rulesEntry(rulesKey(socket, listener, name)) ?? [])
-  // A host of a rejected Gateway (`closedKey`) must not fall through to catch-all rules. It is served only by rules
+  const entries = candidateHostnames.flatMap((name) => rulesEntry(rulesKey(socket, listenerHostname, name)) ?? [])
+  // A host of a rejected Gateway (`rejectedHostKey`) must not fall through to catch-all rules. It is served only by rules
   // whose listener or route has a hostname.
-  const hasOnlyCatchAllRules = entries.every(({ name }) => name === anyHostname && listener === anyHostname)
-  const isRejectedHost = hasOnlyCatchAllRules && names.some((name) => hasEntry(closedKey(socket, name)))
+  const hasOnlyCatchAllRules = entries.every(({ name }) => name === anyHostname && listenerHostname === anyHostname)
+  const isRejectedHost =
+    hasOnlyCatchAllRules && candidateHostnames.some((name) => hasEntry(rejectedHostKey(socket, name)))
   if (isRejectedHost) return undefined
-  const { matches, isUncertain } = findMatches(entries, request, isUnknown)
+  const { matches, isUncertain } = findMatches(entries, request, isHeaderUnknown)
   const [first] = matches
   // On the shared address, a route without hostnames must not serve a host that another namespace owns.
   const isSharedAddress = socket.startsWith('http')
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
   const isOwnedByOtherNamespace =
-    isSharedAddress && isHostless && names.some((name) => hasEntry(foreignKey(namespaceOf(first), name)))
+    isSharedAddress &&
+    isHostless &&
+    candidateHostnames.some((name) => hasEntry(foreignHostKey(namespaceOf(first), name)))
   return {
-    listener,
-    hostnames: entries.map(({ name }) => name),
+    listenerHostname,
+    routeHostnames: entries.map(({ name }) => name),
     matches: isOwnedByOtherNamespace ? [] : matches,
-    all: () => entries.flatMap(({ routes }) => routes),
+    allMatches: () => entries.flatMap(({ routes }) => routes),
     isUncertain,
   }
 }
@@ -122,7 +127,7 @@ export function matchEntries(
 function findMatches(
   entries: readonly RulesEntry[],
   request: PartlyKnownRequest,
-  isUnknown: (header: string) => boolean,
+  isHeaderUnknown: (header: string) => boolean,
 ): Pick<GatewayMatch, 'matches' | 'isUncertain'> {
   const { uri } = request
   // A path regex can make the result uncertain, and so can each header or query regex that `isSatisfied` tests.
@@ -135,7 +140,7 @@ function findMatches(
   }
   const parameters = new URLSearchParams(request.args)
   const satisfiesHeader = (condition: ValueEntry): boolean =>
-    isUnknown(condition.name) || isSatisfied(condition, request.headers?.get(condition.name))
+    isHeaderUnknown(condition.name) || isSatisfied(condition, request.headers?.get(condition.name))
   const satisfiesParameter = (condition: ValueEntry): boolean =>
     isSatisfied(condition, parameters.get(condition.name) ?? undefined)
   const withMatchingPath = entries.flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))

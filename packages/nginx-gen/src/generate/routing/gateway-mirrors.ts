@@ -4,9 +4,9 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, lua } from '../../language/syntax/node.ts'
-import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import { renderModsecurityOptOut } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
-import { renderPool } from './gateway-upstream.ts'
+import { renderUpstreamPool } from './gateway-upstream.ts'
 
 /**
  * Renders one `mirror` directive for each slot, their internal location and its upstream. `body` has the directives of
@@ -17,10 +17,10 @@ export function renderMirrors(
   slots: number,
   body: readonly ConfigNode[],
   render: RenderModel,
-): Omit<RenderedSettings, 'redirects'> {
+): Omit<RenderedSettings, 'hostRedirects'> {
   const { model } = render
   // `pool` is an `upstream` block in which Lua picks the endpoint.
-  const pool = renderPool('proxy', /* tls */ undefined, render)
+  const pool = renderUpstreamPool('proxy', /* tls */ undefined, render)
   // A mirror always uses `proxy_pass`, so the headers of a gRPC location are converted.
   const headers = body.flatMap((node) =>
     node.kind === 'directive' && /^(proxy|grpc)_set_header$/.test(node.name)
@@ -29,7 +29,7 @@ export function renderMirrors(
   )
   const children = [
     directive('internal'),
-    ...withoutModsecurity(model.settings, model.options),
+    ...renderModsecurityOptOut(model.settings, model.options),
     directive('access_log', 'off'),
     directive('client_max_body_size', 0),
     lua('rewrite_by_lua_block', 'kubewire.gateway.mirror()'),

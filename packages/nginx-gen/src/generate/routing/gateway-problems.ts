@@ -6,7 +6,7 @@
 // its `fallback` says what happens as a result. A *resolution* is the set of Gateways and routes with their conditions.
 // A route's hostname is *shadowed* if an Ingress serves it on the same address, because the Ingress takes precedence.
 //
-// The pipeline calls `withShadowedHost` and `withAccessConflicts` for one route at a time. `withShadowedHosts` and
+// The pipeline calls `withShadowedCondition` and `withAccessConflicts` for one route at a time. `withAllShadowedConditions` and
 // `withAllAccessConflicts` do the same for a whole resolution.
 
 import { groupBy, type Problem, printRef } from '@kubewire/kube-model'
@@ -24,20 +24,20 @@ import {
   servedHostnames,
   shadowedCondition,
 } from '@kubewire/kube-model/gateway'
-import { lostTieCondition } from '@kubewire/kube-model/internal/gateway'
+import { shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
 import type { GatewayModel, GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
-import { type Routing, routingOf } from './routing.ts'
-import { solverPaths } from './solver-paths.ts'
-import { conflictOf } from './target-features.ts'
+import { createRoutingContext, type RoutingContext } from './routing.ts'
+import { acmeSolverPaths } from './solver-paths.ts'
+import { findAccessRuleConflict } from './target-features.ts'
 
 /**
  * Returns the failed conditions of the Gateway API objects in `model`, the translated cluster. If the controller's
@@ -49,7 +49,7 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
   // `deniedReason` is a message, set if an access restriction in the ConfigMap cannot be applied.
   const message = whyNoGateways(model) ?? deniedReason
   if (message === undefined) return [...resolutionFaults(resolution)]
-  const unserved = resolution.gateways.map(
+  const notProgrammedConditions = resolution.gateways.map(
     ({ ref }): ObjectFault => ({
       object: ref,
       path: 'spec',
@@ -59,7 +59,7 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
       message,
     }),
   )
-  return [...unserved, ...resolutionFaults(resolution)]
+  return [...notProgrammedConditions, ...resolutionFaults(resolution)]
 }
 
 /**
@@ -85,7 +85,7 @@ export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions)
     object,
     path,
     message: `${message} (${reason})`,
-    fallback: effectOf(condition),
+    fallback: describeEffect(condition),
     reason: condition.isTooLarge ? 'TooLarge' : reason,
   }
 }
@@ -93,11 +93,11 @@ export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions)
 /**
  * Describes the consequence of a condition. The text is shown after the condition's message, and its pronouns refer to
  * what that message names: a hostname for `shadowedCondition`, the gRPC calls that an HTTPRoute takes from a GRPCRoute
- * for `lostTieCondition`, and TLS options for `ignoredOptionsCondition`.
+ * for `shadowedByHttpRouteType`, and TLS options for `ignoredOptionsCondition`.
  */
-function effectOf({ object, type, path = '', reason }: ObjectFault): string {
+function describeEffect({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
-  if (type === lostTieCondition) return 'the rule does not get them'
+  if (type === shadowedByHttpRouteType) return 'the rule does not get them'
   if (type === ignoredOptionsCondition) return 'they are ignored'
   if (type === 'kubewire/ShadowedByGateway' || type === 'kubewire/HostnameOwned')
     return 'the route gets no requests for that hostname'
@@ -128,47 +128,49 @@ export interface IngressHost {
  * Returns the host names that Ingresses take away from routes, including exact aliases and www redirects. A host whose
  * Ingresses only answer ACME challenges is normally omitted, because routes may serve its other paths.
  */
-export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
-  const { servers, wwwRedirects } = model
-  let routing: Routing | undefined
-  const isUnavailableToRoutes = (server: Server): boolean => {
-    const hasOnlyChallengePaths = solverPaths(server) !== undefined
-    if (!hasOnlyChallengePaths || whyNoGateways(model) !== undefined) return true
-    // Such a host is still unavailable if it needs its own nginx `server` block, which takes all paths of the host.
-    // `inspectServer` gives the reason for that need, if there is one.
-    routing ??= routingOf(model, defaultConfigPaths, undefined)
-    const whyServerBlock = routing.inspectServer(server).reason
-    return whyServerBlock !== undefined
-  }
-  const byName = new Map<string, IngressHost>()
-  for (const { host, aliases, locations } of servers.filter(isUnavailableToRoutes)) {
-    const refs = locations.flatMap(({ route }) => route.ingress ?? [])
-    const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
-    const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
-    // A wildcard or regex alias serves only hosts that no Gateway API route names, so only exact aliases conflict with
-    // routes.
-    const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
-    for (const name of [host, ...exact]) byName.set(name, { name, ingress, solverNamespaces })
-  }
-  for (const { from: name, to } of wwwRedirects) {
-    if (byName.has(name)) continue
-    const target = byName.get(to) ?? { ingress: '', solverNamespaces: [] }
-    byName.set(name, { ...target, name })
-  }
-  return byName
-})
+export const indexIngressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = memoizeByIdentity(
+  (model: Model) => {
+    const { servers, wwwRedirects } = model
+    let routing: RoutingContext | undefined
+    const isUnavailableToRoutes = (server: Server): boolean => {
+      const hasOnlyChallengePaths = acmeSolverPaths(server) !== undefined
+      if (!hasOnlyChallengePaths || whyNoGateways(model) !== undefined) return true
+      // Such a host is still unavailable if it needs its own nginx `server` block, which takes all paths of the host.
+      // `inspectServer` gives the reason for that need, if there is one.
+      routing ??= createRoutingContext(model, defaultConfigPaths, undefined)
+      const whyServerBlock = routing.inspectServer(server).whyServerBlock
+      return whyServerBlock !== undefined
+    }
+    const byName = new Map<string, IngressHost>()
+    for (const { host, aliases, locations } of servers.filter(isUnavailableToRoutes)) {
+      const refs = locations.flatMap(({ route }) => route.ingress ?? [])
+      const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
+      const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]
+      // A wildcard or regex alias serves only hosts that no Gateway API route names, so only exact aliases conflict with
+      // routes.
+      const exact = aliases.filter((alias) => aliasPatterns(alias)[0]?.match === 'exact')
+      for (const name of [host, ...exact]) byName.set(name, { name, ingress, solverNamespaces })
+    }
+    for (const { from: name, to } of wwwRedirects) {
+      if (byName.has(name)) continue
+      const target = byName.get(to) ?? { ingress: '', solverNamespaces: [] }
+      byName.set(name, { ...target, name })
+    }
+    return byName
+  },
+)
 
-/** A lookup in the result of `ingressHosts`. */
+/** A lookup in the result of `indexIngressHosts`. */
 export type IngressHosts = Pick<ReadonlyMap<string, IngressHost>, 'get'>
 
 /** Returns the Ingress host that matches `host`, either exactly or by a wildcard. */
-export function ingressHostOf(hosts: IngressHosts, host: string): IngressHost | undefined {
+export function findIngressHost(hosts: IngressHosts, host: string): IngressHost | undefined {
   return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
 /** Reports whether an Ingress serves this host, either by its exact name or by a wildcard. */
 export function hasIngressHost(model: Model, host: string): boolean {
-  return ingressHostOf(ingressHosts(model), host) !== undefined
+  return findIngressHost(indexIngressHosts(model), host) !== undefined
 }
 
 /**
@@ -177,7 +179,7 @@ export function hasIngressHost(model: Model, host: string): boolean {
  * @param listeners - the route's listeners on the address shared with Ingresses
  * @param hasCatchAll - whether an Ingress on the default server also takes the requests of routes without a hostname
  */
-export function withShadowedHost(
+export function withShadowedCondition(
   route: RestrictedRoute,
   listeners: readonly Pick<ResolvedListener, 'ref' | 'hostname'>[],
   hosts: IngressHosts,
@@ -208,7 +210,7 @@ function firstHostnameConflict(
 ): Condition | undefined {
   let message: string | undefined
   for (const host of servedHostnames(route.hostnames, listenerHostname)) {
-    const owner = ingressHostOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
+    const owner = findIngressHost(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
     // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
     if (owner === undefined || route.challenges?.some((challenge) => challenge.host === host)) continue
     const hostText = host === anyHostname ? 'all other hosts' : host
@@ -218,8 +220,8 @@ function firstHostnameConflict(
   return { type: shadowedCondition, status: 'True', reason: 'HostnameConflict', path: 'spec.hostnames', message }
 }
 
-/** Applies `withShadowedHost` to every route of a resolution. */
-export function withShadowedHosts(
+/** Applies `withShadowedCondition` to every route of a resolution. */
+export function withAllShadowedConditions(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
   model: Model,
@@ -230,10 +232,10 @@ export function withShadowedHosts(
   )
   const byRoute = groupBy(attachments, ({ ref }) => printRef(ref))
   const routes = resolution.routes.map((route) =>
-    withShadowedHost(
+    withShadowedCondition(
       route,
       byRoute.get(printRef(route.ref))?.map(({ listener }) => listener) ?? [],
-      ingressHosts(model),
+      indexIngressHosts(model),
       hasCatchAll,
     ),
   )
@@ -281,10 +283,13 @@ export function withAccessConflicts(
 }
 
 /** Returns the `ResolvedRefs` condition for the first rule of a route whose access rules conflict. */
-function firstAccessConflict(route: ResolvedRoute, context: Parameters<typeof conflictOf>[0]): Condition | undefined {
+function firstAccessConflict(
+  route: ResolvedRoute,
+  context: Parameters<typeof findAccessRuleConflict>[0],
+): Condition | undefined {
   for (const { index, targets } of route.rules)
     for (const target of targets) {
-      const message = conflictOf(context, route.ref.namespace, target)
+      const message = findAccessRuleConflict(context, route.ref.namespace, target)
       if (message === undefined) continue
       const path = `spec.rules[${index}]`
       return { type: 'ResolvedRefs', status: 'False', reason: 'IncompatibleFilters', path, message }

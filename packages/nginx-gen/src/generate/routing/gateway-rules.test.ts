@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRoute } from './gateway-rules.ts'
-import { routingOf } from './routing.ts'
+import { createRoutingContext } from './routing.ts'
 
 function readsOfManagedHeaders(matchCount) {
   const matches = Array.from({ length: matchCount }, (_, at) => ({ path: { type: 'Exact', value: `/${at}` } }))
@@ -15,10 +15,10 @@ function readsOfManagedHeaders(matchCount) {
     httpRoute('shop/web', [{ matches, backendRefs: [{ name: 'web', port: 80 }] }], { parentRefs: [{ name: 'edge' }] }),
   ]
   const { value: model } = translateCluster(snapshotOf(objects), { gateway: { controllerName: 'a/b' } })
-  const { render, splitTarget: split } = routingOf(model, defaultConfigPaths)
+  const { render, splitTarget } = createRoutingContext(model, defaultConfigPaths)
   let reads = 0
-  const headers = new Proxy(render.headers, { get: (all, key) => ++reads && all[key] })
-  const rendered = renderRoute(model.gateway.resolution.routes[0], { ...model, headers, split })
+  const headers = new Proxy(render.requestHeaders, { get: (all, key) => ++reads && all[key] })
+  const rendered = renderRoute(model.gateway.resolution.routes[0], { ...model, headers, splitTarget })
   expect(rendered.matches.length).toBe(matchCount)
   return reads
 }

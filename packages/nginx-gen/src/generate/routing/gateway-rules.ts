@@ -18,47 +18,47 @@ import { rewrite } from '../../read/annotations/rewrite.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
-import { caBundleFile, type GatewayModel, type GatewayPolicy, wholeMatch } from '../../read/model/gateway.ts'
+import { anchorRegex, caBundleFile, type GatewayModel, type GatewayPolicy } from '../../read/model/gateway.ts'
 import type { FeatureValues, Route } from '../../read/model/location.ts'
-import { targetBackendName } from '../../read/translate/gateway-backends.ts'
+import { routeBackendName } from '../../read/translate/gateway-backends.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { identityHeaders } from './client-identity.ts'
-import { actionOf, unlessEmpty } from './gateway-action.ts'
+import { buildActionEntry, undefinedIfEmpty } from './gateway-action.ts'
 import {
   type ActionEntry,
-  foreignKey,
+  contentKey,
+  foreignHostKey,
   type MatchEntry,
-  partOf,
+  partForPath,
   type StoredMatch,
   type StoredTargets,
-  sharedKey,
   type ValueEntry,
 } from './gateway-entry.ts'
 import { printReservedHeaders } from './gateway-headers.ts'
-import { commonTransports, mirrorSlots, type SplitTarget, type TargetTransport } from './gateway-settings-class.ts'
-import { snippetExcludesAuth } from './gateway-snippets.ts'
-import { type Contender, grpcContentType, hasAccessRules } from './grpc-ties.ts'
-import { isUsualAuthHeader } from './header-variables.ts'
+import { commonTransports, mirrorSlots, type TargetSplitter, type TargetTransport } from './gateway-settings-class.ts'
+import { snippetConflictsWithAuth } from './gateway-snippets.ts'
+import { type CompetingMatch, grpcContentType, hasAccessRules } from './grpc-ties.ts'
+import { isPredeclaredAuthHeader } from './header-variables.ts'
 import type { RouteEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { type ServedTarget, serveTarget, withoutGlobalAuth } from './target-features.ts'
+import { type EffectiveTarget, resolveEffectiveTarget, withoutAuthUrl } from './target-features.ts'
 
 /** A rendered route. It depends on the Gateway's port but not on the hostname, so all hostnames share it. */
 export interface RenderedRoute {
   readonly matches: readonly RenderedMatch[]
   /** The table entries that the matches refer to, such as actions and targets, by key. */
-  readonly shared: ReadonlyMap<string, string>
+  readonly sharedEntries: ReadonlyMap<string, string>
   readonly classes: ReadonlySet<SettingsClass>
 }
 
 /** One match of a rendered route. */
-export interface RenderedMatch extends StoredMatch, Contender {
+export interface RenderedMatch extends StoredMatch, CompetingMatch {
   /** For a GRPCRoute, a copy of the match that accepts only gRPC calls. See grpc-ties.ts. */
   readonly grpcOnlyCopy?: RenderedMatch | undefined
 }
 
 /** The Gateway, port and ConfigMap settings that a route is rendered with. */
-export interface RulesContext {
+export interface RouteRenderContext {
   readonly gateway: Pick<GatewayModel, 'features' | 'denied'>
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
@@ -69,13 +69,13 @@ export interface RulesContext {
   readonly settings: Settings
   readonly headers: readonly RequestHeader[]
   /** Splits a target into its settings class and its entry in the routing table. */
-  readonly split: SplitTarget
+  readonly splitTarget: TargetSplitter
 }
 
 /** Returns the settings classes that are always in nginx.conf, so that adding a typical route needs no reload. */
-export function commonClasses(
-  gateway: RulesContext['gateway'],
-  split: SplitTarget,
+export function renderCommonSettingsClasses(
+  gateway: RouteRenderContext['gateway'],
+  splitTarget: TargetSplitter,
   settings: Settings,
 ): readonly SettingsClass[] {
   // The key `''` has the settings of a rule without ExtensionRef filters.
@@ -87,42 +87,44 @@ export function commonClasses(
     defaultFeatures,
   )
   return commonTransports
-    .filter(({ auth }) => auth === undefined || !snippetExcludesAuth(settings))
+    .filter(({ auth }) => auth === undefined || !snippetConflictsWithAuth(settings))
     .map((transport) => {
-      const features = transport.auth ? withoutGlobalAuth(defaultFeatures) : defaultFeatures
-      return split(placeholderPath, features, transport).settingsClass
+      const features = transport.auth ? withoutAuthUrl(defaultFeatures) : defaultFeatures
+      return splitTarget(placeholderPath, features, transport).settingsClass
     })
 }
 
 /** Renders every match of a route, and collects the shared entries and settings classes that the matches need. */
-export function renderRoute(route: RestrictedRoute, context: RulesContext): RenderedRoute {
+export function renderRoute(route: RestrictedRoute, context: RouteRenderContext): RenderedRoute {
   // `foreignHosts` are hostnames of other namespaces, which a route without hostnames must not serve.
   const { ref, rules, foreignHosts = [] } = route
   const output = new RouteOutput(context.headers)
   // Each gets a marker in the table. Only the presence of its key matters, so the value is empty.
-  for (const name of foreignHosts) output.shared.set(foreignKey(ref.namespace ?? '', name), '{}')
+  for (const name of foreignHosts) output.sharedEntries.set(foreignHostKey(ref.namespace ?? '', name), '{}')
   const targetContext = { ...context, features: context.gateway.features }
   const routeHasAccessRules = hasAccessRules(route, context.gateway.features)
   const matches = rules.flatMap((rule) => {
-    // `serveTarget` adds each target's features.
-    const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
-    const actions = actionsOf(ref, rule, served, context)
-    for (const { key, text } of actions) if (key !== undefined) output.shared.set(key, text)
+    // `resolveEffectiveTarget` adds each target's features.
+    const effectiveTargets = rule.targets.map((target) =>
+      resolveEffectiveTarget(targetContext, ref.namespace, rule, target),
+    )
+    const actions = buildTargetActions(ref, rule, effectiveTargets, context)
+    for (const { key, text } of actions) if (key !== undefined) output.sharedEntries.set(key, text)
     return rule.matches.map((match) => {
       const source = { route, rule, match }
-      const targets = served.map((target, index) =>
+      const targets = effectiveTargets.map((target, index) =>
         renderTarget(source, target, actions[index] as StoredAction, context, output),
       )
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
       return renderMatch(match, ref, routeHasAccessRules, output.store(JSON.stringify(stored)))
     })
   })
-  return { matches, shared: output.shared, classes: output.classes }
+  return { matches, sharedEntries: output.sharedEntries, classes: output.classes }
 }
 
 /** Collects the shared table entries and the settings classes of one route. */
 class RouteOutput {
-  readonly shared = new Map<string, string>()
+  readonly sharedEntries = new Map<string, string>()
   readonly classes = new Set<SettingsClass>()
   readonly #managedHeaders: readonly RequestHeader[]
   readonly #keyByText = new Map<string, string>()
@@ -134,9 +136,9 @@ class RouteOutput {
 
   /** Adds a value to the shared entries and returns its key. */
   store(text: string): string {
-    const key = this.#keyByText.get(text) ?? sharedKey(text)
+    const key = this.#keyByText.get(text) ?? contentKey(text)
     this.#keyByText.set(text, key)
-    this.shared.set(key, text)
+    this.sharedEntries.set(key, text)
     return key
   }
 
@@ -163,30 +165,39 @@ interface StoredAction {
 }
 
 /** Returns the action of each target. Targets with the same filters, failure and HTTP version share one action. */
-function actionsOf(
+function buildTargetActions(
   ref: ObjectRef,
   rule: ResolvedRule,
-  served: readonly ServedTarget[],
-  context: RulesContext,
+  effectiveTargets: readonly EffectiveTarget[],
+  context: RouteRenderContext,
 ): readonly StoredAction[] {
   const actions: StoredAction[] = []
-  for (const current of served) {
-    const earlierAction = actions.find((_, index) => canShareAction(served[index] as ServedTarget, current))
-    actions.push(earlierAction ?? storedActionOf(ref, rule, current, context))
+  for (const current of effectiveTargets) {
+    const earlierAction = actions.find((_, index) =>
+      canShareAction(effectiveTargets[index] as EffectiveTarget, current),
+    )
+    actions.push(earlierAction ?? buildStoredAction(ref, rule, current, context))
   }
   return actions
 }
 
-function canShareAction({ target: a }: ServedTarget, { target: b }: ServedTarget): boolean {
+function canShareAction({ target: a }: EffectiveTarget, { target: b }: EffectiveTarget): boolean {
   return a.filters === b.filters && a.failure === b.failure && a.backend?.isHttp2 === b.backend?.isHttp2
 }
 
-function storedActionOf(ref: ObjectRef, rule: ResolvedRule, target: ServedTarget, context: RulesContext): StoredAction {
+function buildStoredAction(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  target: EffectiveTarget,
+  context: RouteRenderContext,
+): StoredAction {
   // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
   const action =
-    context.gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', context) : { status: 503 }
+    context.gateway.denied === undefined
+      ? buildActionEntry(rule, target, ref.kind === 'GRPCRoute', context)
+      : { status: 503 }
   const text = JSON.stringify(action ?? null)
-  return { action, text, key: action && sharedKey(text) }
+  return { action, text, key: action && contentKey(text) }
 }
 
 /** One match, with the rule and route that contain it. */
@@ -198,20 +209,20 @@ interface MatchSource {
 
 function renderTarget(
   source: MatchSource,
-  served: ServedTarget,
+  effectiveTarget: EffectiveTarget,
   storedAction: StoredAction,
-  context: RulesContext,
+  context: RouteRenderContext,
   output: RouteOutput,
 ): StoredTargets['targets'][number] {
   const { ref, hasClientValidation } = source.route
   const { action, key: actionKey } = storedAction
-  const { backend, weight } = served.target
+  const { backend, weight } = effectiveTarget.target
   // Returns the target's table entry, and adds the settings class and shared values that it needs to `output`.
   const addEntry = (overrides: Partial<TargetTransport> = {}): RouteEntry & { readonly reserved: string } => {
-    const { route: entry, settingsClass, data } = splitTarget(source, served, action, context, overrides)
+    const { route: entry, settingsClass, data } = splitMatchTarget(source, effectiveTarget, action, context, overrides)
     output.classes.add(settingsClass)
     // `data` has the settings that Lua applies, such as source ranges.
-    if (data !== undefined) output.shared.set(data.key, data.text)
+    if (data !== undefined) output.sharedEntries.set(data.key, data.text)
     return {
       ...entry,
       set: withoutLocationPath(entry.set),
@@ -221,11 +232,11 @@ function renderTarget(
   return {
     ...addEntry(),
     weight,
-    backend: backend && targetBackendName(backend, served.features),
+    backend: backend && routeBackendName(backend, effectiveTarget.features),
     action: actionKey,
     // `identity` says which `ssl-client-*` request headers Lua sets or removes.
-    ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, served.features) }),
-    ...(featureOf(served.features, affinity).isOn && { isSticky: true }),
+    ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, effectiveTarget.features) }),
+    ...(featureOf(effectiveTarget.features, affinity).isOn && { isSticky: true }),
     // For an h2c (cleartext HTTP/2) backend, WebSocket requests need a second settings class that uses HTTP/1.1,
     // because nginx can upgrade only HTTP/1.1 connections.
     ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: addEntry({ isHttp2: false }) }),
@@ -244,13 +255,13 @@ function withoutLocationPath(namesAndValues: readonly string[]): readonly string
 }
 
 /** Splits a target into its settings class and its table entry. `overrides` replaces parts of its transport. */
-function splitTarget(
+function splitMatchTarget(
   { route: { ref }, rule, match }: MatchSource,
-  { target: { backend, filters }, features }: ServedTarget,
+  { target: { backend, filters }, features }: EffectiveTarget,
   action: ActionEntry | undefined,
-  { clientPairFile, policy, split }: RulesContext,
+  { clientPairFile, policy, splitTarget }: RouteRenderContext,
   overrides: Partial<TargetTransport>,
-): ReturnType<SplitTarget> {
+): ReturnType<TargetSplitter> {
   const tlsOf = (tls: BackendTls | undefined): TargetTransport['tls'] => {
     if (tls === undefined) return undefined
     if (tls.isUnverified) return 'unverified'
@@ -259,14 +270,14 @@ function splitTarget(
   }
   // The action has no `auth` if the target answers without running the ExternalAuth filter, as after a redirect filter.
   const auth = action?.auth && filters.externalAuth
-  return split(asIngressPath(ref, match, backend, features), features, {
+  return splitTarget(asIngressPath(ref, match, backend, features), features, {
     isHttp2: backend?.isHttp2 ?? false,
     hasAction: action !== undefined,
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
     retryCodes: action?.retries === undefined ? undefined : (rule.retry?.codes ?? []),
     tls: tlsOf(backend?.tls),
     auth: auth && {
-      headers: auth.requestHeaders.filter((name) => !isUsualAuthHeader(name)),
+      headers: auth.requestHeaders.filter((name) => !isPredeclaredAuthHeader(name)),
       tls: tlsOf(auth.backend.tls),
     },
     compression: policy?.compression,
@@ -291,10 +302,10 @@ function asIngressPath(
   const literalPath = isRewritten ? `^${quoteRegex(path)}` : path
   return {
     match: isRegex || isRewritten ? 'regex' : 'prefix',
-    path: isRegex ? wholeMatch(path) : literalPath,
+    path: isRegex ? anchorRegex(path) : literalPath,
     rulePath: path || '/',
     pathType: pathType === 'Exact' ? 'Exact' : 'Prefix',
-    backend: backend === undefined ? '' : targetBackendName(backend, features),
+    backend: backend === undefined ? '' : routeBackendName(backend, features),
     ingress: source,
     serviceName: backend?.service.metadata?.name ?? '',
     servicePort: String(backend?.port.port ?? ''),
@@ -313,7 +324,7 @@ function renderMatch(
   const path = prefix ? undefined : match.path || '/'
   const entry = { ...conditions, path, targets: targetsKey }
   // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
-  const part = pattern === undefined ? partOf(match.path) : 0
+  const part = pattern === undefined ? partForPath(match.path) : 0
   const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
     const text = JSON.stringify(fields)
     // For speed, every field is listed rather than spread, so that V8 gives all matches the same hidden class.
@@ -334,13 +345,13 @@ function conditionsOf({
   queryParams,
 }: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
   const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
-    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
+    type === 'RegularExpression' ? { name, pattern: anchorRegex(value) } : { name, value }
   return {
     ...pathCondition(pathType, path),
     suffix: pathSuffix,
     method,
-    headers: unlessEmpty(headers.map(entryOf)),
-    query: unlessEmpty(queryParams.map(entryOf)),
+    headers: undefinedIfEmpty(headers.map(entryOf)),
+    query: undefinedIfEmpty(queryParams.map(entryOf)),
   }
 }
 
@@ -350,5 +361,5 @@ function pathCondition(
 ): Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
   if (pathType === 'Exact') return { exact: path }
   if (pathType === 'PathPrefix') return { prefix: path }
-  return { pattern: wholeMatch(path) }
+  return { pattern: anchorRegex(path) }
 }

@@ -12,23 +12,28 @@ import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 import { block, type ConfigNode, directive, interpolated, literal, lua, regex } from '../../language/syntax/node.ts'
-import { globalErrorDirectives } from '../../read/annotations/error-pages.ts'
-import { luaRoute } from '../../read/annotations/lua-directives.ts'
-import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
+import { renderGlobalErrorPages } from '../../read/annotations/error-pages.ts'
+import { luaRoutingHook } from '../../read/annotations/lua-directives.ts'
+import { renderModsecurityOptOut } from '../../read/annotations/modsecurity.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
 import { behindPassthroughAddress, type GatewayModel, type GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
-import { backlogOf, listenAddresses, listenArgument } from '../nginx-conf/listeners.ts'
-import { type ClientSource, gatewaySource, ingressAddressSource, renderFirstTry } from '../nginx-conf/real-ip.ts'
+import { backlogParameter, listenAddresses, listenArgument } from '../nginx-conf/listeners.ts'
+import {
+  type ClientAddressSource,
+  gatewayAddressSource,
+  ingressAddressSource,
+  renderServerRealIp,
+} from '../nginx-conf/real-ip.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
-import { defaultServer } from '../nginx-conf/render-model.ts'
-import { withSecondTry } from '../nginx-conf/second-try.ts'
-import { renderForwardedOrigin, renderSharedOrigin } from './forwarded-origin.ts'
-import { acceptedHeaders, renderAcceptedHeaders, renderSharedRouter } from './gateway-headers.ts'
-import { hasClientAddress, managedVariable } from './header-variables.ts'
-import { sharedListeners } from './listed-names.ts'
-import { placeholderServerName, routerParts, routerServer } from './router-server.ts'
+import { emptyCatchAllServer } from '../nginx-conf/render-model.ts'
+import { withLocationRealIp } from '../nginx-conf/second-try.ts'
+import { renderForwardedOrigin, renderSharedForwardedMaps } from './forwarded-origin.ts'
+import { headerRelaxationsOf, renderHeaderRelaxations, renderSharedRouter } from './gateway-headers.ts'
+import { hasClientAddress, managedHeaderVariable } from './header-variables.ts'
+import { sharedAddressListeners } from './listed-names.ts'
+import { placeholderServerName, renderRouterParts, renderRouterServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /**
@@ -41,12 +46,12 @@ export function renderGatewayHttp(
   render: RenderModel,
 ): readonly ConfigNode[] {
   // Only Gateways with their own Service have a `localPort`. The others are on the shared address.
-  const ownPorts = ports.filter(({ localPort }) => localPort !== undefined)
+  const dedicatedPorts = ports.filter(({ localPort }) => localPort !== undefined)
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
-  const commonHead = routerParts(render).head.filter((node) => !isListenerDirective(node))
-  const groups = [...groupBy(ownPorts, serverKeyOf).values()]
-  const servers = groups.flatMap((group) => renderOwnServer(group, commonHead, classes, render))
-  return [...renderGatewayVariables(render), ...renderSharedOrigin(render.model), ...servers]
+  const commonHead = renderRouterParts(render).head.filter((node) => !isListenerDirective(node))
+  const groups = [...groupBy(dedicatedPorts, serverKeyOf).values()]
+  const servers = groups.flatMap((group) => renderDedicatedServer(group, commonHead, classes, render))
+  return [...renderGatewayVariables(render), ...renderSharedForwardedMaps(render.model), ...servers]
 }
 
 function isListenerDirective(node: ConfigNode): boolean {
@@ -67,7 +72,7 @@ function serverKeyOf({ clientValidation, parameters = {}, isBehindPassthrough, i
 }
 
 /** Renders the server for a group of ports with the same `serverKeyOf`, preceded by the maps that it needs. */
-function renderOwnServer(
+function renderDedicatedServer(
   group: readonly GatewayPort[],
   commonHead: readonly ConfigNode[],
   classes: readonly SettingsClass[],
@@ -75,29 +80,29 @@ function renderOwnServer(
 ): readonly ConfigNode[] {
   const { model } = render
   const firstPort = group[0] as GatewayPort
-  const clientSource = gatewaySource(firstPort, model)
+  const clientSource = gatewayAddressSource(firstPort, model)
   // The scheme and port that the client used at a proxy in front of nginx.
   const origin = renderForwardedOrigin(firstPort, clientSource, model)
-  const router = [...origin.router, luaRoute('route_gateway')]
+  const router = [...origin.router, luaRoutingHook('route_gateway')]
   const head = [
     ...group.flatMap((port) => renderListen(port, model)),
     ...commonHead,
-    ...renderAcceptedHeaders(acceptedHeaders(model)),
-    // nginx's realip module tries twice to find the client's address: with the server's directives (`renderFirstTry`),
-    // and then with each location's (`withSecondTry`). The server does not repeat directives that it inherits from
+    ...renderHeaderRelaxations(headerRelaxationsOf(model)),
+    // nginx's realip module tries twice to find the client's address: with the server's directives (`renderServerRealIp`),
+    // and then with each location's (`withLocationRealIp`). The server does not repeat directives that it inherits from
     // `http`, because a server-snippet may set them too.
-    ...(inheritsRealIp(clientSource, model) ? [] : renderFirstTry(clientSource)),
+    ...(inheritsRealIp(clientSource, model) ? [] : renderServerRealIp(clientSource)),
     lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
-    ...renderValidation(firstPort.clientValidation, commonHead, router, render),
+    ...renderClientCertValidation(firstPort.clientValidation, commonHead, router, render),
   ]
-  return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], clientSource)]
+  return [...origin.http, ...withLocationRealIp([renderGatewayServer(head, classes, router, render)], clientSource)]
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
-function inheritsRealIp(clientSource: ClientSource, model: Model): boolean {
-  // The `http` block's directives are those for Ingresses. `isBehindHop` says that connections arrive through the
+function inheritsRealIp(clientSource: ClientAddressSource, model: Model): boolean {
+  // The `http` block's directives are those for Ingresses. `isBehindPassthrough` says that connections arrive through the
   // stream server of SSL passthrough.
-  return deepEqual(clientSource, { ...ingressAddressSource(model), isBehindHop: false })
+  return deepEqual(clientSource, { ...ingressAddressSource(model), isBehindPassthrough: false })
 }
 
 function renderListen(
@@ -111,7 +116,7 @@ function renderListen(
   const parameters = [
     ...(usesProxyProtocol ? ['proxy_protocol'] : []),
     ...(settings['reuse-port'] ? ['reuseport'] : []),
-    ...backlogOf(options),
+    ...backlogParameter(options),
     ...tls,
   ]
   return [
@@ -124,7 +129,7 @@ function renderListen(
 }
 
 /** Renders client certificate validation. If it is optional, a request with an invalid certificate is still routed. */
-function renderValidation(
+function renderClientCertValidation(
   validation: GatewayPort['clientValidation'],
   commonHead: readonly ConfigNode[],
   router: readonly ConfigNode[],
@@ -147,7 +152,7 @@ function renderValidation(
     // `optional_no_ca`, a certificate that has expired or has a wrong signature is invalid.
     directive('error_page', 495, 496, '=', '@unverified'),
     // A server with its own `error_page` inherits none from `http`, so the global ones are repeated.
-    ...globalErrorDirectives(model.settings),
+    ...renderGlobalErrorPages(model.settings),
     // 444 closes the connection without a response.
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
   ]
@@ -165,15 +170,17 @@ function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
   const dummyReader = block('map', [interpolated(dummyInputs.join('')), '$gateway_state'], [])
   // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
   // before the realip module has replaced it.
-  const addresses = render.headers
+  const clientAddressMaps = render.requestHeaders
     .filter(hasClientAddress)
-    .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
-  return [...declarations, ...addresses, dummyReader]
+    .map(({ name, value }) =>
+      block('map', [literal(''), `$${managedHeaderVariable(name)}`], [directive('default', value)]),
+    )
+  return [...declarations, ...clientAddressMaps, dummyReader]
 }
 
 /** Reports whether an Ingress without a host uses the default server. */
 export function hasCatchAllIngress({ servers }: Model): boolean {
-  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
+  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? emptyCatchAllServer
   if (snippet !== undefined || clientAuth !== undefined) return true
   return locations.some(({ route }) => route.ingress !== undefined)
 }
@@ -188,14 +195,14 @@ export function renderSharedServers(
   render: RenderModel,
 ): readonly ConfigNode[] {
   // The empty server name gives `listen` directives without `default_server`. The name is replaced below.
-  const { head } = routerParts(render, '')
+  const { head } = renderRouterParts(render, '')
   const sharedPorts = ports.filter(({ localPort }) => localPort === undefined)
   const schemes = new Set(sharedPorts.map(({ scheme }) => scheme))
   return [...schemes].flatMap((scheme) => {
-    const names = serverNames(scheme, render.model)
+    const names = sharedServerNamePatterns(scheme, render.model)
     if (names.length === 0) return []
     const { head: headerDirectives, router } = renderSharedRouter(render.model)
-    return gatewayServer(
+    return renderGatewayServer(
       [directive('server_name', ...names.map(regex)), ...headForScheme(head, scheme), ...headerDirectives],
       classes,
       [router],
@@ -218,14 +225,14 @@ function headForScheme(head: readonly ConfigNode[], scheme: GatewayPort['scheme'
  * Renders a server whose `server_name` lists hostnames that must reach the Lua router, such as route hostnames that a
  * wildcard or regex `server-alias` would otherwise match.
  */
-export function renderListingServer(
+export function renderListedNamesServer(
   names: readonly ConfigNode[],
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): ConfigNode {
   const { head: headerDirectives, router } = renderSharedRouter(render.model)
-  return gatewayServer(
-    [...routerParts(render, placeholderServerName).head, ...names, ...headerDirectives],
+  return renderGatewayServer(
+    [...renderRouterParts(render, placeholderServerName).head, ...names, ...headerDirectives],
     classes,
     [router],
     render,
@@ -237,21 +244,21 @@ export function renderListingServer(
  * needs no reload. The hostnames are listed only if unknown names must reach the default server, because it has an
  * Ingress without a host or must reject their TLS handshakes.
  */
-function serverNames(scheme: GatewayPort['scheme'], model: Model): readonly string[] {
-  const served = sharedListeners(model.gateway)
+function sharedServerNamePatterns(scheme: GatewayPort['scheme'], model: Model): readonly string[] {
+  const routeHostnames = sharedAddressListeners(model.gateway)
     .filter(({ socket }) => socket === scheme)
     .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
   const rejectsUnknown = scheme === 'https' && model.settings['ssl-reject-handshake']
-  const acceptsEveryName = !rejectsUnknown || served.includes(anyHostname)
+  const acceptsEveryName = !rejectsUnknown || routeHostnames.includes(anyHostname)
   if (acceptsEveryName && !hasCatchAllIngress(model)) return ['~.']
-  return [...new Set(served)]
+  return [...new Set(routeHostnames)]
     .filter((name) => name !== anyHostname)
     .sort()
     .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
 }
 
 /** Renders a server from the directives before its locations (`head`), and those that run the Lua `router`. */
-function gatewayServer(
+function renderGatewayServer(
   head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
   router: readonly ConfigNode[],
@@ -261,6 +268,6 @@ function gatewayServer(
   const setRouteHost = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
   // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
   // location.
-  const routerBody = [...withoutModsecurity(settings, options), ...router]
-  return routerServer([...setRouteHost, ...head], classes, routerBody).server
+  const routerBody = [...renderModsecurityOptOut(settings, options), ...router]
+  return renderRouterServer([...setRouteHost, ...head], classes, routerBody).server
 }

@@ -11,24 +11,24 @@
 // (`body`), and those that it needs in `server` and `http`.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
-import { upstreaming } from '../../read/annotations/backend-protocol.ts'
+import { backendProtocolFamily } from '../../read/annotations/backend-protocol.ts'
 import { proxy } from '../../read/annotations/proxy.ts'
 import { sourceRanges } from '../../read/annotations/source-ranges.ts'
-import { type CompressionSettings, renderOwnCompression } from '../../read/config-map/compression.ts'
+import { type CompressionSettings, renderCompressionOverride } from '../../read/config-map/compression.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { FeatureValues, Location, Route } from '../../read/model/location.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { locationSettings } from '../nginx-conf/location.ts'
-import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { renderLocationSettings } from '../nginx-conf/location.ts'
+import { emptyCatchAllServer, type RenderedSettings, type RenderModel } from '../nginx-conf/render-model.ts'
 import { renderFilterAuthMethod } from '../nginx-conf/sessions.ts'
-import { type AuthTransport, renderAuth } from './gateway-auth.ts'
+import { type AuthTransport, renderAuthSubrequest } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
-import { directivesSetBySnippet, setsBuffers, snippetControlsAccess } from './gateway-snippets.ts'
-import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
-import { hasClientAddress, managedVariable } from './header-variables.ts'
+import { directivesSetBySnippet, mentionsBufferSizes, snippetControlsAccess } from './gateway-snippets.ts'
+import { type RouteUpstreamTls, renderBackendTls, renderUpstreamPool } from './gateway-upstream.ts'
+import { hasClientAddress, managedHeaderVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
+import { type SettingsSplitter, type SplitLocation, splitLocation } from './split.ts'
 
 /** The properties of a rule's target that need directives in nginx.conf, and therefore select its settings class. */
 export interface TargetTransport {
@@ -56,31 +56,34 @@ export function mirrorSlots(count: number): number {
 export const commonTransports: readonly TargetTransport[] = [false, true].flatMap(listCommonTransports)
 
 function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {
-  const plain: TargetTransport = { isHttp2, hasAction: false, mirrorSlots: 0 }
-  const withAction: TargetTransport = { ...plain, hasAction: true }
+  const withoutAction: TargetTransport = { isHttp2, hasAction: false, mirrorSlots: 0 }
+  const withAction: TargetTransport = { ...withoutAction, hasAction: true }
   const withFilters: TargetTransport[] = [withAction, { ...withAction, mirrorSlots: mirrorSlots(1) }]
   if (!isHttp2) withFilters.push({ ...withAction, auth: { headers: [], tls: undefined } })
   // For a rule with a timeout or `retry`, Lua counts the attempts.
   const withRetries = withFilters.map((transport) => ({ ...transport, retryCodes: [] }))
-  return [plain, ...withFilters, ...withRetries]
+  return [withoutAction, ...withFilters, ...withRetries]
 }
 
 /** Splits a route's target into its settings class and its entry in the routing table. */
-export type SplitTarget = (route: Route, features: FeatureValues, transport: TargetTransport) => SplitLocation
+export type TargetSplitter = (route: Route, features: FeatureValues, transport: TargetTransport) => SplitLocation
 
 /**
- * Creates a `SplitTarget` function that caches what it renders. `splitOnce` separates rendered directives into the
+ * Creates a `TargetSplitter` function that caches what it renders. `splitSettingsCached` separates rendered directives into the
  * settings class and the values that go into the routing table.
  */
-export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
+export function createTargetSplitter(base: RenderModel, splitSettingsCached: SettingsSplitter): TargetSplitter {
   // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
-  // Targets with and without an action render differently, so each kind has its own cache of locations (`rendered`).
-  const renderWithoutAction: RenderModel = { ...base, model, rendered: new WeakMap() }
+  // Targets with and without an action render differently, so each kind has its own cache of locations (`locationSettingsCache`).
+  const renderWithoutAction: RenderModel = { ...base, model, locationSettingsCache: new WeakMap() }
   // A target with an action takes the standard request headers from variables, so that a filter can change them.
-  const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
-  const renderWithAction: RenderModel = { ...renderWithoutAction, headers, rendered: new WeakMap() }
-  const cachedWithHeaderBuffer = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
+  const requestHeaders = base.requestHeaders.map(({ name }) => ({
+    name,
+    value: word(`$${managedHeaderVariable(name)}`),
+  }))
+  const renderWithAction: RenderModel = { ...renderWithoutAction, requestHeaders, locationSettingsCache: new WeakMap() }
+  const cachedWithHeaderBuffer = memoizeByIdentity((features: FeatureValues) => withHeaderBuffer(features, base))
   const cachedWithTransport = createTransportAdder(base)
 
   return (route, features, transport) => {
@@ -91,16 +94,16 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
       field: '',
       isDefaultBackend: false,
       denied: undefined,
-      features: transport.isHttp2 ? overHttp2(locationFeatures) : locationFeatures,
+      features: transport.isHttp2 ? withGrpcProtocol(locationFeatures) : locationFeatures,
     }
     // The target is rendered as an Ingress location would be, and then gets the directives of its transport.
-    const fromAnnotations = locationSettings(
+    const fromAnnotations = renderLocationSettings(
       location,
-      defaultServer,
+      emptyCatchAllServer,
       transport.hasAction ? renderWithAction : renderWithoutAction,
     )
     const settings = cachedWithTransport(fromAnnotations, transport, features)
-    return splitLocation(location, settings, defaultServer, renderWithoutAction, splitOnce)
+    return splitLocation(location, settings, emptyCatchAllServer, renderWithoutAction, splitSettingsCached)
   }
 }
 
@@ -110,7 +113,7 @@ const maxCachedTransports = 256
 function createTransportAdder(
   render: RenderModel,
 ): (fromAnnotations: RenderedSettings, transport: TargetTransport, features: FeatureValues) => RenderedSettings {
-  const cacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  const cacheOf = memoizeByIdentity((_: RenderedSettings) => new Map<string, RenderedSettings>())
   return (fromAnnotations, transport, features) => {
     const key = JSON.stringify(transport)
     const cache = cacheOf(fromAnnotations)
@@ -135,14 +138,14 @@ export function isGatewaySettingsClass({ http }: SettingsClass): boolean {
 }
 
 /** Sets the backend protocol to `GRPC`, because nginx's gRPC module is the one that speaks HTTP/2 to a backend. */
-const overHttp2 = oncePerObject(
+const withGrpcProtocol = memoizeByIdentity(
   (features: FeatureValues): FeatureValues => ({
     ...features,
-    [upstreaming.name]: { ...featureOf(features, upstreaming), protocol: 'GRPC' },
+    [backendProtocolFamily.name]: { ...featureOf(features, backendProtocolFamily), protocol: 'GRPC' },
   }),
 )
 
-const noDirectives: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
+const noDirectives: Omit<RenderedSettings, 'hostRedirects'> = { body: [], server: [], http: [] }
 
 /**
  * Adds the directives that a transport needs to those from annotations. The directives for authentication, compression,
@@ -159,12 +162,12 @@ function withTransport(
   const mirrors =
     transport.mirrorSlots === 0 ? noDirectives : renderMirrors(transport.mirrorSlots, fromAnnotations.body, render)
   const { bufferSize } = featureOf(withHeaderBuffer(features, render), proxy)
-  const auth = transport.auth === undefined ? noDirectives : renderAuth(transport.auth, bufferSize, render)
-  const pass = renderPass(transport, features, render)
+  const auth = transport.auth === undefined ? noDirectives : renderAuthSubrequest(transport.auth, bufferSize, render)
+  const pass = renderProxyPass(transport, features, render)
 
   const overriding: ConfigNode[] = [...auth.body]
-  if (compression !== undefined) overriding.push(...renderOwnCompression(compression, options.modules))
-  if (hasAction) overriding.push(...renderHooks(features, settings))
+  if (compression !== undefined) overriding.push(...renderCompressionOverride(compression, options.modules))
+  if (hasAction) overriding.push(...renderActionHooks(features, settings))
   overriding.push(...pass.body)
   const overriddenNames = overriding.flatMap((node) => ('name' in node ? node.name : []))
 
@@ -173,7 +176,7 @@ function withTransport(
   if (transport.auth !== undefined) body.push(...renderFilterAuthMethod(render.model))
   body.push(...mirrors.body, ...withoutDirectives(fromAnnotations.body, overriddenNames), ...overriding)
   return {
-    redirects: [],
+    hostRedirects: [],
     data: fromAnnotations.data,
     // Omits directives that the ConfigMap's `location-snippet` sets too, because nginx rejects duplicates.
     body: withoutDirectives(body, directivesSetBySnippet(settings)),
@@ -190,14 +193,14 @@ function withoutDirectives(nodes: readonly ConfigNode[], names: readonly string[
  * Initializes a variable for each request header that nginx sets, except those with the client's address. The header
  * directives read these variables, so a filter can change the headers.
  */
-function renderHeaderVariables({ headers }: RenderModel): readonly ConfigNode[] {
-  return headers
+function renderHeaderVariables({ requestHeaders }: RenderModel): readonly ConfigNode[] {
+  return requestHeaders
     .filter((header) => !hasClientAddress(header))
-    .map(({ name, value }) => directive('set', `$${managedVariable(name)}`, value))
+    .map(({ name, value }) => directive('set', `$${managedHeaderVariable(name)}`, value))
 }
 
 /** Renders the directives that proxy a request to the backend, and the upstream that they refer to. */
-function renderPass(
+function renderProxyPass(
   { isHttp2, hasAction, retryCodes, tls }: TargetTransport,
   features: FeatureValues,
   render: RenderModel,
@@ -213,14 +216,14 @@ function renderPass(
   }
   // Otherwise Lua would change the underscores in a response header's name to hyphens.
   if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
-  if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', headerBuffer))
+  if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', responseHeaderBufferSize))
   // In a bidirectional gRPC stream, the request body may be idle for as long as the response. A rule with its own
   // timeouts or retries (`retryCodes` is set) leaves those to Lua, so nginx's limit is then a whole day.
   if (isHttp2 && !render.model.settings['location-snippet'].includes('client_body_timeout'))
     body.push(directive('client_body_timeout', retryCodes === undefined ? `${readTimeout}s` : '1d'))
   if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))
 
-  const pool = renderPool(module, tls, render)
+  const pool = renderUpstreamPool(module, tls, render)
   const protocol = isHttp2 ? 'grpc' : 'http'
   const scheme = tls === undefined ? protocol : `${protocol}s`
   // Lua sets `$gateway_target` to the path and query when a filter rewrites the path. `grpc_pass` does not accept a
@@ -231,15 +234,15 @@ function renderPass(
 }
 
 /** The size of the buffer for response headers. nginx's default of 4k is too small for large cookies and tokens. */
-const headerBuffer = '32k'
+const responseHeaderBufferSize = '32k'
 
 /**
- * Returns the features with `headerBuffer` as the buffer size, unless buffers are configured explicitly. It applies to
+ * Returns the features with `responseHeaderBufferSize` as the buffer size, unless buffers are configured explicitly. It applies to
  * the backend and to the auth subrequest.
  */
 function withHeaderBuffer(features: FeatureValues, render: RenderModel): FeatureValues {
   if (!hasDefaultBuffers(features, render)) return features
-  return { ...features, [proxy.name]: { ...featureOf(features, proxy), bufferSize: headerBuffer } }
+  return { ...features, [proxy.name]: { ...featureOf(features, proxy), bufferSize: responseHeaderBufferSize } }
 }
 
 /**
@@ -256,7 +259,7 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
     model.settings['location-snippet'],
     model.settings['global-auth-snippet'],
   ]
-  return isDefault && !snippets.some(setsBuffers)
+  return isDefault && !snippets.some(mentionsBufferSizes)
 }
 
 /**
@@ -264,7 +267,7 @@ function hasDefaultBuffers(features: FeatureValues, { model }: RenderModel): boo
  * authentication must see the client's original headers. It is changed in the rewrite phase instead in two cases: under
  * `satisfy any`, where a Lua access handler would admit every client, and if a snippet controls access.
  */
-function renderHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
+function renderActionHooks(features: FeatureValues, settings: Settings): readonly (Directive | LuaBlock)[] {
   const responseHooks = [
     lua('header_filter_by_lua_block', 'kubewire.gateway.change_response()'),
     lua('body_filter_by_lua_block', 'return kubewire.gateway.watch_body()'),

@@ -2,7 +2,7 @@
 // are served by generated named locations, which inherit or include these snippets, so a snippet's directives can
 // conflict with the generated ones.
 
-import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -29,9 +29,9 @@ const unsupportedDirectives: { readonly [key in SnippetKey]?: RegExp } = {
  * Returns the names of the snippet directives that apply to routes. Nested directives count only in `location-snippet`,
  * which is part of a route's location. A block in another snippet does not enclose that location.
  */
-function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] {
+function inheritedDirectiveNames(settings: Settings, key: SnippetKey): readonly string[] {
   const nodes = snippetDirectives(settings[key])
-  return (key === 'location-snippet' ? nestedDirectives(nodes) : nodes).map(({ name }) => name)
+  return (key === 'location-snippet' ? flattenDirectives(nodes) : nodes).map(({ name }) => name)
 }
 
 /**
@@ -41,7 +41,7 @@ function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] 
 export function whyNoGateways({ options, settings }: Model): string | undefined {
   if (!hasLua(options)) return 'routes need the Lua module, which --dynamic=false turns off'
   for (const key of snippetKeys) {
-    const name = inheritedNames(settings, key).find(
+    const name = inheritedDirectiveNames(settings, key).find(
       (directiveName) => replacedHooks.test(directiveName) || unsupportedDirectives[key]?.test(directiveName),
     )
     if (name !== undefined) return `the ${key} of the ConfigMap uses ${name}, which cannot be applied to routes`
@@ -57,13 +57,13 @@ export function snippetControlsAccess(settings: Settings): boolean {
 }
 
 /** Reports whether a snippet conflicts with the `auth_request` of an ExternalAuth filter. */
-export function snippetExcludesAuth(settings: Settings): boolean {
+export function snippetConflictsWithAuth(settings: Settings): boolean {
   return snippetControlsAccess(settings) || snippetsHave(settings, /^auth_request$/)
 }
 
 /** Reports whether routes inherit a directive that matches `pattern` from any snippet. */
 function snippetsHave(settings: Settings, pattern: RegExp): boolean {
-  return snippetKeys.some((key) => inheritedNames(settings, key).some((name) => pattern.test(name)))
+  return snippetKeys.some((key) => inheritedDirectiveNames(settings, key).some((name) => pattern.test(name)))
 }
 
 /**
@@ -71,13 +71,13 @@ function snippetsHave(settings: Settings, pattern: RegExp): boolean {
  * repeats one of them.
  */
 export function directivesSetBySnippet(settings: Settings): readonly string[] {
-  return inheritedNames(settings, 'location-snippet').filter((name) =>
+  return inheritedDirectiveNames(settings, 'location-snippet').filter((name) =>
     /^(?:grpc_(?:\w+_timeout|next_upstream_tries)|(?:gzip|brotli)\w*)$/.test(name),
   )
 }
 
 /** Reports whether a snippet's text mentions one of the buffer sizes that nginx validates against each other. */
-export function setsBuffers(snippet: string): boolean {
+export function mentionsBufferSizes(snippet: string): boolean {
   // `bu` is the start of `buffer_size`, `buffers` and `busy_buffers_size`.
   return /(?:proxy|grpc)_(?:bu(?!ffering)|temp_file|max_temp)/.test(snippet)
 }

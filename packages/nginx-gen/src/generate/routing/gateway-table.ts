@@ -19,22 +19,22 @@ import {
   type ResolvedRoute,
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
-import { withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
+import { listenersIncludingWaiting } from '@kubewire/kube-model/internal/gateway'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
-import { type GatewayModel, socketName } from '../../read/model/gateway.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { type GatewayModel, routerPortKey } from '../../read/model/gateway.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import {
   challengeSocket,
-  closedKey,
   listenerKey,
   partCount,
   partKey,
   printRulesEntry,
+  rejectedHostKey,
   rulesKey,
 } from './gateway-entry.ts'
-import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
-import type { SplitTarget } from './gateway-settings-class.ts'
+import { type RenderedRoute, renderCommonSettingsClasses, renderRoute } from './gateway-rules.ts'
+import type { TargetSplitter } from './gateway-settings-class.ts'
 import { withGrpcCallsFirst } from './grpc-ties.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -51,37 +51,48 @@ export interface GatewayTable {
  */
 export function renderGatewayTable(
   gateway: GatewayModel,
-  { headers, model: { settings } }: RenderModel,
-  split: SplitTarget,
+  { requestHeaders, model: { settings } }: RenderModel,
+  splitTarget: TargetSplitter,
 ): GatewayTable {
   const entries = new Map<string, string>()
   // The common settings classes are included even if unused, so that adding a typical route needs no reload.
   const classes = new Map(
-    commonClasses(gateway, split, settings).map((settingsClass) => [settingsClass.name, settingsClass]),
+    renderCommonSettingsClasses(gateway, splitTarget, settings).map((settingsClass) => [
+      settingsClass.name,
+      settingsClass,
+    ]),
   )
   for (const port of gateway.ports) {
     const { clientPairFile, policy } = port
     const validatesClients = port.clientValidation !== undefined
     // Renders a route once for each port, and records the shared entries and settings classes that it needs.
-    const renderAndRecord = oncePerObject((route: ResolvedRoute) => {
-      const result = renderRoute(route, { gateway, clientPairFile, validatesClients, policy, settings, headers, split })
-      for (const [key, text] of result.shared) entries.set(key, text)
+    const renderAndRecord = memoizeByIdentity((route: ResolvedRoute) => {
+      const result = renderRoute(route, {
+        gateway,
+        clientPairFile,
+        validatesClients,
+        policy,
+        settings,
+        headers: requestHeaders,
+        splitTarget,
+      })
+      for (const [key, text] of result.sharedEntries) entries.set(key, text)
       for (const settingsClass of result.classes) classes.set(settingsClass.name, settingsClass)
       return result
     })
-    const socket = socketName(port)
+    const socket = routerPortKey(port)
     for (const listener of port.listeners) {
       entries.set(listenerKey(socket, listener.hostname), printListener(listener))
       for (const [key, routes] of routesByKey(listener, socket)) {
         const renderedRoutes = routes.map(renderAndRecord)
-        for (const source of splitEntry(key, renderedRoutes)) entries.set(source.key, entryOf(source))
+        for (const source of splitEntryIntoParts(key, renderedRoutes)) entries.set(source.key, printEntry(source))
       }
     }
   }
   // These listeners serve no HTTP rules, but need entries so that other listeners do not get their requests.
   addPassthroughListeners(entries, gateway)
-  addIdleListeners(entries, gateway)
-  addClosedHosts(entries, gateway)
+  addNonServingListeners(entries, gateway)
+  addRejectedHosts(entries, gateway)
   return { entries, classes: [...classes.values()] }
 }
 
@@ -99,18 +110,18 @@ function addPassthroughListeners(entries: Map<string, string>, gateway: GatewayM
   }
 }
 
-/** Adds an entry for each of the `idleListeners` that has a hostname, unless another listener has that entry. */
-function addIdleListeners(entries: Map<string, string>, gateway: GatewayModel): void {
-  for (const { listener, socket } of idleListeners(gateway)) {
+/** Adds an entry for each of the `nonServingListeners` that has a hostname, unless another listener has that entry. */
+function addNonServingListeners(entries: Map<string, string>, gateway: GatewayModel): void {
+  for (const { listener, socket } of nonServingListeners(gateway)) {
     const key = listenerKey(socket, listener.hostname)
     if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, printListener(listener))
   }
 }
 
-function addClosedHosts(entries: Map<string, string>, gateway: GatewayModel): void {
-  for (const listener of closedListeners(gateway))
+function addRejectedHosts(entries: Map<string, string>, gateway: GatewayModel): void {
+  for (const listener of invalidSharedListeners(gateway))
     for (const route of listener.routes)
-      for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
+      for (const [key, text] of rejectedHostEntries(route, listener)) entries.set(key, text)
 }
 
 type ListenerSource = Pick<GatewayModel, 'resolution' | 'ports'>
@@ -120,14 +131,14 @@ type ListenerSource = Pick<GatewayModel, 'resolution' | 'ports'>
  * listeners (those with a `fault`) and TLS listeners. They keep their hostname, so that a less specific listener does
  * not get its requests.
  */
-function idleListeners({
+function nonServingListeners({
   resolution,
   ports,
 }: ListenerSource): readonly { listener: ResolvedListener; socket: string }[] {
   // Maps each port's name in `resolution`, the validated Gateway API objects, to its name in table keys.
-  const socketNames = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
+  const socketNames = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', routerPortKey(port)]))
   // The listeners of ListenerSets that wait for their Gateway to be accepted can reserve a hostname too.
-  return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
+  return resolution.gateways.flatMap(listenersIncludingWaiting).flatMap((listener) => {
     // `heldSocket` is the port on which the listener reserves its hostname, even while it is invalid.
     const socket = socketNames.get(listener.heldSocket)
     const isIdle = listener.fault !== undefined || listener.object.protocol === 'TLS'
@@ -137,9 +148,9 @@ function idleListeners({
 
 /**
  * Returns the invalid listeners on the ports shared with Ingresses, each with the socket that its clients connect to.
- * They are called *closed*, because the hosts of their routes answer 503 (see `closedEntries`).
+ * They are called *closed*, because the hosts of their routes answer 503 (see `rejectedHostEntries`).
  */
-export function closedListeners({ resolution }: ListenerSource): readonly ResolvedListener[] {
+export function invalidSharedListeners({ resolution }: ListenerSource): readonly ResolvedListener[] {
   return resolution.gateways
     .flatMap(({ listeners }) => listeners)
     .flatMap((listener) => {
@@ -153,13 +164,13 @@ export function closedListeners({ resolution }: ListenerSource): readonly Resolv
  * Returns the entries that mark the hosts of a route on an invalid listener. Those hosts answer 503, so that a rule
  * without a hostname cannot get their requests.
  */
-export function closedEntries(
+export function rejectedHostEntries(
   { hostnames }: ResolvedRoute,
   { socket, hostname }: Pick<ResolvedListener, 'socket' | 'hostname'>,
 ): readonly (readonly [key: string, text: string])[] {
   return servedHostnames(hostnames, hostname)
     .filter((name) => name !== anyHostname)
-    .map((name) => [closedKey(socket, name), '{}'])
+    .map((name) => [rejectedHostKey(socket, name), '{}'])
 }
 
 /**
@@ -171,17 +182,17 @@ export function closedEntries(
 export function challengeKeys(
   { challenges = [] }: RestrictedRoute,
   socket: string,
-  listener: string,
+  listenerHostname: string,
 ): readonly string[] {
   if (socket !== 'http') return []
-  const hosts = new Set(challenges.map(({ host }) => host).filter((host) => coversHostname(listener, host)))
-  return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
+  const hosts = new Set(challenges.map(({ host }) => host).filter((host) => coversHostname(listenerHostname, host)))
+  return Array.from(hosts, (host) => rulesKey(challengeSocket, listenerHostname, host))
 }
 
 /** The fields of a rendered route that are needed to build its entries. */
 export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
 
-/** The input from which one table entry is serialized. `splitEntry` divides a large entry into several *parts*. */
+/** The input from which one table entry is serialized. `splitEntryIntoParts` divides a large entry into several *parts*. */
 export interface EntrySource<R extends RouteMatches> {
   readonly key: string
   readonly routes: readonly R[]
@@ -200,10 +211,13 @@ const maxRoutesInEntry = 128
  * Returns the entries for the routes of one listener and hostname. More than `maxRoutesInEntry` routes are split into
  * parts by path, so that a change rewrites only a few small entries.
  */
-export function splitEntry<R extends RouteMatches>(key: string, routes: readonly R[]): readonly EntrySource<R>[] {
-  const used = new Set<string>()
-  for (const route of routes) for (const { name } of route.classes) used.add(name)
-  const classes = [...used].sort()
+export function splitEntryIntoParts<R extends RouteMatches>(
+  key: string,
+  routes: readonly R[],
+): readonly EntrySource<R>[] {
+  const settingsClassNames = new Set<string>()
+  for (const route of routes) for (const { name } of route.classes) settingsClassNames.add(name)
+  const classes = [...settingsClassNames].sort()
   if (routes.length <= maxRoutesInEntry) return [{ key, routes, classes }]
   // Part 0 is the main entry, which keeps the regex paths. Other paths are hashed to the parts 1 to `partCount`.
   const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
@@ -217,7 +231,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
 }
 
 /** Serializes one entry. Its routes must be in order of precedence. */
-export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
+export function printEntry({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
   const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
   matches.sort((a, b) => compareMatches(a.match, b.match))
   const routeHostname = key.slice(key.lastIndexOf(' ') + 1)

@@ -10,7 +10,7 @@ import {
   directive,
   literal,
 } from '../../language/syntax/node.ts'
-import { luaUpstream } from '../../read/annotations/lua-directives.ts'
+import { renderLuaBalancer } from '../../read/annotations/lua-directives.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { renderKeepalive } from '../nginx-conf/upstreams.ts'
 
@@ -27,14 +27,14 @@ export type RouteUpstreamTls =
  * its own, because nginx reuses an idle connection by address alone, whatever its protocol or TLS settings. Services
  * share the block, because Lua picks the endpoint of each request. `tls` is `undefined` for plain text.
  */
-export function renderPool(
+export function renderUpstreamPool(
   module: string,
   tls: RouteUpstreamTls | undefined,
   { model }: RenderModel,
 ): { readonly name: string; readonly node: ConfigNode } {
   const keepalive = renderKeepalive(model)
   const name = `gateway_${module}_${hashText(JSON.stringify([tls, keepalive]))}`
-  return { name, node: block('upstream', [name], [...luaUpstream(), ...keepalive]) }
+  return { name, node: block('upstream', [name], [...renderLuaBalancer(), ...keepalive]) }
 }
 
 /** Renders the `proxy_ssl_*` or `grpc_ssl_*` directives, depending on `module`. */

@@ -3,9 +3,9 @@ import { extensionRef } from '@kubewire/kube-model/testing'
 import { expect, it } from 'vitest'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { configMap } from '../../testing/objects.ts'
-import { withFullTranslation } from '../../testing/sync-checks.ts'
+import { incrementalAndFullOutputs } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { backend, gatewayBasics, httpRoute } from '../../testing/sync-objects.ts'
+import { backend, gatewayBaseObjects, httpRoute } from '../../testing/sync-objects.ts'
 
 const backendRefs = [{ name: 'tea', port: 80 }]
 const route = (key, host, rule = {}) => httpRoute(key, { hostnames: [host], rules: [{ backendRefs, ...rule }] })
@@ -14,7 +14,7 @@ const filtered = (name) => ({ filters: [extensionRef(name)] })
 const withHeader = (value) => ({ matches: [{ headers: [{ name: 'x-version', value }] }] })
 const externalAuth = { type: 'ExternalAuth', externalAuth: { protocol: 'HTTP', backendRef: backendRefs[0] } }
 const basics = [
-  ...gatewayBasics,
+  ...gatewayBaseObjects,
   ...backend('team/tea', '10.20.3.5'),
   configMap('shop/office', { 'allowlist-source-range': '10.0.0.0/8' }),
   configMap('shop/large', { 'proxy-body-size': '1g' }),
@@ -22,7 +22,7 @@ const basics = [
 
 /** Returns the cluster's model, after checking that the incremental pipeline agrees with a full translation. */
 function modelOf(cluster) {
-  const [found, wanted] = withFullTranslation(cluster)
+  const [found, wanted] = incrementalAndFullOutputs(cluster)
   expect(found).toEqual(wanted)
   return wanted.model
 }

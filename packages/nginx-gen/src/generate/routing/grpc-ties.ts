@@ -17,13 +17,13 @@ import {
   type ResolvedRoute,
   type ResolvedRule,
 } from '@kubewire/kube-model/gateway'
-import { lostTieCondition, mayProtect } from '@kubewire/kube-model/internal/gateway'
-import { extensionKey, type GatewayModel, type GatewayPort, isSetExplicitly } from '../../read/model/gateway.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { accessAnnotations } from '../../read/translate/gateway-extensions.ts'
+import { filterMayRestrictAccess, shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
+import { extensionRefKey, type GatewayModel, type GatewayPort, isSetExplicitly } from '../../read/model/gateway.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { gatewayAccessAnnotations } from '../../read/translate/gateway-extensions.ts'
 
 /** A match, with the properties of its route that decide a tie. */
-export interface Contender {
+export interface CompetingMatch {
   readonly match: ResolvedMatch
   readonly route: ObjectRef
   /** Whether any rule of the route has authentication or source ranges. */
@@ -44,8 +44,8 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
     for (const { filters, failure } of rule.targets) {
       if (filters.externalAuth !== undefined) return true
       if (failure !== undefined && hasProtectingFilter(object, rule)) return true
-      const extensionSettings = features[extensionKey(ref.namespace, filters.extensions)] ?? {}
-      if (isSetExplicitly(extensionSettings, ...accessAnnotations)) return true
+      const extensionSettings = features[extensionRefKey(ref.namespace, filters.extensions)] ?? {}
+      if (isSetExplicitly(extensionSettings, ...gatewayAccessAnnotations)) return true
     }
   }
   return false
@@ -54,8 +54,8 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
 /** Reports whether the route's spec has a filter that may restrict access, on this rule or one of its backendRefs. */
 function hasProtectingFilter({ spec }: ResolvedRoute['object'], { index }: ResolvedRule): boolean {
   const ruleSpec = spec?.rules?.[index] ?? {}
-  if (ruleSpec.filters?.some(mayProtect)) return true
-  return (ruleSpec.backendRefs ?? []).some((backendRef) => backendRef.filters?.some(mayProtect))
+  if (ruleSpec.filters?.some(filterMayRestrictAccess)) return true
+  return (ruleSpec.backendRefs ?? []).some((backendRef) => backendRef.filters?.some(filterMayRestrictAccess))
 }
 
 /**
@@ -63,7 +63,7 @@ function hasProtectingFilter({ spec }: ResolvedRoute['object'], { index }: Resol
  * order of precedence. Each GRPCRoute match has a `grpcOnlyCopy`, which accepts only gRPC calls. That copy is inserted
  * before the tied HTTPRoute matches, which still get all other requests: `[http, grpc]` becomes `[copy, http, grpc]`.
  */
-export function withGrpcCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
+export function withGrpcCallsFirst<T extends CompetingMatch & { readonly grpcOnlyCopy?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
   if (sorted.every(({ grpcOnlyCopy }) => grpcOnlyCopy === undefined)) return sorted
@@ -80,31 +80,34 @@ export function withGrpcCallsFirst<T extends Contender & { readonly grpcOnlyCopy
     copies.push(grpcOnlyCopy)
     copiesBefore.set(firstTied, copies)
   }
-  return sorted.flatMap((contender) => [...(copiesBefore.get(contender) ?? []), contender])
+  return sorted.flatMap((competingMatch) => [...(copiesBefore.get(competingMatch) ?? []), competingMatch])
 }
 
-/** Returns every match of a route as a `Contender`. */
-export function contendersOf(route: ResolvedRoute, features: GatewayModel['features']): readonly Contender[] {
+/** Returns every match of a route as a `CompetingMatch`. */
+export function competingMatchesOf(
+  route: ResolvedRoute,
+  features: GatewayModel['features'],
+): readonly CompetingMatch[] {
   const common = { route: route.ref, hasAccessRules: hasAccessRules(route, features) }
   return route.rules.flatMap(({ matches }) => matches.map((match) => ({ match, ...common })))
 }
 
 /** A listener that a GRPCRoute is attached to. */
-export interface ContestedListener extends Pick<ResolvedListener, 'ref' | 'hostname'> {
+export interface GrpcRouteListener extends Pick<ResolvedListener, 'ref' | 'hostname'> {
   /** Returns the matches of the listener's routes that list this hostname, in the order of the routes. */
-  readonly contenders: (hostname: string) => readonly Contender[]
+  readonly competingMatches: (hostname: string) => readonly CompetingMatch[]
 }
 
 /**
  * Reports lost ties in the status of a GRPCRoute. Each parent (Gateway or ListenerSet) on which the route loses a tie
  * gets one condition with the reason `MatchConflict`, which describes the first such tie.
  */
-export function withLostTies(route: ResolvedRoute, listeners: readonly ContestedListener[]): ResolvedRoute {
+export function withLostTies(route: ResolvedRoute, listeners: readonly GrpcRouteListener[]): ResolvedRoute {
   const parents = route.parents.map((parent) => {
-    const [lost] = listeners
+    const [lostTie] = listeners
       .filter(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
-      .flatMap((listener) => lostTies(route, listener))
-    return lost === undefined ? parent : { ...parent, conditions: [...parent.conditions, lost] }
+      .flatMap((listener) => lostTieConditions(route, listener))
+    return lostTie === undefined ? parent : { ...parent, conditions: [...parent.conditions, lostTie] }
   })
   return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
 }
@@ -115,15 +118,15 @@ export function withAllLostTies(
   ports: readonly GatewayPort[],
   features: GatewayModel['features'],
 ): GatewayResolution {
-  const cachedContendersOf = oncePerObject((route: ResolvedRoute) => contendersOf(route, features))
-  const listenersByRoute = new Map<string, ContestedListener[]>()
+  const cachedMatchesOf = memoizeByIdentity((route: ResolvedRoute) => competingMatchesOf(route, features))
+  const listenersByRoute = new Map<string, GrpcRouteListener[]>()
   for (const listener of ports.flatMap(({ listeners }) => listeners)) {
     const grpcRoutes = listener.routes.filter(({ ref }) => ref.kind === 'GRPCRoute')
     if (grpcRoutes.length === 0) continue
-    const contested = contestedListener(listener, cachedContendersOf)
+    const indexedListener = indexListenerMatches(listener, cachedMatchesOf)
     for (const { ref } of grpcRoutes) {
       const listeners = listenersByRoute.get(printRef(ref)) ?? []
-      listeners.push(contested)
+      listeners.push(indexedListener)
       listenersByRoute.set(printRef(ref), listeners)
     }
   }
@@ -134,10 +137,10 @@ export function withAllLostTies(
 }
 
 /** Indexes the routes of a listener by their hostnames. */
-function contestedListener(
+function indexListenerMatches(
   { ref, hostname, routes }: ResolvedListener,
-  contendersOfRoute: (route: ResolvedRoute) => readonly Contender[],
-): ContestedListener {
+  matchesOfRoute: (route: ResolvedRoute) => readonly CompetingMatch[],
+): GrpcRouteListener {
   const routesByHostname = new Map<string, ResolvedRoute[]>()
   for (const route of routes) {
     for (const name of route.hostnames) {
@@ -145,24 +148,27 @@ function contestedListener(
       routesByHostname.get(name)?.push(route)
     }
   }
-  const contenders = (name: string): readonly Contender[] =>
-    (routesByHostname.get(name) ?? []).flatMap((route) => contendersOfRoute(route))
-  return { ref, hostname, contenders }
+  const competingMatches = (name: string): readonly CompetingMatch[] =>
+    (routesByHostname.get(name) ?? []).flatMap((route) => matchesOfRoute(route))
+  return { ref, hostname, competingMatches }
 }
 
 /** Returns a condition for each hostname and rule of a GRPCRoute that loses a tie on this listener. */
-function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedListener): readonly Condition[] {
+function lostTieConditions(
+  { ref, hostnames, rules }: ResolvedRoute,
+  listener: GrpcRouteListener,
+): readonly Condition[] {
   const conditions: Condition[] = []
   for (const name of hostnames) {
     if (!hostnamesIntersect(name, listener.hostname)) continue
-    const byPath = httpMatchesByPath(listener.contenders(name))
+    const byPath = httpMatchesByPath(listener.competingMatches(name))
     for (const { index, matches } of rules) {
       const tied = matches.flatMap((match) => tiedHttpMatches(match, byPath))
       const httpRoute = tied.find((httpMatch) => keepsGrpcCalls(httpMatch, ref))?.route
       if (httpRoute === undefined) continue
       const explanation = httpRoute.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
       conditions.push({
-        type: lostTieCondition,
+        type: shadowedByHttpRouteType,
         status: 'True',
         reason: 'MatchConflict',
         path: `spec.rules[${index}]`,
@@ -174,11 +180,11 @@ function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedL
 }
 
 /** Reports whether an HTTPRoute match keeps the gRPC calls when it ties with a match of `grpcRoute`. */
-function keepsGrpcCalls(httpMatch: Contender, grpcRoute: ObjectRef): boolean {
+function keepsGrpcCalls(httpMatch: CompetingMatch, grpcRoute: ObjectRef): boolean {
   return httpMatch.route.namespace !== grpcRoute.namespace || httpMatch.hasAccessRules
 }
 
-function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
+function httpMatchesByPath<T extends CompetingMatch>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
   const httpMatches = all.filter(({ route }) => route.kind === 'HTTPRoute')
   return groupBy(httpMatches, ({ match }) => match.path)
 }
@@ -187,7 +193,7 @@ function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<
  * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
  * those with identical header conditions, only the first is returned, because the others get no gRPC calls.
  */
-function tiedHttpMatches<T extends Contender>(
+function tiedHttpMatches<T extends CompetingMatch>(
   grpc: ResolvedMatch,
   byPath: ReadonlyMap<string, readonly T[]>,
 ): readonly T[] {

@@ -5,7 +5,7 @@
 import { headerVariable, type RequestHeader } from '../nginx-conf/request-headers.ts'
 
 /** Returns the variable through which a filter changes a managed header: `Host` gives `gateway_host_header`. */
-export function managedVariable(header: string): string {
+export function managedHeaderVariable(header: string): string {
   return `gateway_${header.toLowerCase().replaceAll(/\W/g, '_')}_header`
 }
 
@@ -21,9 +21,11 @@ export function hasClientAddress({ name }: RequestHeader): boolean {
  * Returns the name, without `$`, of the variable that contains a header's value. For a managed header, such as
  * X-Forwarded-For, that is the value that nginx sends and not the client's. Any other header gives `http_<name>`.
  */
-export function valueVariable(header: string, managed: readonly RequestHeader[]): string {
-  const managedHeader = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
-  return managedHeader === undefined ? headerVariable(header).slice(1) : managedVariable(managedHeader.name)
+export function headerValueVariable(header: string, managedHeaders: readonly RequestHeader[]): string {
+  const managedHeader = managedHeaders.find(
+    ({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'),
+  )
+  return managedHeader === undefined ? headerVariable(header).slice(1) : managedHeaderVariable(managedHeader.name)
 }
 
 /**
@@ -31,17 +33,17 @@ export function valueVariable(header: string, managed: readonly RequestHeader[])
  * in `allowedHeaders` needs no new directive, and so no reload. The variables of the headers that it does not list stay
  * empty, and nginx does not send empty headers.
  */
-export const usualAuthHeaders: readonly string[] = [
+export const predeclaredAuthHeaders: readonly string[] = [
   ...['accept', 'cookie', 'origin', 'proxy-authorization', 'referer', 'user-agent', 'x-api-key', 'x-requested-with'],
   ...['x-forwarded-for', 'x-forwarded-host', 'x-forwarded-proto', 'x-real-ip', 'x-request-id'],
 ]
 
-/** Reports whether a name from `allowedHeaders` is in `usualAuthHeaders`. */
-export function isUsualAuthHeader(header: string): boolean {
-  return usualAuthHeaders.includes(header.toLowerCase())
+/** Reports whether a name from `allowedHeaders` is in `predeclaredAuthHeaders`. */
+export function isPredeclaredAuthHeader(header: string): boolean {
+  return predeclaredAuthHeaders.includes(header.toLowerCase())
 }
 
-/** Returns the variable for one of the `usualAuthHeaders`. Lua fills it only if the filter lists that header. */
+/** Returns the variable for one of the `predeclaredAuthHeaders`. Lua fills it only if the filter lists that header. */
 export function authHeaderVariable(header: string): string {
   return `gateway_sent_${header.toLowerCase().replaceAll('-', '_')}`
 }

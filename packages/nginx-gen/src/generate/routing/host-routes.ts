@@ -9,10 +9,10 @@ import type { HostRedirect } from '../../read/model/annotation.ts'
 import type { Server, WwwRedirect } from '../../read/model/server.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type IndexedPath, indexPaths } from './path-index.ts'
-import type { HostMoved, HostRoutes, RouteEntry } from './route.ts'
+import type { HostRoutes, RouteEntry, WwwRedirectEntry } from './route.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { solverPaths } from './solver-paths.ts'
-import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
+import { acmeSolverPaths } from './solver-paths.ts'
+import { type SettingsSplitter, type SplitLocation, splitLocation, toPathPattern } from './split.ts'
 import { parseTemplate } from './template.ts'
 
 /** A host's entry in the routing table, with the settings classes that its routes use and its split locations. */
@@ -28,24 +28,24 @@ export interface RoutedHost {
  * @param settings - the nginx directives rendered for each of the server's locations, in the same order
  * @param splitOnce - divides those directives between the route and the settings class, and caches the result
  */
-export function hostRoutes(
+export function buildHostEntry(
   server: Server,
   settings: readonly RenderedSettings[],
   render: RenderModel,
-  splitOnce: SplitOnce,
+  splitSettingsCached: SettingsSplitter,
 ): RoutedHost {
   const locations = server.locations.map((location, index) => {
-    return splitLocation(location, settings[index] as RenderedSettings, server, render, splitOnce)
+    return splitLocation(location, settings[index] as RenderedSettings, server, render, splitSettingsCached)
   })
   const { routes, routeIndexes } = withoutDuplicateRoutes(locations)
   // Pair each path with the index of its route in `routes`.
   const paths = server.locations.map((location, index): IndexedPath => {
     const { match, path } = location.route
     const route = routeIndexes[index] ?? 0
-    return match === 'regex' ? patternOf(location, route) : { match, path, route }
+    return match === 'regex' ? toPathPattern(location, route) : { match, path, route }
   })
   // Set only if the host has nothing but ACME challenge paths. Gateway API routes may then serve its other paths.
-  const challenges = solverPaths(server)
+  const challenges = acmeSolverPaths(server)
   return {
     locations,
     classes: [...new Set(locations.map(({ settingsClass }) => settingsClass))],
@@ -65,7 +65,7 @@ export function hostRoutes(
  * and drops a trailing slash of the request URI (`$slashless_uri`). The `$pass_` variables are the scheme and port
  * that the client used.
  */
-export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
+export function buildRedirectEntry({ to }: WwwRedirect, status: number): WwwRedirectEntry {
   return {
     kind: 'moved',
     status,
@@ -97,7 +97,7 @@ export function withBuiltInPaths(
 function redirectsOf(locations: readonly SplitLocation[]): HostRoutes['redirects'] {
   const byPath = new Map<string, HostRedirect>()
   for (const { settings } of locations) {
-    for (const redirect of settings.redirects) if (!byPath.has(redirect.path)) byPath.set(redirect.path, redirect)
+    for (const redirect of settings.hostRedirects) if (!byPath.has(redirect.path)) byPath.set(redirect.path, redirect)
   }
   return [...byPath.values()].map(({ path, status, target }) => ({ path, status, target: parseTemplate(target.text) }))
 }

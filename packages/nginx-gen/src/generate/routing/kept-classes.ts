@@ -11,19 +11,19 @@ import { renderVariables } from '../nginx-conf/variables.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The names of the settings classes in the running nginx. */
-export interface RunningClasses {
-  readonly all: readonly string[]
-  /** The subset of `all` that the routes in the running nginx still send requests to. */
-  readonly entered: readonly string[]
+export interface RunningSettingsClasses {
+  readonly inNginxConf: readonly string[]
+  /** The subset of `inNginxConf` that the routes in the running nginx still send requests to. */
+  readonly inRoutingTable: readonly string[]
 }
 
 /**
- * Remembers `used`, the classes of the new routes. Returns the other classes of the running nginx that should stay in
+ * Remembers `usedByNewRoutes`, the classes of the new routes. Returns the other classes of the running nginx that should stay in
  * nginx.conf.
  */
-export type ClassKeeper = (
-  used: ReadonlyMap<string, SettingsClass>,
-  running: RunningClasses,
+export type SettingsClassKeeper = (
+  usedByNewRoutes: ReadonlyMap<string, SettingsClass>,
+  running: RunningSettingsClasses,
   render: RenderModel,
 ) => readonly SettingsClass[]
 
@@ -31,28 +31,36 @@ export type ClassKeeper = (
 // costs a reload.
 const maxUnused = 64
 
-/** Creates a `ClassKeeper` with an empty cache. */
-export function createClassKeeper(): ClassKeeper {
+/** Creates a `SettingsClassKeeper` with an empty cache. */
+export function createSettingsClassKeeper(): SettingsClassKeeper {
   // Each class is stored with the `http` maps that existed when it was last used.
-  const remembered = new Map<string, { readonly settingsClass: SettingsClass; readonly maps: readonly ConfigNode[] }>()
-  return (used, running, { model, paths }) => {
+  const settingsClassCache = new Map<
+    string,
+    { readonly settingsClass: SettingsClass; readonly maps: readonly ConfigNode[] }
+  >()
+  return (usedByNewRoutes, running, { model, paths }) => {
     const maps = renderVariables(model)
-    const runningNames = new Set(running.all)
-    for (const settingsClass of used.values()) remembered.set(settingsClass.name, { settingsClass, maps })
-    for (const name of remembered.keys()) if (!used.has(name) && !runningNames.has(name)) remembered.delete(name)
+    const runningNames = new Set(running.inNginxConf)
+    for (const settingsClass of usedByNewRoutes.values())
+      settingsClassCache.set(settingsClass.name, { settingsClass, maps })
+    for (const name of settingsClassCache.keys())
+      if (!usedByNewRoutes.has(name) && !runningNames.has(name)) settingsClassCache.delete(name)
 
-    const defined = new Set(maps.map(variableOf))
-    const entered = new Set(running.entered)
+    const definedMapVariables = new Set(maps.map(variableOf))
+    const usedByRunningRoutes = new Set(running.inRoutingTable)
     let unusedSlotsLeft = maxUnused
-    return running.all.flatMap((name) => {
-      const old = remembered.get(name)
-      if (old === undefined || used.has(name)) return []
+    return running.inNginxConf.flatMap((name) => {
+      const old = settingsClassCache.get(name)
+      if (old === undefined || usedByNewRoutes.has(name)) return []
       // The class is serialized only to search it for variable names and file paths.
       const text = JSON.stringify(old.settingsClass)
       // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
-      const removedMaps = old.maps.filter((map) => !defined.has(variableOf(map)) && text.includes(variableOf(map)))
+      const removedMaps = old.maps.filter(
+        (map) => !definedMapVariables.has(variableOf(map)) && text.includes(variableOf(map)),
+      )
       // A class that the running routes still use is always kept, together with any such map.
-      if (entered.has(name)) return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
+      if (usedByRunningRoutes.has(name))
+        return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
       // An unused class is dropped if it needs a removed map, or a file: unused files are deleted after the reload.
       if (removedMaps.length > 0 || text.includes(paths.filesDir)) return []
       if (unusedSlotsLeft === 0) return []

@@ -5,7 +5,7 @@
 // would therefore take the requests for `a.example.org` in the table. To prevent that, the name is listed in an
 // additional server block that runs the router.
 //
-// A `Server` is the model of one Ingress host. Parameters called `blocks` contain those that have a server block.
+// A `Server` is the model of one Ingress host. Parameters called `serversWithBlocks` contain those that have a server block.
 // A name's `match` says how it matches: `exact`, `one-label` (the wildcard of an Ingress host), `unclaimed` (the
 // catch-all), or as another wildcard or a regex.
 
@@ -16,15 +16,18 @@ import {
   createOverlapTest,
   gatewayHostnamePattern,
   ingressHostPattern,
-  type NamePattern,
+  type ServerNamePattern,
 } from '../../read/claims/name-pattern.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
-import type { Model, TableName } from '../../read/model/model.ts'
+import type { Model, RoutingTableHost } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
-import { closedListeners } from './gateway-table.ts'
+import { invalidSharedListeners } from './gateway-table.ts'
 
 /** Returns the hosts and aliases of the servers, and the hosts that `from-to-www-redirect` redirects. */
-export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRedirects']): readonly NamePattern[] {
+export function namesOfHosts(
+  servers: readonly Server[],
+  redirects: Model['wwwRedirects'],
+): readonly ServerNamePattern[] {
   return [
     ...servers.flatMap(({ host, aliases }) => [ingressHostPattern(host), ...aliases.flatMap(aliasPatterns)]),
     ...redirects.map(({ from }) => ingressHostPattern(from)),
@@ -32,21 +35,24 @@ export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRe
 }
 
 /**
- * Returns the names that a Gateway API route with these hostnames serves on a listener with the hostname `listener`.
+ * Returns the names that a Gateway API route with these hostnames serves on a listener with the hostname `listenerHostname`.
  */
-export function namesOfRoute(hostnames: readonly string[], listener: string): readonly TableName[] {
-  return servedHostnames(hostnames, listener).map((name) => ({ ...gatewayHostnamePattern(name), isRoute: true }))
+export function namesOfRoute(hostnames: readonly string[], listenerHostname: string): readonly RoutingTableHost[] {
+  return servedHostnames(hostnames, listenerHostname).map((name) => ({
+    ...gatewayHostnamePattern(name),
+    isRoute: true,
+  }))
 }
 
 /**
  * Returns the listeners of the Gateways that use the same IP address as the Ingresses. Invalid ("closed") listeners are
  * included, because the hosts of their routes stay in the routing table and answer 503.
  */
-export function sharedListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
+export function sharedAddressListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
   if (gateway === undefined) return []
   // A port without a `localPort` is on the shared address.
   const serving = gateway.ports.flatMap(({ localPort, listeners }) => (localPort === undefined ? listeners : []))
-  return [...serving, ...closedListeners(gateway)]
+  return [...serving, ...invalidSharedListeners(gateway)]
 }
 
 /**
@@ -54,8 +60,8 @@ export function sharedListeners(gateway: GatewayModel | undefined): readonly Res
  * - `tableNames`, which is set if the model's `servers` omit hosts that are served from the table;
  * - the names of the Gateway API routes on the address shared with Ingresses.
  */
-export function namesWithoutServer({ gateway, tableNames = [] }: Model): readonly TableName[] {
-  const shared = sharedListeners(gateway)
+export function namesWithoutServer({ gateway, tableNames = [] }: Model): readonly RoutingTableHost[] {
+  const shared = sharedAddressListeners(gateway)
   return [
     ...tableNames,
     ...shared.flatMap(({ hostname, routes }) => routes.flatMap(({ hostnames }) => namesOfRoute(hostnames, hostname))),
@@ -63,12 +69,12 @@ export function namesWithoutServer({ gateway, tableNames = [] }: Model): readonl
 }
 
 /** Returns the server names that match more than one host: wildcards, regexes and the catch-all. */
-export function blockPatterns(blocks: readonly Server[]): readonly NamePattern[] {
-  return namesOfHosts(blocks, []).filter(({ match }) => match !== 'exact')
+export function serverBlockPatterns(serversWithBlocks: readonly Server[]): readonly ServerNamePattern[] {
+  return namesOfHosts(serversWithBlocks, []).filter(({ match }) => match !== 'exact')
 }
 
 /** Returns a function that reports whether a server block with one of these patterns could take requests for a name. */
-export function createNeedsListing(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
+export function createNeedsListing(patterns: readonly ServerNamePattern[]): (name: ServerNamePattern) => boolean {
   // A block for the catch-all is nginx's default server, and could take any name. The catch-all itself is never listed.
   const overlaps = patterns.some(({ match }) => match === 'unclaimed') ? () => true : createOverlapTest(patterns)
   return (name) => name.match !== 'unclaimed' && overlaps(name)
@@ -78,16 +84,16 @@ export function createNeedsListing(patterns: readonly NamePattern[]): (name: Nam
  * Returns the `names` that must be listed, sorted and without duplicates. An exact hostname of a Gateway API route is
  * omitted if an Ingress's server block has that host, because the Ingress takes precedence.
  */
-export function listedNames(
-  names: readonly TableName[],
-  blocks: readonly Server[],
+export function selectListedNames(
+  names: readonly RoutingTableHost[],
+  serversWithBlocks: readonly Server[],
   redirectBlocks: Model['wwwRedirects'],
-): readonly NamePattern[] {
-  const needsListing = createNeedsListing(blockPatterns(blocks))
+): readonly ServerNamePattern[] {
+  const needsListing = createNeedsListing(serverBlockPatterns(serversWithBlocks))
   const isIngressHost = createOverlapTest(
-    namesOfHosts(blocks, redirectBlocks).filter(({ match }) => match === 'exact' || match === 'one-label'),
+    namesOfHosts(serversWithBlocks, redirectBlocks).filter(({ match }) => match === 'exact' || match === 'one-label'),
   )
-  const isTakenByIngress = (name: TableName): boolean =>
+  const isTakenByIngress = (name: RoutingTableHost): boolean =>
     Boolean(name.isRoute) && name.match === 'exact' && isIngressHost(name)
   const listed = names.filter(needsListing).filter((name) => !isTakenByIngress(name))
   const byKey = new Map(listed.map(({ match, name }) => [`${name} ${match}`, { match, name }]))
@@ -99,11 +105,11 @@ export function listedNames(
  * `shop.example.org` under the alias `*.example.org`. If the wildcard hostname of a Gateway API route covers the whole
  * alias, the alias itself is returned.
  */
-export function namesUnderAliases(model: Model): readonly string[] {
+export function namesUnderWildcardAliases(model: Model): readonly string[] {
   const aliases = wildcardAliasesOf(model)
   if (aliases.length === 0) return []
   const aliasSet = new Set(aliases)
-  const servedNames: readonly TableName[] = [
+  const servedNames: readonly RoutingTableHost[] = [
     ...namesOfHosts(model.servers, model.wwwRedirects),
     ...namesWithoutServer(model),
   ]

@@ -43,7 +43,7 @@ export interface RoutedRequest {
  * catch-all host.
  */
 export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMatch {
-  const entry = hostOf(lookup, request.host)
+  const entry = findHostEntry(lookup, request.host)
   if (entry === undefined) return { kind: 'none' }
   // `moved` is a host that only redirects to its name with or without `www.`.
   if (entry.kind === 'moved') return redirectTo(entry.status, entry.target, request)
@@ -51,11 +51,11 @@ export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMa
   if (pathRedirect !== undefined) return redirectTo(pathRedirect.status, pathRedirect.target, request)
   const [candidate] = candidateRoutes(entry, request.uri)
   if (candidate === undefined) return { kind: 'none' }
-  return { kind: 'class', class: candidate.route.class, set: variablesOf(entry, candidate, request) }
+  return { kind: 'class', class: candidate.route.class, set: computeRouteVariables(entry, candidate, request) }
 }
 
 /** Returns the entry that serves a host. For an `alias` entry, that is the entry of the host that it refers to. */
-function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: 'alias' }> | undefined {
+function findHostEntry(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: 'alias' }> | undefined {
   const label = /^[\w-]+(?=\.)/.exec(host)?.[0]
   const names = label === undefined ? [host] : [host, `*${host.slice(label.length)}`]
   for (const name of [...names, catchAllHost]) {
@@ -67,7 +67,7 @@ function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: '
 }
 
 /** Returns the nginx variables that the router sets for a matched route. */
-export function variablesOf(
+export function computeRouteVariables(
   entry: Pick<HostRoutes, 'name'>,
   { route, lacksSlash }: RouteCandidate<RouteEntry>,
   request: RoutedRequest,

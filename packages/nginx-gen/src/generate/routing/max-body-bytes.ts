@@ -12,17 +12,17 @@ const nginxDefaultBytes = 1024 * 1024
 /** Returns the last `client_max_body_size` among the nodes in bytes, or nginx's default of 1 MiB. 0 means no limit. */
 export function maxBodyBytes(nodes: readonly ConfigNode[]): number {
   // A `raw` node is the unparsed text of a snippet, which `plainTree` parses into directives.
-  const sizes = nodes.filter(mayHoldSize).flatMap((node) => plainTree([node]).filter(isSize))
+  const sizes = nodes.filter(maySetBodyLimit).flatMap((node) => plainTree([node]).filter(isBodyLimit))
   const text = sizes.at(-1)?.args[0]
   return text === undefined ? nginxDefaultBytes : parseBytes(text)
 }
 
-function mayHoldSize(node: ConfigNode): boolean {
+function maySetBodyLimit(node: ConfigNode): boolean {
   if (node.kind === 'raw') return node.text.includes('client_max_body_size')
   return node.kind === 'directive' && node.name === 'client_max_body_size'
 }
 
-function isSize({ name }: PlainNode): boolean {
+function isBodyLimit({ name }: PlainNode): boolean {
   return name === 'client_max_body_size'
 }
 

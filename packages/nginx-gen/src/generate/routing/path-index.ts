@@ -23,10 +23,10 @@ export interface IndexedRoute {
  * - `odd`: the prefixes that do not end in a slash, such as `/healthz`, as `[path, position]` pairs, longest first.
  * - `patterns`: the regexes, in the order in which they are tried.
  */
-type Paths = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
+type PathLookupTables = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
 
 /** A list of routes, with lookup tables from paths to positions in that list. */
-export interface PathIndex<R extends IndexedRoute> extends Paths {
+export interface PathIndex<R extends IndexedRoute> extends PathLookupTables {
   readonly routes: readonly R[]
   /** Whether prefixes match by path segment, so that the prefix `/a/` also matches `/a`. */
   readonly isBySegment?: boolean
@@ -43,7 +43,7 @@ export type IndexedPath =
  * Builds the lookup tables for a list of distinct paths. Prefixes must end in a slash, and regexes keep their order.
  * `odd` stays empty here: host-routes.ts fills it with the paths that nginx answers itself, such as the health check.
  */
-export function indexPaths(paths: readonly IndexedPath[]): Paths {
+export function indexPaths(paths: readonly IndexedPath[]): PathLookupTables {
   const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
   const patterns: PathPattern[] = []
   let longest = 0

@@ -6,13 +6,13 @@
 // server, or that would behave differently in a named location.
 
 import type { Argument, ConfigNode } from '../../language/syntax/node.ts'
-import { namedGroups } from '../../language/syntax/snippet.ts'
+import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import { snippets } from '../../read/annotations/snippets.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
 import { hasLua } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
 import { readsCaptures, whyNoNamedLocation, whySnippetsNeedServerBlocks } from './snippet-safety.ts'
@@ -42,9 +42,13 @@ export function whyNoRouter(model: Model): string | undefined {
  * Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table.
  *
  * @param rendered - for each of the server's locations, the directives inside it (`body`), those that it adds to the
- * server block (`server`), and its host-wide `redirects`, such as that of `app-root`
+ * server block (`server`), and its host-wide `hostRedirects`, such as that of `app-root`
  */
-export function whyStatic(server: Server, model: Model, rendered: readonly RenderedSettings[]): string | undefined {
+export function whyNeedsServerBlock(
+  server: Server,
+  model: Model,
+  locationSettings: readonly RenderedSettings[],
+): string | undefined {
   if (server.clientAuth !== undefined) return 'client certificates are requested per server block'
   if (server.ciphers !== undefined || server.prefersServerCiphers !== undefined) return 'ciphers are set per server'
   if (server.snippet !== undefined) return 'it has a server-snippet'
@@ -54,16 +58,18 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
     const reason = whyNoNamedLocation(featureOf(features, snippets).location)
     if (reason !== undefined) return `its configuration-snippet ${reason}`
   }
-  if (server.usesRegex && server.locations.some(({ route }) => namedGroups(route.path).length > 0))
+  if (server.usesRegex && server.locations.some(({ route }) => captureGroupNames(route.path).length > 0))
     return 'a path has a named capture group'
-  if (rendered.some(needsCaptures)) return 'an annotation reads regex capture groups'
-  if (model.settings['server-snippet'] !== '' && rendered.some(({ redirects }) => redirects.length > 0))
+  if (locationSettings.some(needsCaptures)) return 'an annotation reads regex capture groups'
+  if (model.settings['server-snippet'] !== '' && locationSettings.some(({ hostRedirects }) => hostRedirects.length > 0))
     return 'its app-root must run before the server-snippet of the ConfigMap'
-  if (rendered.some(({ body }) => body.some((node) => node.kind === 'directive' && node.name === 'modsecurity'))) {
+  if (
+    locationSettings.some(({ body }) => body.some((node) => node.kind === 'directive' && node.name === 'modsecurity'))
+  ) {
     return 'ModSecurity inspects a request in the location that it enters first'
   }
   // Additional locations are the only server-level configuration that a routed host can have.
-  const serverNodes = rendered.flatMap((settings) => settings.server)
+  const serverNodes = locationSettings.flatMap((settings) => settings.server)
   if (serverNodes.some((node) => node.kind !== 'block' || node.name !== 'location')) {
     return 'a feature adds directives to its server'
   }
@@ -81,14 +87,14 @@ export function wwwRedirectsNeedBlocks({ settings }: Model): boolean {
 // Reports whether the settings read capture groups of the location's regex, such as `$1`. A routed host cannot provide
 // them, because it is served by named locations, which have no regex. A `rewrite` directive does not count, because it
 // uses the groups of its own regex.
-const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
+const needsCaptures = memoizeByIdentity(({ body, server, hostRedirects }: RenderedSettings): boolean => {
   const reads = (node: ConfigNode): boolean => {
     if (node.kind === 'raw') return readsCaptures(node.text)
     if (node.kind === 'block') return node.children.some(reads)
     if (node.kind !== 'directive' || node.name === 'rewrite') return false
     return node.args.some(argumentReadsCaptures)
   }
-  return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
+  return body.some(reads) || server.some(reads) || hostRedirects.some(({ target }) => readsCaptures(target.text))
 })
 
 // An argument with a `carrier` is stored in the routing table instead of in nginx.conf. If the carrier has a `pattern`,

@@ -5,14 +5,14 @@
 // nginx.conf contains only what Lua cannot do: the global settings, one server for all hosts in the table, a named
 // location for each distinct set of settings (a "settings class"), and the servers of hosts that need their own block.
 
-import { definedOptions } from '@kubewire/kube-model/internal'
+import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
 import { type ConfigPaths, defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { renderBaseConfig, withClasses } from './base-config.ts'
-import { createClassKeeper } from './kept-classes.ts'
+import { renderBaseConfig, renderCompleteConfig } from './base-config.ts'
+import { createSettingsClassKeeper } from './kept-classes.ts'
 import type { HostPlan } from './plan-hosts.ts'
-import { type Routing, routingOf } from './routing.ts'
+import { createRoutingContext, type RoutingContext } from './routing.ts'
 import type { RouteTable } from './table.ts'
 
 /** An nginx.conf with dynamic routing, and the routing table that its Lua router reads. */
@@ -51,24 +51,27 @@ export interface RoutedRenderer {
 
 /** Creates a renderer with a cache. A server that is the same object as in the previous model is not rendered again. */
 export function createRoutedRenderer(): RoutedRenderer {
-  let routing: Routing | undefined
-  const keeper = createClassKeeper()
+  let routing: RoutingContext | undefined
+  const selectClassesToKeep = createSettingsClassKeeper()
   return {
-    render: (model, paths = {}, keep = [], entered = []) => {
-      routing = routingOf(model, { ...defaultConfigPaths, ...definedOptions(paths) }, routing)
+    render: (model, paths = {}, keep = [], inRoutingTable = []) => {
+      routing = createRoutingContext(model, { ...defaultConfigPaths, ...withoutUndefined(paths) }, routing)
       const baseConfig = renderBaseConfig(routing)
-      const { hash, table, hosts, used } = baseConfig
+      const { hash, routingTable, hostPlans, usedSettingsClasses } = baseConfig
       // If no class is in use, the configuration has no router, so there is no server to keep old classes in.
-      const kept = used.size === 0 ? [] : keeper(used, { all: keep, entered }, routing.render)
-      const all = [...used.values(), ...kept]
+      const retainedClasses =
+        usedSettingsClasses.size === 0
+          ? []
+          : selectClassesToKeep(usedSettingsClasses, { inNginxConf: keep, inRoutingTable }, routing.render)
+      const all = [...usedSettingsClasses.values(), ...retainedClasses]
       const rendered = all.map(({ name }) => name).sort()
       return {
-        tree: withClasses(baseConfig, all),
+        tree: renderCompleteConfig(baseConfig, all),
         frame: hash,
-        classes: [...used.keys()].sort(),
+        classes: [...usedSettingsClasses.keys()].sort(),
         rendered,
-        table,
-        hosts,
+        table: routingTable,
+        hosts: hostPlans,
       }
     },
   }

@@ -3,7 +3,13 @@ import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
 import { dynamicRoutingLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
+import {
+  backend,
+  settingsConfigMap,
+  simpleIngress,
+  snippetSettings,
+  teaServiceObjects,
+} from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 import { lookupIn } from './table.ts'
@@ -18,7 +24,7 @@ const modelOf = (...objects) => translateCluster(snapshotOf(objects), options).v
 const textOf = (...objects) => printConfig(renderRouted(modelOf(...objects)).tree)
 const office = { 'allowlist-source-range': '10.1.0.0/16' }
 const application = (at, more = {}) =>
-  site(`app${at}`, {
+  simpleIngress(`app${at}`, {
     'allowlist-source-range': `10.${at}.0.0/16`,
     'denylist-source-range': `10.${at}.0.9`,
     'enable-cors': 'true',
@@ -52,7 +58,7 @@ it.each([
   [
     'a snippet with access rules',
     { ...office, 'configuration-snippet': 'allow 10.9.9.9;' },
-    withSnippets,
+    snippetSettings,
     'allow 10.1.0.0/16',
   ],
   [
@@ -77,7 +83,7 @@ it.each([
   ],
   ['an auth URL with an IP address', { 'auth-url': 'http://10.0.0.1/' }, {}, 'set $auth_target $route_auth_direct_url'],
 ])('%s needs its own directive in nginx.conf', (_, annotations, data, line) => {
-  expect(textOf(site('a', annotations), settings(data))).toContain(line)
+  expect(textOf(simpleIngress('a', annotations), settingsConfigMap(data))).toContain(line)
 })
 
 it.each([
@@ -86,7 +92,7 @@ it.each([
   ['10.2.0.1', true, 403],
   ['10.1.0.1', false, 503],
 ])('a simulated request from %s (route data in the table: %s) results in %s', (clientAddress, hasData, answer) => {
-  const model = modelOf(application(1), ...tea)
+  const model = modelOf(application(1), ...teaServiceObjects)
   const { tree, table } = renderRouted(model)
   const lua = dynamicRoutingLua(model, (key) => (hasData || !key.startsWith('S') ? lookupIn(table)(key) : undefined))
   const request = { host: 'app1.example.org', clientAddress, headers: { origin: 'https://UI1.example' } }
@@ -99,7 +105,7 @@ it.each([{}, { 'custom-http-errors': '503' }])(
   'with default-backend and %j, the settings classes do not depend on endpoints',
   (more) => {
     const states = [[], ['10.0.0.1']]
-    const one = site('a', { 'default-backend': 'sorry', ...more })
+    const one = simpleIngress('a', { 'default-backend': 'sorry', ...more })
     const classes = states.flatMap((own) =>
       states.map((other) =>
         renderRouted(modelOf(one, ...backend('shop/tea', ...own), ...backend('shop/sorry', ...other))).classes.join(),

@@ -6,7 +6,7 @@
 import type { TemplatePart } from './template.ts'
 
 /** The routing table's entry for one host name. */
-export type HostEntry = HostRoutes | HostAlias | HostMoved
+export type HostEntry = HostRoutes | HostAlias | WwwRedirectEntry
 
 /** The entry of a host with paths: its routes, and lookup tables from paths to routes. */
 export interface HostRoutes {
@@ -40,7 +40,7 @@ export interface HostAlias {
 }
 
 /** The entry of a host that only redirects to the same name with `www.` added or removed. */
-export interface HostMoved {
+export interface WwwRedirectEntry {
   readonly kind: 'moved'
   readonly status: number
   readonly target: readonly TemplatePart[]

@@ -6,10 +6,10 @@
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { catchAllHost } from '../../read/model/server.ts'
-import { defaultServer, type RenderedServer, type RenderModel, unique } from '../nginx-conf/render-model.ts'
+import { emptyCatchAllServer, type RenderedServer, type RenderModel, uniqueNodes } from '../nginx-conf/render-model.ts'
 import { renderServer } from '../nginx-conf/server.ts'
 import type { RouteEntry } from './route.ts'
-import { earlyResponses, type SettingsClass } from './settings-class.ts'
+import { earlyResponseVariables, type SettingsClass } from './settings-class.ts'
 
 /** The parts of a server without Ingress paths, from which the router's server is built. */
 export interface RouterParts {
@@ -34,13 +34,13 @@ export interface RouterParts {
 export const placeholderServerName = 'router.invalid'
 
 /** Renders an empty server and splits it into `RouterParts`. Without `name`, it is the default server. */
-export function routerParts(render: RenderModel, name: string = catchAllHost): RouterParts {
-  const { server } = renderServer({ ...defaultServer, host: name }, render)
+export function renderRouterParts(render: RenderModel, name: string = catchAllHost): RouterParts {
+  const { server } = renderServer({ ...emptyCatchAllServer, host: name }, render)
   const children = server.kind === 'block' ? server.children : []
   const isBuiltIn = (node: ConfigNode): boolean => builtInPath(node) !== undefined
   return {
     head: children.filter((node) => !isBuiltIn(node)),
-    builtInPaths: children.filter(isBuiltIn).map((node) => builtInLocation(node, builtInPath(node) ?? '')),
+    builtInPaths: children.filter(isBuiltIn).map((node) => splitBuiltInLocation(node, builtInPath(node) ?? '')),
   }
 }
 
@@ -50,7 +50,7 @@ export function routerParts(render: RenderModel, name: string = catchAllHost): R
  * @param head - the directives that precede the locations
  * @param router - the directives that run the Lua router
  */
-export function routerServer(
+export function renderRouterServer(
   head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
   router: readonly ConfigNode[],
@@ -63,22 +63,22 @@ export function routerServer(
     // Shortly before a reload, the router sends HTTP/1 requests here to be routed again with keep-alive off, so that
     // their connections close after the response.
     block('location', ['@drain'], [directive('keepalive_timeout', 0), directive('client_max_body_size', 0), ...router]),
-    renderDeclarations(),
-    ...unique(sorted.flatMap(({ server }) => server)),
+    renderVariableDeclarations(),
+    ...uniqueNodes(sorted.flatMap(({ server }) => server)),
     ...sorted.map(({ location }) => location),
   ]
-  return { server: block('server', [], unique(children)), http: sorted.flatMap(({ http }) => http) }
+  return { server: block('server', [], uniqueNodes(children)), http: sorted.flatMap(({ http }) => http) }
 }
 
 /**
  * Renders a location that no request enters. Lua can assign only to variables that nginx.conf declares, so it has a
  * `set` directive for each variable that the router assigns.
  */
-function renderDeclarations(): ConfigNode {
+function renderVariableDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
-    // The `earlyResponses` variables make a settings class answer at once with a trailing-slash redirect or a 413.
-    ...['route_host', 'route_data', 'subdomain', earlyResponses.slash, earlyResponses.tooLarge],
+    // The `earlyResponseVariables` variables make a settings class answer at once with a trailing-slash redirect or a 413.
+    ...['route_host', 'route_data', 'subdomain', earlyResponseVariables.slash, earlyResponseVariables.tooLarge],
   ]
   return block(
     'location',
@@ -97,7 +97,7 @@ function builtInPath(node: ConfigNode): string | undefined {
 }
 
 /** Converts a built-in location into a settings class and a route that leads to it. */
-function builtInLocation(node: ConfigNode, path: string): RouterParts['builtInPaths'][number] {
+function splitBuiltInLocation(node: ConfigNode, path: string): RouterParts['builtInPaths'][number] {
   const children = node.kind === 'block' ? node.children : []
   const name = `@class-${hashText(JSON.stringify([path, children]))}`
   const location = block('location', [name], children)

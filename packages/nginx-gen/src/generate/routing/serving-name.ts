@@ -3,8 +3,8 @@
 // `$server_name` are therefore replaced by `$serving_name`, which is the host that the router matched.
 
 import { block, type ConfigNode, type ConfigTree, directive } from '../../language/syntax/node.ts'
-import { replaceTexts } from '../../language/syntax/replace-texts.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 
 /** Replaces `$server_name` by `$serving_name` in directives and snippets, but not in the arguments of a block. */
 export function withServingName(tree: ConfigTree): ConfigTree {
@@ -15,23 +15,25 @@ export function withServingName(tree: ConfigTree): ConfigTree {
  * The `http` map that defines `$serving_name` as `$route_host`, the host that the router matched, or as the real
  * `$server_name` if that is empty. Add it after `withServingName`, which would otherwise replace that fallback too.
  */
-export const servingName: ConfigNode = block(
+export const servingNameMap: ConfigNode = block(
   'map',
   ['$route_host', '$serving_name'],
   [directive('default', '$route_host'), directive('', '$server_name')],
 )
 
 /** Cached by node, so that a node that is shared between renderings is rewritten only once. */
-const withServingNameIn = oncePerObject(renamedNode)
+const withServingNameIn = memoizeByIdentity(replaceServerNameInNode)
 
 /** A `raw` node is the unparsed text of a snippet. A `literal` argument is skipped, because it has no variables. */
-function renamedNode(node: ConfigNode): ConfigNode {
+function replaceServerNameInNode(node: ConfigNode): ConfigNode {
   switch (node.kind) {
     case 'raw':
-      return serverName.test(node.text) ? { ...node, text: renamed(node.text) } : node
+      return serverNameReference.test(node.text) ? { ...node, text: replaceServerName(node.text) } : node
     case 'directive':
-      return replaceTexts(node, (arg) =>
-        arg.kind !== 'literal' && serverName.test(arg.text) ? { ...arg, text: renamed(arg.text) } : arg,
+      return mapTextArguments(node, (arg) =>
+        arg.kind !== 'literal' && serverNameReference.test(arg.text)
+          ? { ...arg, text: replaceServerName(arg.text) }
+          : arg,
       )
     case 'block': {
       const children = node.children.map(withServingNameIn)
@@ -42,8 +44,8 @@ function renamedNode(node: ConfigNode): ConfigNode {
   }
 }
 
-const serverName = /\$\{?server_name\b/
+const serverNameReference = /\$\{?server_name\b/
 
-function renamed(text: string): string {
+function replaceServerName(text: string): string {
   return text.replaceAll(/\$\{?server_name\b/g, (variable) => variable.replace('server_name', 'serving_name'))
 }

@@ -11,11 +11,11 @@
 //   because it uses that regex's groups. The router computes the value, and the class gets the variable.
 
 import { hashText } from '../../language/encoding/hash.ts'
-import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
+import type { ConfigNode, PerRouteMarker, TextArgument } from '../../language/syntax/node.ts'
 import { block, directive, literal, regex, word } from '../../language/syntax/node.ts'
-import { replaceTexts } from '../../language/syntax/replace-texts.ts'
+import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
-import { sharedKey } from './gateway-entry.ts'
+import { contentKey } from './gateway-entry.ts'
 import { maxBodyBytes } from './max-body-bytes.ts'
 import { parseTemplate } from './template.ts'
 
@@ -34,7 +34,7 @@ export interface SettingsClass {
 }
 
 /** An argument that is stored with the route instead of in the class. The router assigns it to `variable`. */
-export interface CarriedText {
+export interface PerRouteArgument {
   readonly variable: string
   readonly text: TextArgument
   /** The regex whose capture groups the text refers to, if any. */
@@ -44,7 +44,7 @@ export interface CarriedText {
 /** The settings of a location, split into the shared class and the values that are stored with the route. */
 export interface SplitSettings {
   readonly settingsClass: SettingsClass
-  readonly carried: readonly CarriedText[]
+  readonly perRouteArguments: readonly PerRouteArgument[]
   /**
    * The settings that Lua applies to the route, such as source ranges and timeouts (`RouteData`). `text` is their JSON,
    * and `key` identifies it in the routing table.
@@ -57,7 +57,7 @@ export interface SplitSettings {
  * target of a 301 redirect that adds a trailing slash, and `tooLarge` causes a 413. With one server block per host,
  * nginx itself sends these responses while it selects the location.
  */
-export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
+export const earlyResponseVariables = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
 /**
  * Splits the settings of a location into its class and the values that are stored with the route. `settings.body` has
@@ -66,36 +66,36 @@ export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large
  * @param enclosingDirectives - those of the `http` and `server` blocks, for an inherited `client_max_body_size`
  */
 export function splitSettings(settings: RenderedSettings, enclosingDirectives: readonly ConfigNode[]): SplitSettings {
-  const carried: CarriedText[] = []
+  const perRouteArguments: PerRouteArgument[] = []
   // A user's snippet (a `raw` node) with `set` or `if` may change any variable after the router has run. With such a
   // snippet, arguments that contain variables (kind `interpolated`) must stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || mustKeepPattern(settings)
-  // Returns the argument as the class has it, and adds it to `carried` if it moves to the routing table.
-  const replaceCarried = (text: TextArgument): TextArgument => {
+  // Returns the argument as the class has it, and adds it to `perRouteArguments` if it moves to the routing table.
+  const extractPerRouteArgument = (text: TextArgument): TextArgument => {
     const { carrier } = text
     if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return withoutCarrier(text)
     // The router has already matched the regex, so the class needs only a pattern that always matches.
     if (carrier.kind === 'matched') return regex('^')
     if (setsVariables && text.kind === 'interpolated') return withoutCarrier(text)
     const { name, pattern } = carrier
-    if (!carried.some(({ variable }) => variable === name))
-      carried.push({ variable: name, text: withoutCarrier(text), pattern })
+    if (!perRouteArguments.some(({ variable }) => variable === name))
+      perRouteArguments.push({ variable: name, text: withoutCarrier(text), pattern })
     return word(`$${name}`)
   }
-  const body = settings.body.map((node) => replaceTexts(node, replaceCarried))
-  const server = settings.server.map((node) => replaceTexts(node, replaceCarried))
+  const body = settings.body.map((node) => mapTextArguments(node, extractPerRouteArgument))
+  const server = settings.server.map((node) => mapTextArguments(node, extractPerRouteArgument))
   // Each empty map declares a variable that the router sets.
-  const declared = carried.map(({ variable }) =>
+  const variableDeclarations = perRouteArguments.map(({ variable }) =>
     block('map', [literal(''), `$${variable}`], [directive('default', literal(''))]),
   )
-  const http = [...declared, ...settings.http]
+  const http = [...variableDeclarations, ...settings.http]
   const name = `@class-${hashText(JSON.stringify([body, server, http]))}`
   const location = block('location', [name], [...renderEarlyResponses(), ...body])
   const dataJson = settings.data && JSON.stringify(settings.data)
   return {
-    data: dataJson === undefined ? undefined : { key: sharedKey(dataJson), text: dataJson },
+    data: dataJson === undefined ? undefined : { key: contentKey(dataJson), text: dataJson },
     settingsClass: {
       name,
       location,
@@ -103,14 +103,14 @@ export function splitSettings(settings: RenderedSettings, enclosingDirectives: r
       http,
       maxBodyBytes: maxBodyBytes([...enclosingDirectives, ...settings.body]),
     },
-    carried,
+    perRouteArguments,
   }
 }
 
 function renderEarlyResponses(): readonly ConfigNode[] {
   return [
-    block('if', [`$${earlyResponses.tooLarge}`], [directive('return', 413)]),
-    block('if', [`$${earlyResponses.slash}`], [directive('return', 301, `$${earlyResponses.slash}`)]),
+    block('if', [`$${earlyResponseVariables.tooLarge}`], [directive('return', 413)]),
+    block('if', [`$${earlyResponseVariables.slash}`], [directive('return', 301, `$${earlyResponseVariables.slash}`)]),
   ]
 }
 
@@ -135,9 +135,9 @@ function isFinalVariable(name: string): boolean {
 // with all other texts that use its groups.
 function mustKeepPattern({ body, server }: RenderedSettings): boolean {
   let mustKeep = false
-  // `replaceTexts` only serves to visit each argument here.
+  // `mapTextArguments` only serves to visit each argument here.
   for (const node of [...body, ...server]) {
-    replaceTexts(node, (text) => {
+    mapTextArguments(node, (text) => {
       const { carrier } = text
       if (carrier?.kind === 'variable' && carrier.pattern !== undefined) {
         // nginx splits the query string from a rewrite target when it reads the configuration, so a `?` cannot come
@@ -151,7 +151,7 @@ function mustKeepPattern({ body, server }: RenderedSettings): boolean {
 }
 
 /** Reports whether an argument cannot move to the routing table, although it has a `carrier`. */
-function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boolean): boolean {
+function staysInClass(text: TextArgument, carrier: PerRouteMarker, keepsPatterns: boolean): boolean {
   const isRegexOrUsesGroups = carrier.kind === 'matched' || carrier.pattern !== undefined
   return isRegexOrUsesGroups ? keepsPatterns : !hasOnlyFinalVariables(text)
 }

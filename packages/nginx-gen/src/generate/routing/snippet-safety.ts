@@ -4,11 +4,11 @@
 // directive makes the hosts that it applies to get their own server blocks. Called by plan-hosts.ts.
 
 import type { PlainNode } from '../../language/syntax/plain.ts'
-import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Model } from '../../read/model/model.ts'
 
 /** Directives that take effect after the location is selected, and that do not depend on how the request reached it. */
-const laterPhases = [
+const laterPhaseDirectives = [
   /^(?:proxy|grpc|fastcgi)_(?!pass$|store)\w+$/,
   /^(?:gzip|brotli|sub_filter|limit_req|limit_conn|limit_rate|auth_basic|charset)(?:_\w+)?$/,
   /^more_(?:set|clear)_headers$/,
@@ -19,20 +19,20 @@ const laterPhases = [
 /**
  * Directives of the rewrite phase. In a location they work as usual, but at server level they run before the router.
  */
-const rewritePhase = /^(?:if|set|return)$/
+const rewritePhaseDirectives = /^(?:if|set|return)$/
 
 /** Definitions and connection settings in `http`, which do not depend on the location. */
-const httpOnly =
+const httpLevelDirectives =
   /^(?:(?:map|variables|server_names)_hash_\w+|map|geo|geoip2|split_clients|upstream|log_format|types|lua_shared_dict|resolver_timeout|merge_slashes|(?:ssl|http2)_\w+)$/
 
-const isLaterPhase = (name: string): boolean => laterPhases.some((pattern) => pattern.test(name))
+const isLaterPhase = (name: string): boolean => laterPhaseDirectives.some((pattern) => pattern.test(name))
 
 /** Returns the reason why a location snippet cannot run in a named location, or `undefined` if it can. */
 export function whyNoNamedLocation(text: string | undefined): string | undefined {
   // A named location is not selected by a regex, so the path's capture groups are not set in it.
   if (text !== undefined && readsCaptures(text)) return 'reads regex capture groups'
-  const unsafe = nestedDirectives(snippetDirectives(text)).find(
-    ({ name }) => !isLaterPhase(name) && !rewritePhase.test(name),
+  const unsafe = flattenDirectives(snippetDirectives(text)).find(
+    ({ name }) => !isLaterPhase(name) && !rewritePhaseDirectives.test(name),
   )
   return unsafe && `uses ${unsafe.name}`
 }
@@ -52,7 +52,9 @@ export function whySnippetsNeedServerBlocks({ settings, options }: Model): strin
   }
   // Before the router runs, `$server_name` and `$subdomain` (the label that a wildcard host matches) do not describe
   // the request's host. The http-snippet is searched too, because the server-snippet may read them through its `map`.
-  const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) => rewritePhase.test(name))
+  const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) =>
+    rewritePhaseDirectives.test(name),
+  )
   const readsServerName = /\$\{?(?:server_name|subdomain)\b/i.test(
     settings['server-snippet'] + settings['http-snippet'],
   )
@@ -64,7 +66,7 @@ export function whySnippetsNeedServerBlocks({ settings, options }: Model): strin
   const unsafe = snippetDirectives(settings['http-snippet']).find((node) =>
     node.name === 'server'
       ? listenPorts(node).some((port) => ports.includes(port))
-      : !isLaterPhase(node.name) && !httpOnly.test(node.name),
+      : !isLaterPhase(node.name) && !httpLevelDirectives.test(node.name),
   )
   return unsafe && `the http-snippet of the ConfigMap uses ${unsafe.name}`
 }

@@ -4,19 +4,19 @@ import { checkConfig } from '../../language/syntax/check.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gatewayBasics, httpRoute, settings, site } from '../../testing/sync-objects.ts'
+import { gatewayBaseObjects, httpRoute, settingsConfigMap, simpleIngress } from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
 import { renderRouted } from './render-routed.ts'
 
 const host = 'a.example.org'
 const token = '/.well-known/acme-challenge/a_B-9'
-const solver = (annotations = {}) => site('solver', annotations, { host, path: token })
+const solver = (annotations = {}) => simpleIngress('solver', annotations, { host, path: token })
 const route = (...hostnames) => httpRoute('r', { hostnames })
 const modules = { modsecurity: { rules: '/rules.conf' } }
 
 /** Returns how the host is served, according to the simulator, the problems and nginx.conf. */
 function served(objects) {
-  const snapshot = snapshotOf([...gatewayBasics, ...objects])
+  const snapshot = snapshotOf([...gatewayBaseObjects, ...objects])
   const { value: model, problems } = translateCluster(snapshot, { ...simulatedOptions, modules })
   const { tree, table } = renderRouted(model)
   const blocks = printConfig(tree).split(/^ *server \{$/m)
@@ -40,7 +40,7 @@ describe.each([
   ['with ModSecurity', { 'enable-modsecurity': 'true' }, ['router']],
   ['with a server snippet', { 'server-snippet': 'location /metrics { return 410; }' }, ['router']],
 ])('%s', (_, data, servers) => {
-  const beside = (...objects) => served([settings(data), ...objects])
+  const beside = (...objects) => served([settingsConfigMap(data), ...objects])
 
   it.each([[[host]], [['*.example.org']], [[]]])(
     'an ACME solver Ingress takes only its challenge path from a route with the hostnames %j',
@@ -50,7 +50,7 @@ describe.each([
   )
 
   it('an Ingress with a path other than a challenge takes the whole host from a route', () => {
-    expect(beside(solver(), site('page', {}, { host, path: '/page' }), route(host))).toMatchObject(kept)
+    expect(beside(solver(), simpleIngress('page', {}, { host, path: '/page' }), route(host))).toMatchObject(kept)
   })
 
   it('a solver Ingress that needs a server block takes the whole host, and the route gets a problem', () => {
@@ -61,21 +61,24 @@ describe.each([
 })
 
 describe('where Ingress hosts have server blocks', () => {
-  const beside = (...objects) => served([settings({ 'ssl-reject-handshake': 'true' }), solver(), ...objects])
-  const hostless = site('all', {}, { host: '' })
+  const beside = (...objects) => served([settingsConfigMap({ 'ssl-reject-handshake': 'true' }), solver(), ...objects])
+  const hostless = simpleIngress('all', {}, { host: '' })
 
   it.each([
     ['an Ingress without a host', hostless],
-    ['a wildcard alias', site('alias', { 'server-alias': '*.example.org' }, { host: 'other.test' })],
+    ['a wildcard alias', simpleIngress('alias', { 'server-alias': '*.example.org' }, { host: 'other.test' })],
   ])('a solver Ingress and a route share their host alongside %s', (_, other) => {
     expect(beside(route(host), other)).toEqual({ ...shared, servers: ['router'] })
   })
 
   it.each([
     ['no route has its host', [route('b.example.org')]],
-    ['a wildcard Ingress takes the host from the route', [route(host), site('wild', {}, { host: '*.example.org' })]],
+    [
+      'a wildcard Ingress takes the host from the route',
+      [route(host), simpleIngress('wild', {}, { host: '*.example.org' })],
+    ],
     ['a catch-all Ingress takes the host from a route without hostnames', [route(), hostless]],
-    ['no Gateway is served', [route(host), settings({ 'server-snippet': 'include more.conf;' })]],
+    ['no Gateway is served', [route(host), settingsConfigMap({ 'server-snippet': 'include more.conf;' })]],
   ])('a solver Ingress gets a server block if %s', (_, objects) => {
     expect(beside(...objects)).toMatchObject({ routedPaths: [], ...inBlock })
   })

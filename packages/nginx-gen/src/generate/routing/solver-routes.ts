@@ -1,44 +1,48 @@
 // Lets a "solver" HTTPRoute answer ACME HTTP-01 challenges for a host that an Ingress still serves, as happens during a
 // migration to Gateway API. A solver, such as cert-manager creates, matches only exact challenge paths, and gets only
-// those paths of the host. `withChallenges` decides which challenges a route may answer, and `withChallengeLocations`
+// those paths of the host. `withAcmeChallenges` decides which challenges a route may answer, and `withChallengeLocations`
 // adds them to nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import { coveringHostnames, coversHostname } from '@kubewire/kube-model/gateway'
 import { block, type ConfigNode, type ConfigTree, directive, literal } from '../../language/syntax/node.ts'
-import { luaRoute } from '../../read/annotations/lua-directives.ts'
-import type { Claimant } from '../../read/claims/claims.ts'
-import { isSolverRoute } from '../../read/claims/gateway-claims.ts'
+import { luaRoutingHook } from '../../read/annotations/lua-directives.ts'
+import type { HostClaimant } from '../../read/claims/claims.ts'
+import { isAcmeSolverRoute } from '../../read/claims/gateway-claims.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
-import type { Challenge, GatewayModel } from '../../read/model/gateway.ts'
+import type { AcmeChallenge, GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
-import { unique } from '../nginx-conf/render-model.ts'
-import { withSecondTry } from '../nginx-conf/second-try.ts'
-import { wildcardPattern } from '../nginx-conf/variables.ts'
-import { type IngressHosts, ingressHostOf } from './gateway-problems.ts'
-import { explicitlyDeniedRanges, setsBuffers } from './gateway-snippets.ts'
+import { uniqueNodes } from '../nginx-conf/render-model.ts'
+import { withLocationRealIp } from '../nginx-conf/second-try.ts'
+import { wildcardHostRegex } from '../nginx-conf/variables.ts'
+import { findIngressHost, type IngressHosts } from './gateway-problems.ts'
+import { explicitlyDeniedRanges, mentionsBufferSizes } from './gateway-snippets.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The information needed to decide whether a solver route may answer for a host. */
 export interface SolverContext {
-  readonly hosts: IngressHosts
+  readonly ingressHosts: IngressHosts
   /** Reports whether any route has this key among its `attachmentKeys`. */
-  readonly isAttached: (key: string) => boolean
+  readonly hasAttachment: (key: string) => boolean
   /** Returns the hostnames of the route's HTTP listeners, on Gateways that use the same IP address as Ingresses. */
-  readonly listeners: () => readonly string[]
+  readonly listenerHostnames: () => readonly string[]
 }
 
 /**
- * Returns the keys that record where a route attaches outside its own namespace. `withChallenges` uses them to decide
+ * Returns the keys that record where a route attaches outside its own namespace. `withAcmeChallenges` uses them to decide
  * whether to trust a solver. For example, a route in `shop` for `a.example` whose parent (a Gateway or ListenerSet) is
  * in `infra` has the key `shop a.example infra`. `claims` are the route's hostnames, of which those used only for an
- * ACME challenge are skipped. `parents` are the namespaces of its parents.
+ * ACME challenge are skipped. `parentNamespaces` are the namespaces of its parents.
  */
-export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
-  const otherNamespaces = parents.filter((parent) => parent !== namespace)
+export function attachmentKeys({
+  ref: { namespace = 'default' },
+  claims,
+  parentNamespaces = [],
+}: HostClaimant): readonly string[] {
+  const otherNamespaces = parentNamespaces.filter((parent) => parent !== namespace)
   return claims
-    .filter(({ isChallenge }) => !isChallenge)
+    .filter(({ isAcmeSolver }) => !isAcmeSolver)
     .flatMap(({ name }) => otherNamespaces.map((parent) => attachmentKey(namespace, name, parent)))
 }
 
@@ -53,20 +57,20 @@ function attachmentKey(namespace: string, name: string, parent: string): string 
  * - The Ingress's namespace has attached a route for that host to a Gateway in the solver's namespace. That Gateway
  *   will get the host's requests anyway.
  */
-export function withChallenges(
+export function withAcmeChallenges(
   route: RestrictedRoute,
-  { hosts, isAttached, listeners }: SolverContext,
+  { ingressHosts, hasAttachment, listenerHostnames }: SolverContext,
 ): RestrictedRoute {
-  if (!isSolverRoute(route)) return route
+  if (!isAcmeSolverRoute(route)) return route
   const { namespace = 'default' } = route.ref
   const paths = route.rules.flatMap(({ matches }) => matches.map(({ path }) => path))
   const challenges = route.hostnames.flatMap((host) => {
-    const owner = ingressHostOf(hosts, host)
+    const owner = findIngressHost(ingressHosts, host)
     if (owner === undefined || host.startsWith('*')) return []
-    if (!listeners().some((hostname) => coversHostname(hostname, host))) return []
+    if (!listenerHostnames().some((hostname) => coversHostname(hostname, host))) return []
     const trustsSolver = (ingressNamespace: string): boolean =>
       ingressNamespace === namespace ||
-      coveringHostnames(host).some((name) => isAttached(attachmentKey(ingressNamespace, name, namespace)))
+      coveringHostnames(host).some((name) => hasAttachment(attachmentKey(ingressNamespace, name, namespace)))
     return owner.solverNamespaces.some(trustsSolver)
       ? paths.map((path) => ({ host, path, serverName: owner.name }))
       : []
@@ -75,7 +79,7 @@ export function withChallenges(
 }
 
 /** Returns the challenges of all solver routes. The controller supplies the list; otherwise it is collected here. */
-export function challengesOf({ challenges, resolution }: GatewayModel): readonly Challenge[] {
+export function challengesOf({ challenges, resolution }: GatewayModel): readonly AcmeChallenge[] {
   return challenges ?? resolution.routes.flatMap((route: RestrictedRoute) => route.challenges ?? [])
 }
 
@@ -85,7 +89,7 @@ export function challengesOf({ challenges, resolution }: GatewayModel): readonly
  */
 export function withChallengeLocations(
   tree: ConfigTree,
-  challenges: readonly Challenge[],
+  challenges: readonly AcmeChallenge[],
   classes: readonly SettingsClass[],
   model: Model,
 ): ConfigTree {
@@ -99,7 +103,7 @@ export function withChallengeLocations(
     if (node.name !== 'server' || hasArgument(node.children, 'location', '@route-variables')) return node
     const paths = challenges.filter((challenge) => needsLocation(node.children, challenge)).map(({ path }) => path)
     if (paths.length === 0) return node
-    return { ...node, children: withLocations(node.children, [...new Set(paths)].sort(), classes, model) }
+    return { ...node, children: withSolverLocations(node.children, [...new Set(paths)].sort(), classes, model) }
   })
 }
 
@@ -107,8 +111,8 @@ export function withChallengeLocations(
  * Reports whether this server block needs a location for the challenge. It gets none if one of its locations or
  * snippets already has that path, because nginx rejects a duplicate location.
  */
-function needsLocation(server: readonly ConfigNode[], { serverName, path }: Challenge): boolean {
-  const name = serverName.startsWith('*.') ? wildcardPattern(serverName).text : serverName
+function needsLocation(server: readonly ConfigNode[], { serverName, path }: AcmeChallenge): boolean {
+  const name = serverName.startsWith('*.') ? wildcardHostRegex(serverName).text : serverName
   if (!hasArgument(server, 'server_name', name)) return false
   if (hasArgument(server, 'location', path)) return false
   return !server.some((node) => node.kind === 'raw' && node.text.includes(path))
@@ -125,7 +129,7 @@ function hasArgument(nodes: readonly ConfigNode[], name: string, text: string): 
  * Returns a server's directives with a location for each challenge path, and with the settings classes (named locations
  * shared by routes with equal settings) that those locations jump to.
  */
-function withLocations(
+function withSolverLocations(
   server: readonly ConfigNode[],
   paths: readonly string[],
   classes: readonly SettingsClass[],
@@ -134,20 +138,20 @@ function withLocations(
   const snippets = server.flatMap((node) => (node.kind === 'raw' ? node.text : []))
   // A settings class may need further locations in the server (`settingsClass.server`). Skip those that the server
   // already has, because nginx rejects duplicates.
-  const present = new Set(server.map((node) => JSON.stringify(node)))
+  const existingNodes = new Set(server.map((node) => JSON.stringify(node)))
   const classNodes = classes
     .toSorted((a, b) => compareText(a.name, b.name))
     .flatMap((settingsClass) => [...settingsClass.server, withoutDenyAll(settingsClass.location, snippets, model)])
-    .filter((node) => !present.has(JSON.stringify(node)))
+    .filter((node) => !existingNodes.has(JSON.stringify(node)))
   const locations = [
-    ...paths.map((path) => block('location', ['=', literal(path)], [luaRoute('route_challenge')])),
-    ...(snippets.some(setsBuffers) ? classNodes.map(withoutBuffers) : classNodes),
+    ...paths.map((path) => block('location', ['=', literal(path)], [luaRoutingHook('route_challenge')])),
+    ...(snippets.some(mentionsBufferSizes) ? classNodes.map(withoutBufferSizes) : classNodes),
   ]
-  return unique([
+  return uniqueNodes([
     ...withRedirectExceptions(server, paths),
     // Add realip directives to the new locations, so that nginx determines the client's address again just before the
     // access checks (the "second try"). `ingressAddressSource` has the ConfigMap's settings for that.
-    ...withSecondTry(locations, ingressAddressSource(model)),
+    ...withLocationRealIp(locations, ingressAddressSource(model)),
   ])
 }
 
@@ -179,7 +183,10 @@ function withoutDenyAll(location: ConfigNode, snippets: readonly string[], { set
  * Removes a location's buffer sizes, so that it inherits all of them from a server whose snippet sets some. nginx
  * validates the sizes against each other, and could reject a mixture.
  */
-function withoutBuffers(node: ConfigNode): ConfigNode {
+function withoutBufferSizes(node: ConfigNode): ConfigNode {
   if (node.kind !== 'block') return node
-  return { ...node, children: node.children.filter((child) => child.kind !== 'directive' || !setsBuffers(child.name)) }
+  return {
+    ...node,
+    children: node.children.filter((child) => child.kind !== 'directive' || !mentionsBufferSizes(child.name)),
+  }
 }

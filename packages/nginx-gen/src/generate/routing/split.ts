@@ -4,7 +4,7 @@
 
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { ConfigNode, TextArgument } from '../../language/syntax/node.ts'
-import { literalStart } from '../../language/values/literal-start.ts'
+import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { renderServerProxyTls } from '../../read/annotations/proxy-tls.ts'
 import type { Location } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
@@ -26,13 +26,13 @@ export interface SplitLocation extends Pick<SplitSettings, 'data'> {
 }
 
 /** A cached `splitSettings`. Many locations share the same settings object. */
-export type SplitOnce = (settings: RenderedSettings) => SplitSettings
+export type SettingsSplitter = (settings: RenderedSettings) => SplitSettings
 
 /**
- * Creates a `SplitOnce`. `enclosingDirectives` are those of the `http` and `server` blocks, from which a location may
+ * Creates a `SettingsSplitter`. `enclosingDirectives` are those of the `http` and `server` blocks, from which a location may
  * inherit `client_max_body_size`.
  */
-export function createSplitter(enclosingDirectives: readonly ConfigNode[]): SplitOnce {
+export function createSettingsSplitter(enclosingDirectives: readonly ConfigNode[]): SettingsSplitter {
   const cache = new WeakMap<RenderedSettings, SplitSettings>()
   return (settings) => {
     const split = cache.get(settings) ?? splitSettings(settings, enclosingDirectives)
@@ -47,16 +47,16 @@ export function splitLocation(
   locationSettings: RenderedSettings,
   server: Server,
   render: RenderModel,
-  splitOnce: SplitOnce,
+  splitSettingsCached: SettingsSplitter,
 ): SplitLocation {
-  const settings = withServerSettings(locationSettings, server, render)
-  const split = splitOnce(settings)
-  return { settings, settingsClass: split.settingsClass, data: split.data, route: routeOf(location, split) }
+  const settings = withServerProxyTls(locationSettings, server, render)
+  const split = splitSettingsCached(settings)
+  return { settings, settingsClass: split.settingsClass, data: split.data, route: buildRouteEntry(location, split) }
 }
 
 // Copies the server's backend TLS directives into the location unless it sets them itself, because the host has no
 // server block to inherit them from.
-function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, render: RenderModel): RenderedSettings {
+function withServerProxyTls(settings: RenderedSettings, { proxyTls }: Server, render: RenderModel): RenderedSettings {
   if (proxyTls === undefined) return settings
   const ownNames = new Set(settings.body.map((node) => ('name' in node ? node.name : '')))
   const inherited = renderServerProxyTls(proxyTls, render.filePath).filter(
@@ -69,22 +69,22 @@ function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, re
  * Describes a regex location for the router. `routeIndex` is its position in the host's list of routes. `start` is the
  * regex's literal prefix, with which the router rules out most URIs without running the regex.
  */
-export function patternOf({ route }: Location, routeIndex: number): PathPattern {
-  return { start: literalStart(route.path), pattern: `^${route.path}`, route: routeIndex }
+export function toPathPattern({ route }: Location, routeIndex: number): PathPattern {
+  return { start: regexLiteralPrefix(route.path), pattern: `^${route.path}`, route: routeIndex }
 }
 
-function routeOf(
+function buildRouteEntry(
   { route, denied }: Location,
-  { settingsClass: { name, maxBodyBytes }, carried, data }: SplitSettings,
+  { settingsClass: { name, maxBodyBytes }, perRouteArguments, data }: SplitSettings,
 ): RouteEntry {
   // The nginx variables that the router sets, as alternating names and values. The first ones identify the route for
   // logs and metrics, such as `namespace` and `ingress_name`.
   const set: string[] = []
-  for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
-  // `carried` has the values that the settings class reads from variables. Constants go into `set`. Templates go into
+  for (const { name: variable, valueFor } of routeVariables) set.push(variable, valueFor(route))
+  // `perRouteArguments` has the values that the settings class reads from variables. Constants go into `set`. Templates go into
   // `fill`, and are expanded per request: they refer to other variables, or to capture groups of the regex `pattern`.
-  for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
-  const templates = carried.filter(({ text }) => isTemplate(text))
+  for (const { variable, text } of perRouteArguments) if (!isTemplate(text)) set.push(variable, text.text)
+  const templates = perRouteArguments.filter(({ text }) => isTemplate(text))
   const pattern = templates.find((template) => template.pattern !== undefined)?.pattern
   // nginx redirects `/app` to `/app/` only if the location `/app/` proxies requests, which a denied location does not.
   const endsInSlash = route.match !== 'regex' && route.path.endsWith('/')

@@ -4,7 +4,7 @@
 import type { Server } from '../../read/model/server.ts'
 import type { RouteLookup } from './match.ts'
 import type { IndexedRoute, PathIndex } from './path-index.ts'
-import type { HostEntry, HostMoved, HostRoutes } from './route.ts'
+import type { HostEntry, HostRoutes, WwwRedirectEntry } from './route.ts'
 
 /**
  * The routing table. Maps each host name to the JSON of its `HostEntry`. Keys that start with a capital letter are not
@@ -15,24 +15,24 @@ export interface RouteTable {
 }
 
 /**
- * Builds the table from hosts, their `server-alias` names, `from-to-www-redirect` redirects (`moved`), and entries that
+ * Builds the table from hosts, their `server-alias` names, `from-to-www-redirect` redirects (`wwwRedirects`), and entries that
  * are already serialized (`extraEntries`). If a name occurs twice, the order of precedence is: extra entry, redirect,
  * host, alias.
  */
-export function routeTable(
+export function serializeRouteTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
-  moved: readonly (readonly [host: string, entry: HostMoved])[],
+  wwwRedirects: readonly (readonly [host: string, entry: WwwRedirectEntry])[],
   extraEntries?: ReadonlyMap<string, string>,
 ): RouteTable {
   const table = new Map<string, string>(extraEntries)
-  const put = (name: string, text: string): void => {
+  const setIfAbsent = (name: string, text: string): void => {
     if (!table.has(name)) table.set(name, text)
   }
-  for (const [name, entry] of moved) put(name.toLowerCase(), JSON.stringify(entry))
-  for (const { server, entry } of hosts) put(server.host.toLowerCase(), textOf(entry))
+  for (const [name, entry] of wwwRedirects) setIfAbsent(name.toLowerCase(), JSON.stringify(entry))
+  for (const { server, entry } of hosts) setIfAbsent(server.host.toLowerCase(), printHostEntry(entry))
   for (const { server } of hosts) {
     const alias: HostEntry = { kind: 'alias', of: server.host.toLowerCase() }
-    for (const name of server.aliases) put(name.toLowerCase(), JSON.stringify(alias))
+    for (const name of server.aliases) setIfAbsent(name.toLowerCase(), JSON.stringify(alias))
   }
   return Object.fromEntries(table)
 }
@@ -59,7 +59,7 @@ export const entryDefaults: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 
 }
 
 /** Serializes a host's entry. Empty fields are set to `undefined`, which `JSON.stringify` omits. */
-function textOf(entry: HostRoutes): string {
+function printHostEntry(entry: HostRoutes): string {
   return JSON.stringify({
     ...withoutEmptyPaths(entry),
     redirects: entry.redirects.length > 0 ? entry.redirects : undefined,

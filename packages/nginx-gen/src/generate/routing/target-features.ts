@@ -2,14 +2,14 @@
 // those of the rule's own filters with those of its Gateway.
 //
 // A route can add to its Gateway's access rules but cannot override them. If nginx cannot apply both together, the
-// target denies all requests. Redirects and ACME challenges are exempt from some rules; see `forRedirects` and
-// `forChallenges`.
+// target denies all requests. Redirects and ACME challenges are exempt from some rules; see `withoutAuthentication` and
+// `withAcmeExemptions`.
 //
 // Features are the parsed values of Ingress annotations, by *family* (a group of related annotations). They include
 // what the controller's ConfigMap sets, so `isSetExplicitly` tests whether a filter or policy names a key itself. A
 // Gateway's *policy* is the annotations that its `parametersRef` applies to all its routes.
 //
-// `oncePerObject` caches a function of one object. Functions of two objects are therefore curried, as in
+// `memoizeByIdentity` caches a function of one object. Functions of two objects are therefore curried, as in
 // `underPolicy(policy)(features)`.
 
 import { type Cidr, deepEqual } from '@kubewire/kube-model'
@@ -18,13 +18,13 @@ import { parseRanges } from '../../read/annotations/access-requirements.ts'
 import { basicAuth } from '../../read/annotations/basic-auth.ts'
 import { externalAuth } from '../../read/annotations/external-auth.ts'
 import { type SourceRanges, sourceRanges } from '../../read/annotations/source-ranges.ts'
-import { challengePath } from '../../read/claims/claims.ts'
+import { acmeChallengePath } from '../../read/claims/claims.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { type Family, featureOf } from '../../read/model/annotation.ts'
-import { extensionKey, type GatewayModel, type GatewayPolicy, isSetExplicitly } from '../../read/model/gateway.ts'
+import { extensionRefKey, type GatewayModel, type GatewayPolicy, isSetExplicitly } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
-import { explicitlyDeniedRanges, snippetExcludesAuth } from './gateway-snippets.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { explicitlyDeniedRanges, snippetConflictsWithAuth } from './gateway-snippets.ts'
 
 /** The inputs of a target's settings that do not come from its route. */
 export interface TargetContext extends Pick<GatewayModel, 'features'> {
@@ -33,7 +33,7 @@ export interface TargetContext extends Pick<GatewayModel, 'features'> {
 }
 
 /** A rule's target, with the settings that it has on one Gateway. */
-export interface ServedTarget {
+export interface EffectiveTarget {
   /** Has a `failure` if the access rules of the target and the Gateway cannot be combined. */
   readonly target: RuleTarget
   readonly features: FeatureValues
@@ -45,14 +45,14 @@ const allowKeys = ['allowlist-source-range', 'whitelist-source-range']
 const accessKeys = [...allowKeys, 'denylist-source-range', 'auth-url', 'auth-type']
 
 /** Combines the settings of a target with those of its Gateway. `namespace` is that of the target's route. */
-export function serveTarget(
+export function resolveEffectiveTarget(
   context: TargetContext,
   namespace: string | undefined,
   rule: ResolvedRule,
   target: RuleTarget,
-): ServedTarget {
+): EffectiveTarget {
   const { policy } = context
-  const failure = conflictOf(context, namespace, target)
+  const failure = findAccessRuleConflict(context, namespace, target)
   if (failure !== undefined) {
     const denyingTarget = { weight: target.weight, filters: target.filters, failure }
     // `context.features` is keyed by a rule's ExtensionRef filters. The key `''` has the settings of a rule without
@@ -60,15 +60,15 @@ export function serveTarget(
     return { target: denyingTarget, features: context.features[''] as FeatureValues, isExempt: false }
   }
   const routeFeatures = routeFeaturesOf(context, namespace, target)
-  const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
-  const solvesChallenges = isSolver(rule, target)
+  const combinedFeatures = policy === undefined ? routeFeatures : withGatewayPolicy(policy)(routeFeatures)
+  const solvesChallenges = isAcmeSolverRule(rule, target)
   if (redirectsAfterAccessCheck(target.filters, combinedFeatures) && !solvesChallenges)
-    return { target, features: forRedirects(combinedFeatures), isExempt: false }
+    return { target, features: withoutAuthentication(combinedFeatures), isExempt: false }
   // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
-  const features = target.filters.externalAuth === undefined ? combinedFeatures : withoutGlobalAuth(combinedFeatures)
+  const features = target.filters.externalAuth === undefined ? combinedFeatures : withoutAuthUrl(combinedFeatures)
   if (!solvesChallenges) return { target, features, isExempt: false }
-  // `forChallenges` returns the same object if there is no access rule to remove.
-  const solverFeatures = forChallenges(context.settings)(features)
+  // `withAcmeExemptions` returns the same object if there is no access rule to remove.
+  const solverFeatures = withAcmeExemptions(context.settings)(features)
   return { target, features: solverFeatures, isExempt: solverFeatures !== features }
 }
 
@@ -91,15 +91,15 @@ export function redirectsAfterAccessCheck(
  * Removes authentication from a redirect's settings, so that a redirect to HTTPS does not first prompt for a password
  * over HTTP.
  */
-const forRedirects = oncePerObject(
-  (features: FeatureValues): FeatureValues => ({ ...withoutGlobalAuth(features), [basicAuth.name]: undefined }),
+const withoutAuthentication = memoizeByIdentity(
+  (features: FeatureValues): FeatureValues => ({ ...withoutAuthUrl(features), [basicAuth.name]: undefined }),
 )
 
 /**
  * Returns the reason why the access rules of a target and its Gateway cannot all be applied, or `undefined` if they
  * can. An nginx location supports only one check of each kind.
  */
-export function conflictOf(
+export function findAccessRuleConflict(
   context: TargetContext,
   namespace: string | undefined,
   target: RuleTarget,
@@ -110,7 +110,7 @@ export function conflictOf(
   const routeExcludesFilter = isSetExplicitly(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
   if (hasAuthFilter && routeExcludesFilter)
     return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
-  if (hasAuthFilter && snippetExcludesAuth(settings))
+  if (hasAuthFilter && snippetConflictsWithAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isSetExplicitly(policy.features, ...accessKeys)) return undefined
   return conflictWithPolicy(policy, routeFeatures, hasAuthFilter)
@@ -145,7 +145,7 @@ function routeFeaturesOf(
   namespace: string | undefined,
   { filters }: RuleTarget,
 ): FeatureValues {
-  return features[extensionKey(namespace, filters.extensions)] as FeatureValues
+  return features[extensionRefKey(namespace, filters.extensions)] as FeatureValues
 }
 
 function satisfiesAny(features: FeatureValues): boolean {
@@ -153,11 +153,11 @@ function satisfiesAny(features: FeatureValues): boolean {
 }
 
 /** Returns a cached function that combines a route's settings with a Gateway's policy. */
-const underPolicy = oncePerObject(({ features: gatewayFeatures }: GatewayPolicy) =>
-  oncePerObject((routeFeatures: FeatureValues): FeatureValues => {
+const withGatewayPolicy = memoizeByIdentity(({ features: gatewayFeatures }: GatewayPolicy) =>
+  memoizeByIdentity((routeFeatures: FeatureValues): FeatureValues => {
     // The ConfigMap's `no-auth-locations` exempts paths from authentication. A route's author could match such a path
     // and rewrite it to a protected one, so `isMandatory` makes the Gateway's authentication ignore that setting.
-    const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
+    const mandatoryAuth = (key: string, family: Family<object | undefined>): FeatureValues =>
       isSetExplicitly(gatewayFeatures, key)
         ? { [family.name]: { ...featureOf(gatewayFeatures, family), isMandatory: true } }
         : {}
@@ -167,9 +167,9 @@ const underPolicy = oncePerObject(({ features: gatewayFeatures }: GatewayPolicy)
       featureOf(gatewayFeatures, externalAuth) === undefined &&
       !isSetExplicitly(routeFeatures, 'auth-url', 'enable-global-auth')
     return {
-      ...(dropsGlobalAuth ? withoutGlobalAuth(routeFeatures) : routeFeatures),
-      ...mandatory('auth-url', externalAuth),
-      ...mandatory('auth-type', basicAuth),
+      ...(dropsGlobalAuth ? withoutAuthUrl(routeFeatures) : routeFeatures),
+      ...mandatoryAuth('auth-url', externalAuth),
+      ...mandatoryAuth('auth-type', basicAuth),
       [sourceRanges.name]: combinedRanges(gatewayFeatures, routeFeatures),
     }
   }),
@@ -183,18 +183,18 @@ function combinedRanges(gatewayFeatures: FeatureValues, routeFeatures: FeatureVa
   const gatewayRanges = featureOf(gatewayFeatures, sourceRanges)
   const routeRanges = featureOf(routeFeatures, sourceRanges)
   // `keys` are the annotations that set the list. `merge` is used if both the Gateway and the route set it.
-  const combined = (
+  const combineList = (
     list: 'allowed' | 'denied',
     keys: readonly string[],
-    merge: typeof intersection,
+    merge: typeof intersectCidrs,
   ): readonly string[] => {
     if (!isSetExplicitly(gatewayFeatures, ...keys)) return routeRanges[list]
     return isSetExplicitly(routeFeatures, ...keys)
       ? [...new Set(merge(gatewayRanges[list], routeRanges[list]))].sort()
       : gatewayRanges[list]
   }
-  const allowed = combined('allowed', allowKeys, intersection)
-  const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
+  const allowed = combineList('allowed', allowKeys, intersectCidrs)
+  const denied = combineList('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
   // An empty allow list would allow everyone, so an empty intersection must deny all addresses explicitly.
   const deniesAll = allowed.length === 0 && isSetExplicitly(gatewayFeatures, ...allowKeys)
   return {
@@ -205,7 +205,7 @@ function combinedRanges(gatewayFeatures: FeatureValues, routeFeatures: FeatureVa
 }
 
 /** Returns the CIDRs that both lists cover. It relies on the fact that two CIDRs are either disjoint or nested. */
-function intersection(a: readonly string[], b: readonly string[]): readonly string[] {
+function intersectCidrs(a: readonly string[], b: readonly string[]): readonly string[] {
   const ordered = [
     ...parseRanges(a).map((cidr) => ({ cidr, list: 'a', otherList: 'b' })),
     ...parseRanges(b).map((cidr) => ({ cidr, list: 'b', otherList: 'a' })),
@@ -233,7 +233,7 @@ function compareCidrs(a: Cidr, b: Cidr): number {
  * Removes external authentication from the settings, for example because an ExternalAuth filter replaces
  * `global-auth-url`.
  */
-export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = oncePerObject(
+export const withoutAuthUrl: (features: FeatureValues) => FeatureValues = memoizeByIdentity(
   (features: FeatureValues): FeatureValues =>
     featureOf(features, externalAuth) === undefined ? features : { ...features, [externalAuth.name]: undefined },
 )
@@ -243,31 +243,31 @@ export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = onc
  * solver Ingress from source ranges by an annotation, but cannot do that for a route. A solver rule is therefore
  * recognized by its exact challenge paths, and by having no filter that changes or copies the request.
  */
-function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
+function isAcmeSolverRule({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
   const { extensions, requestHeaders, mirrors, rewrite, externalAuth: filter } = filters
   if (extensions.length + requestHeaders.length + mirrors.length > 0) return false
   if (rewrite !== undefined || filter !== undefined) return false
-  return matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
+  return matches.every(({ pathType, path }) => pathType === 'Exact' && acmeChallengePath.test(path))
 }
 
 /**
  * Returns a function that removes allow lists and the Gateway's authentication from a solver's settings. Whether the
  * ConfigMap's authentication applies is left to `no-auth-locations`.
  */
-const forChallenges = oncePerObject((settings: Settings) => {
+const withAcmeExemptions = memoizeByIdentity((settings: Settings) => {
   // If these snippets have `deny all`, the other ranges that they deny; otherwise `undefined`.
   const snippetDenials = explicitlyDeniedRanges([
     settings['http-snippet'],
     settings['server-snippet'],
     settings['location-snippet'],
   ])
-  return oncePerObject((features: FeatureValues): FeatureValues => {
+  return memoizeByIdentity((features: FeatureValues): FeatureValues => {
     const { allowed, denied } = featureOf(features, sourceRanges)
-    // `underPolicy` has marked the Gateway's authentication with `isMandatory`.
-    const mandatory = [externalAuth, basicAuth].filter(
+    // `withGatewayPolicy` has marked the Gateway's authentication with `isMandatory`.
+    const mandatoryAuthFamilies = [externalAuth, basicAuth].filter(
       (family) => featureOf<{ readonly isMandatory?: boolean } | undefined>(features, family)?.isMandatory,
     )
-    if (allowed.length + mandatory.length === 0 && snippetDenials === undefined) return features
+    if (allowed.length + mandatoryAuthFamilies.length === 0 && snippetDenials === undefined) return features
     // Only an explicit allow list overrides the `deny all` of a snippet.
     const ranges =
       snippetDenials === undefined
@@ -275,7 +275,7 @@ const forChallenges = oncePerObject((settings: Settings) => {
         : { allowed: ['0.0.0.0/0', '::/0'], denied: [...denied, ...snippetDenials] }
     return {
       ...features,
-      ...Object.fromEntries(mandatory.map(({ name }) => [name, undefined])),
+      ...Object.fromEntries(mandatoryAuthFamilies.map(({ name }) => [name, undefined])),
       [sourceRanges.name]: { ...ranges, satisfy: undefined },
     }
   })

@@ -4,15 +4,15 @@
 // The field names must match those that lua/kubewire/backends.lua, certificates.lua and routes.lua read.
 
 import type { Problem } from '@kubewire/kube-model'
-import { whyForbidden } from '../../read/destinations/policy.ts'
+import { whyDestinationForbidden } from '../../read/destinations/policy.ts'
 import { type ControllerOptions, defaultControllerOptions } from '../../read/flags/controller-options.ts'
 import { type Backend, type Balancing, backendLabel, type CookieAffinity } from '../../read/model/backend.ts'
-import { socketName } from '../../read/model/gateway.ts'
+import { routerPortKey } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { oncePerObject } from '../../read/model/once-per-object.ts'
+import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Certificate } from '../../read/model/tls.ts'
 import { listenerKey } from '../routing/gateway-entry.ts'
-import { namesUnderAliases } from '../routing/listed-names.ts'
+import { namesUnderWildcardAliases } from '../routing/listed-names.ts'
 import type { RouteTable } from '../routing/table.ts'
 
 /**
@@ -59,13 +59,13 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
 function certificateIdsByName(model: Model): DynamicData['servers'] {
   const servers = Object.entries(model.tls.hosts).map(([host, id]) => [host.toLowerCase(), id] as const)
   // The value is a placeholder: only the presence of the key matters.
-  for (const name of namesUnderAliases(model)) servers.push([`C ${name}`, 'claimed'])
+  for (const name of namesUnderWildcardAliases(model)) servers.push([`C ${name}`, 'claimed'])
   for (const port of model.gateway?.ports ?? []) {
     for (const [hostname, id] of Object.entries(port.certificates))
-      servers.push([listenerKey(socketName(port), hostname), id])
+      servers.push([listenerKey(routerPortKey(port), hostname), id])
     for (const [hostname, ids] of Object.entries(port.moreCertificates ?? {}))
       for (const [index, id] of ids.entries())
-        servers.push([`M${index + 1} ${listenerKey(socketName(port), hostname)}`, id])
+        servers.push([`M${index + 1} ${listenerKey(routerPortKey(port), hostname)}`, id])
   }
   return Object.fromEntries(servers.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
@@ -96,9 +96,9 @@ export function backendTexts(
   )
 }
 
-const pemOf = oncePerObject(({ certificate, key }: Certificate) => `${certificate.trim()}\n${key.trim()}\n`)
+const pemOf = memoizeByIdentity(({ certificate, key }: Certificate) => `${certificate.trim()}\n${key.trim()}\n`)
 
-const cachedJson = oncePerObject((backend: Backend) => JSON.stringify(backendData(backend)))
+const cachedJson = memoizeByIdentity((backend: Backend) => JSON.stringify(backendData(backend)))
 
 /** Returns the sorted DNS names among a model's endpoints. The caller must resolve them for `dynamicData`. */
 export function externalNames(model: Model): readonly string[] {
@@ -154,14 +154,14 @@ function affinityData(affinity: CookieAffinity): { readonly [key: string]: unkno
  * Returns a warning for each address of an ExternalName Service that is not allowed as a destination, whether it is
  * written directly or resolved.
  */
-export function forbiddenAddresses(
+export function forbiddenAddressProblems(
   { service, endpoints }: Pick<Backend, 'service' | 'endpoints'>,
   resolve: ResolveName,
   options: ControllerOptions,
 ): readonly Problem[] {
   return endpoints.flatMap(({ address: name, port }) =>
     (isAddress(name) ? [name] : resolve(name)).flatMap((address): readonly Problem[] => {
-      const message = whyForbidden({ address, port, use: 'endpoint' }, options)
+      const message = whyDestinationForbidden({ address, port, purpose: 'endpoint' }, options)
       if (service === undefined || message === undefined) return []
       const fallback = 'this address is not used'
       return [
@@ -172,12 +172,12 @@ export function forbiddenAddresses(
 }
 
 function withResolvedEndpoints(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
-  // `use` selects the rules for forbidden addresses. A backend with DNS names but no Service is the external auth
+  // `purpose` selects the rules for forbidden addresses. A backend with DNS names but no Service is the external auth
   // server of the `auth-keepalive` annotation.
-  const use = backend.service === undefined ? 'auth' : 'endpoint'
+  const purpose = backend.service === undefined ? 'auth' : 'endpoint'
   const endpoints = backend.endpoints.flatMap(({ address: name, port }) =>
     (isAddress(name) ? [name] : resolve(name))
-      .filter((address) => whyForbidden({ address, port, use }, options) === undefined)
+      .filter((address) => whyDestinationForbidden({ address, port, purpose }, options) === undefined)
       .map((address) => ({ address, port })),
   )
   return { ...backend, endpoints }

@@ -49,7 +49,7 @@ export function isEmptyChange(change: DataChange): boolean {
 }
 
 /** Returns the names of the settings classes that a routing table entry refers to. */
-export function classesIn(entry: string): readonly string[] {
+export function settingsClassNamesIn(entry: string): readonly string[] {
   return [...entry.matchAll(/"class":"(@class-[0-9a-f]+)"/g)].map(([, name = '']) => name)
 }
 
@@ -124,12 +124,12 @@ function serverCauses(before: readonly Server[], after: readonly Server[]): Relo
 }
 
 function hostCauses(before: Server, after: Server): ReloadCause[] {
-  const paths = changedKeys(byPath(before), byPath(after))
+  const paths = changedKeys(locationsByPath(before), locationsByPath(after))
   if (paths.length > 0) return paths.map((path) => cause('path', `host ${after.host} path ${path} changed`))
   return [cause('host', `host ${after.host} changed`)]
 }
 
-function byPath(server: Server): { readonly [path: string]: unknown } {
+function locationsByPath(server: Server): { readonly [path: string]: unknown } {
   return Object.fromEntries(
     server.locations.map((location) => [`${location.route.match} ${location.route.path}`, location]),
   )

@@ -3,7 +3,7 @@
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { bytesOf } from '../../language/values/values.ts'
-import { configuredDicts } from '../../read/annotations/lua-directives.ts'
+import { configuredSharedDictSizes } from '../../read/annotations/lua-directives.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { DynamicData } from './backends.ts'
 
@@ -28,17 +28,17 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
  * @param bytes - returns the shared memory that the entries of one kind occupy
  * @param previousSizes - the previous result of this function
  */
-export function grownDictionaries(
-  bytes: (kind: keyof DynamicData) => number,
+export function computeDictionarySizes(
+  usedBytesOf: (kind: keyof DynamicData) => number,
   settings: Settings,
   previousSizes: DictionarySizes,
 ): DictionarySizes {
-  const sizes = configuredDicts(settings)
+  const configuredSizes = configuredSharedDictSizes(settings)
   const grown: Record<string, string> = {}
   for (const [kind, name] of Object.entries(dictionaryOf)) {
-    const configured = bytesOf(sizes[name] ?? '0')
+    const configured = bytesOf(configuredSizes[name] ?? '0')
     // The 16 pages leave room for the allocator's own data and its partly filled pages.
-    const minimum = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
+    const minimum = 2 * usedBytesOf(kind as keyof DynamicData) + 16 * pageBytes
     const current = bytesOf(previousSizes[name] ?? '0')
     const shrinks = minimum < current / 8
     const needed = shrinks ? minimum : Math.max(minimum, current)
@@ -50,7 +50,7 @@ export function grownDictionaries(
 const mebibyte = 1024 * 1024
 const pageBytes = 4096
 /** The overhead of one entry: its tree node and the prefix of its key. */
-const entryBytes = 80
+const entryOverheadBytes = 80
 
 /**
  * Returns the bytes of shared memory that an entry with the value `text` occupies, or 0 if there is no value. nginx's
@@ -58,7 +58,7 @@ const entryBytes = 80
  */
 export function storedBytes(key: string, text: string | undefined): number {
   if (text === undefined) return 0
-  const bytes = entryBytes + byteLength(key) + byteLength(text)
+  const bytes = entryOverheadBytes + byteLength(key) + byteLength(text)
   return bytes > pageBytes / 2 ? Math.ceil(bytes / pageBytes) * pageBytes : nextPowerOfTwo(bytes)
 }
 

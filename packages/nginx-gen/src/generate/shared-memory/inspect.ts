@@ -7,7 +7,7 @@ import type { Backend } from '../../read/model/backend.ts'
 import type { Model } from '../../read/model/model.ts'
 import { defaultCertificateId } from '../../read/model/tls.ts'
 import { defaultConfigPaths } from '../nginx-conf/paths.ts'
-import { renderModelOf } from '../nginx-conf/render-model.ts'
+import { buildRenderModel } from '../nginx-conf/render-model.ts'
 import { renderServer } from '../nginx-conf/server.ts'
 import type { NginxState } from './changes.ts'
 
@@ -88,7 +88,7 @@ function describeBackend({
  */
 function serverSections(model: Model): string {
   // Do not hoist (move shared directives up to `http`), so that each location shows all its directives.
-  const render = renderModelOf(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
+  const render = buildRenderModel(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
   const sections = model.servers.map((server) => {
     const text = printConfig([renderServer(server, render).server]).replaceAll(/^(?=.)/gm, '# ')
     return `\n## start server ${server.host}\n${text}## end server ${server.host}\n`

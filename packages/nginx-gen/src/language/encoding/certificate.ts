@@ -89,16 +89,16 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
 }
 
 /** Reports whether the certificate is valid for `host`, by a subject alternative name or else by its common name. */
-export function coversHost(facts: CertificateFacts, host: string): boolean {
-  if (listsHost(facts, host)) return true
-  return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), normalizeHost(host))
+export function coversHost(certificate: CertificateFacts, host: string): boolean {
+  if (matchesSubjectAltName(certificate, host)) return true
+  return certificate.commonName !== undefined && matchesName(certificate.commonName.toLowerCase(), normalizeHost(host))
 }
 
 /**
  * Reports whether a subject alternative name matches `host`. Unlike `coversHost`, it ignores the common name, as Go's
  * certificate verification does.
  */
-export function listsHost(certificate: CertificateFacts, host: string): boolean {
+export function matchesSubjectAltName(certificate: CertificateFacts, host: string): boolean {
   const name = normalizeHost(host)
   return (
     certificate.ipAddresses.includes(name) ||
@@ -150,13 +150,13 @@ function describeCertificate(fields: readonly DerElement[]): CertificateFacts {
   const [notBefore, notAfter] = childrenOf(validity)
   const names = alternativeNames(fields)
   const certificate: CertificateFacts = {
-    commonName: attribute(subject, oids.commonName),
+    commonName: readNameAttribute(subject, oids.commonName),
     ...names,
     notBeforeMs: readTime(notBefore),
     notAfterMs: readTime(notAfter),
     serialNumber: BigInt(`0x${hex(serial?.content ?? new Uint8Array()) || '0'}`).toString(),
-    issuerCommonName: attribute(issuer, oids.commonName) ?? '',
-    issuerOrganization: attribute(issuer, oids.organization) ?? '',
+    issuerCommonName: readNameAttribute(issuer, oids.commonName) ?? '',
+    issuerOrganization: readNameAttribute(issuer, oids.organization) ?? '',
     publicKeyAlgorithm: algorithmOf(publicKeyInfo(fields)),
   }
   if (Number.isNaN(certificate.notAfterMs)) throw new RangeError('no validity')
@@ -168,15 +168,15 @@ function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
   return fields[5]
 }
 
-function algorithmOf(info: DerElement | undefined): CertificateFacts['publicKeyAlgorithm'] {
-  const oid = algorithmOid(childrenOf(info)[0])
+function algorithmOf(keyInfo: DerElement | undefined): CertificateFacts['publicKeyAlgorithm'] {
+  const oid = algorithmOid(childrenOf(keyInfo)[0])
   if (oid === oids.rsa) return 'RSA'
   if (oid === oids.ecdsa) return 'ECDSA'
   return oid === oids.ed25519 ? 'Ed25519' : 'unknown'
 }
 
 /** Returns an attribute of a subject or issuer name, which is a sequence of sets of (OID, value) pairs. */
-function attribute(name: DerElement | undefined, oid: string): string | undefined {
+function readNameAttribute(name: DerElement | undefined, oid: string): string | undefined {
   for (const set of childrenOf(name)) {
     for (const pair of childrenOf(set)) {
       const [type, value] = childrenOf(pair)

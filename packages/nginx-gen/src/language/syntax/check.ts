@@ -6,7 +6,13 @@ import { quoteFound } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { ArgumentPosition } from './argument-position.ts'
 import { byteLength } from './byte-length.ts'
-import { type DirectiveRule, directiveRule, expandsVariables, hasKeys, type NginxContext } from './directives.ts'
+import {
+  type DirectiveRule,
+  directiveRule,
+  expandsVariables,
+  isKeyValueBlock,
+  type NginxContext,
+} from './directives.ts'
 import type { Argument, Block, ConfigNode, ConfigTree, Directive, LuaBlock, Origin } from './node.ts'
 import { argumentText } from './quote.ts'
 
@@ -69,10 +75,10 @@ function checkNode(node: Directive | Block, parent: EnclosingBlock, problems: Pr
   const report = (message: string): number => problems.push(problemAt(node, message, parent.origin))
   checkArguments(node, parent.name, report)
   // The entries of `map` and similar blocks are not directives.
-  if (hasKeys(parent.name)) return
+  if (isKeyValueBlock(parent.name)) return
   // `server` is a block in `http` and `stream`, but a simple directive in an upstream.
-  const isInUpstream = upstreamServer.contexts.includes(parent.context)
-  const rule = node.name === 'server' && isInUpstream ? upstreamServer : directiveRule(node.name)
+  const isInUpstream = upstreamServerRule.contexts.includes(parent.context)
+  const rule = node.name === 'server' && isInUpstream ? upstreamServerRule : directiveRule(node.name)
   if (rule === undefined) report(`unknown directive ${quoteFound(node.name)}`)
   else checkRule(node, rule, parent, report)
   if (node.kind === 'block') {
@@ -133,7 +139,7 @@ const scriptedDirectives: ReadonlySet<string> = new Set([
   'log_format',
 ])
 
-const upstreamServer: DirectiveRule = {
+const upstreamServerRule: DirectiveRule = {
   contexts: contexts.upstream + contexts.streamUpstream,
   minArgs: 1,
   maxArgs: Number.MAX_SAFE_INTEGER,

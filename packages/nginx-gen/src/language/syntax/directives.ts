@@ -30,7 +30,7 @@ export function directiveRule(name: string): DirectiveRule | undefined {
   if (cached !== undefined) return cached
   const row = Object.hasOwn(directiveTable, name) ? directiveTable[name] : rareDirectives.get(name)
   if (row === undefined) return undefined
-  const rule = readRow(row)
+  const rule = parseTableRow(row)
   ruleCache.set(name, rule)
   return rule
 }
@@ -43,18 +43,18 @@ export function expandsVariables({ directive, index, parent }: ArgumentPosition)
   // Among the key-value blocks, only `map` expands variables, and only in an entry's value. An entry is treated as a
   // directive named after its key, so its value has index 0.
   if (parent === 'map') return directive === 'default' || index === 0
-  if (keyedBlocks.has(parent)) return false
+  if (keyValueBlocks.has(parent)) return false
   const literalIndexes = literalArguments[directive]
   if (literalIndexes === undefined) return true
   return literalIndexes !== 'all' && !literalIndexes.includes(index)
 }
 
 /** Reports whether a block contains key-value entries instead of directives, as `map` and `geo` do. */
-export function hasKeys(blockName: string): boolean {
-  return keyedBlocks.has(blockName)
+export function isKeyValueBlock(blockName: string): boolean {
+  return keyValueBlocks.has(blockName)
 }
 
-const keyedBlocks: ReadonlySet<string> = new Set(['map', 'geo', 'geoip2', 'types', 'split_clients', 'charset_map'])
+const keyValueBlocks: ReadonlySet<string> = new Set(['map', 'geo', 'geoip2', 'types', 'split_clients', 'charset_map'])
 
 // For each directive, the indexes of the arguments in which `$` is a literal character. The `if` directive needs no
 // entry: its comparisons with `=` expand variables, and its patterns are passed as `regex` arguments, which are never
@@ -103,7 +103,7 @@ const ruleCache = new Map<string, DirectiveRule>()
  * Parses a row of `directiveTable`, such as `MHSLTV 1-`: the contexts, the number of arguments, and `{` for a block.
  * The number is exact (`2`), a range (`1-3`), a minimum (`1-`), or `flag` for one `on` or `off`.
  */
-function readRow(row: string): DirectiveRule {
+function parseTableRow(row: string): DirectiveRule {
   const [contexts = '', count = '', mark = ''] = row.split(' ')
   const isFlag = count === 'flag'
   const [minArgs = '1', maxArgs = minArgs] = isFlag ? ['1'] : count.split('-')

@@ -5,11 +5,11 @@
 /**
  * Returns the offset of the `}` that closes the block whose code begins at `from`, or -1 if the block is not closed.
  */
-export function endOfLua(text: string, from: number): number {
+export function findLuaBlockEnd(text: string, from: number): number {
   let depth = 1
   let offset = from
   while (offset < text.length) {
-    const skipped = skipLuaText(text, offset)
+    const skipped = skipStringOrComment(text, offset)
     if (skipped > offset) {
       offset = skipped
       continue
@@ -25,7 +25,7 @@ export function endOfLua(text: string, from: number): number {
 
 // Returns the offset after the comment, string or long bracket that starts at `offset`, or `offset` itself if none
 // starts there.
-function skipLuaText(text: string, offset: number): number {
+function skipStringOrComment(text: string, offset: number): number {
   if (text.startsWith('--', offset)) {
     const longCommentEnd = endOfLongBracket(text, offset + 2)
     if (longCommentEnd > 0) return longCommentEnd

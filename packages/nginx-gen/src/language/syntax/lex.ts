@@ -5,19 +5,19 @@
 
 /**
  * One statement: a directive (`simple`), the start or end of a block, a comment, the end of the text, or an error.
- * `next` is the offset at which to continue.
+ * `nextOffset` is the offset at which to continue.
  */
 export interface ConfigStatement {
   readonly kind: 'simple' | 'open' | 'close' | 'comment' | 'end' | 'error'
   /** The directive's name and arguments, unquoted. For a comment or an error, its text. */
-  readonly words: readonly string[]
+  readonly tokens: readonly string[]
   readonly start: number
-  readonly next: number
+  readonly nextOffset: number
 }
 
 /** Reads the statement that begins at or after `offset`. A comment between the words of a directive is skipped. */
 export function lexStatement(text: string, offset: number): ConfigStatement {
-  const words: string[] = []
+  const tokens: string[] = []
   let position = offset
   let start = -1
   for (;;) {
@@ -25,30 +25,32 @@ export function lexStatement(text: string, offset: number): ConfigStatement {
     if (start === -1) start = position
     const char = text[position]
     if (char === undefined) {
-      if (words.length === 0) return { kind: 'end', words: [], start, next: position }
-      return failure('expected ";" or "}", found the end of the file', start, position)
+      if (tokens.length === 0) return { kind: 'end', tokens: [], start, nextOffset: position }
+      return errorStatement('expected ";" or "}", found the end of the file', start, position)
     }
     if (char === '#') {
       const end = endOfLine(text, position)
-      if (words.length === 0)
-        return { kind: 'comment', words: [text.slice(position + 1, end).trim()], start: position, next: end }
+      if (tokens.length === 0)
+        return { kind: 'comment', tokens: [text.slice(position + 1, end).trim()], start: position, nextOffset: end }
       position = end
     } else if (char === ';' || char === '{') {
-      if (words.length === 0) return failure(`unexpected "${char}"`, start, position + 1)
-      return { kind: char === ';' ? 'simple' : 'open', words, start, next: position + 1 }
+      if (tokens.length === 0) return errorStatement(`unexpected "${char}"`, start, position + 1)
+      return { kind: char === ';' ? 'simple' : 'open', tokens, start, nextOffset: position + 1 }
     } else if (char === '}') {
-      if (words.length > 0) return failure('unexpected "}", expected ";" before it', start, position)
-      return { kind: 'close', words: [], start, next: position + 1 }
+      if (tokens.length > 0) return errorStatement('unexpected "}", expected ";" before it', start, position)
+      return { kind: 'close', tokens: [], start, nextOffset: position + 1 }
     } else {
       const token = char === '"' || char === "'" ? lexQuoted(text, position) : lexBare(text, position)
-      if ('error' in token) return failure(token.error, position, token.next)
-      words.push(token.word)
-      position = token.next
+      if ('error' in token) return errorStatement(token.error, position, token.nextOffset)
+      tokens.push(token.word)
+      position = token.nextOffset
     }
   }
 }
 
-type LexResult = { readonly word: string; readonly next: number } | { readonly error: string; readonly next: number }
+type LexResult =
+  | { readonly word: string; readonly nextOffset: number }
+  | { readonly error: string; readonly nextOffset: number }
 
 function lexQuoted(text: string, from: number): LexResult {
   const quote = text[from]
@@ -58,12 +60,12 @@ function lexQuoted(text: string, from: number): LexResult {
       const after = text[position + 1]
       // A quoted token must be followed by white space, `;`, `{` or the `)` of a condition.
       if (after !== undefined && !/[ \t\r\n;{)]/.test(after)) {
-        return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, next: position + 1 }
+        return { error: `unexpected ${JSON.stringify(after)} after a quoted word`, nextOffset: position + 1 }
       }
-      return { word: unescapeToken(text.slice(from + 1, position)), next: position + 1 }
+      return { word: unescapeToken(text.slice(from + 1, position)), nextOffset: position + 1 }
     }
   }
-  return { error: 'expected the closing quote, found the end of the file', next: text.length }
+  return { error: 'expected the closing quote, found the end of the file', nextOffset: text.length }
 }
 
 function lexBare(text: string, from: number): LexResult {
@@ -77,7 +79,7 @@ function lexBare(text: string, from: number): LexResult {
   }
   return {
     word: unescapeToken(text.slice(from, Math.min(position, text.length))),
-    next: Math.min(position, text.length),
+    nextOffset: Math.min(position, text.length),
   }
 }
 
@@ -99,6 +101,6 @@ function endOfLine(text: string, from: number): number {
   return end === -1 ? text.length : end
 }
 
-function failure(message: string, start: number, next: number): ConfigStatement {
-  return { kind: 'error', words: [message], start, next }
+function errorStatement(message: string, start: number, nextOffset: number): ConfigStatement {
+  return { kind: 'error', tokens: [message], start, nextOffset }
 }

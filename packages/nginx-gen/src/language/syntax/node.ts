@@ -43,7 +43,7 @@ export interface TextArgument {
    * route, so the text cannot be written into that location. This field says what replaces it there. The printer
    * ignores it.
    */
-  readonly carrier?: Carrier
+  readonly carrier?: PerRouteMarker
 }
 
 /**
@@ -52,7 +52,7 @@ export interface TextArgument {
  * - `variable`: the argument becomes the nginx variable `name`, which Lua sets to the text of the selected route.
  * - `matched`: the argument is a regex that Lua has already matched when it selected the route.
  */
-export type Carrier =
+export type PerRouteMarker =
   | {
       readonly kind: 'variable'
       readonly name: string

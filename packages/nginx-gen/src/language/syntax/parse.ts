@@ -4,7 +4,7 @@
 import type { Problem, WithProblems } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import { type ConfigStatement, lexStatement } from './lex.ts'
-import { endOfLua } from './lex-lua.ts'
+import { findLuaBlockEnd } from './lex-lua.ts'
 import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, interpolated } from './node.ts'
 
 /**
@@ -19,7 +19,7 @@ export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems
     text,
     fileName,
     problems: [],
-    lines: lineStarts(text),
+    lineOffsets: lineStarts(text),
     offset: 0,
     depth: 0,
     isTooDeep: false,
@@ -40,7 +40,7 @@ interface ParserState {
   readonly fileName: string
   readonly problems: Problem[]
   /** The offset at which each line starts. */
-  readonly lines: readonly number[]
+  readonly lineOffsets: readonly number[]
   offset: number
   depth: number
   /** Set once `depth` exceeds `maxDepth`. The rest of the text is then skipped, and the whole tree is discarded. */
@@ -55,18 +55,18 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
   const children: ConfigNode[] = []
   for (;;) {
     const statement = lexStatement(state.text, state.offset)
-    state.offset = statement.next
+    state.offset = statement.nextOffset
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
     // The only word of an `error` statement is its message.
-    if (statement.kind === 'error') report(state, statement.words[0] ?? '', statement.start)
+    if (statement.kind === 'error') report(state, statement.tokens[0] ?? '', statement.start)
     else children.push(parseStatement(state, statement))
   }
 }
 
 function parseStatement(state: ParserState, statement: ConfigStatement): ConfigNode {
   const position = positionAt(state, statement.start)
-  const [name = '', ...tokens] = statement.words
+  const [name = '', ...tokens] = statement.tokens
   // The only word of a comment is its text.
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
   // An `interpolated` argument is one in which `$variables` expand.
@@ -84,12 +84,12 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
   else if (!state.isTooDeep) {
     report(state, `expected "}" that closes ${name}, found the end of the file`, statement.start)
   }
-  return { kind: 'block', name, args: name === 'if' ? conditionOf(state, statement) : args, children, position }
+  return { kind: 'block', name, args: name === 'if' ? parseIfCondition(state, statement) : args, children, position }
 }
 
-/** Parses the body of a Lua block, which has Lua's syntax. `endOfLua` returns -1 if the block is never closed. */
+/** Parses the body of a Lua block, which has Lua's syntax. `findLuaBlockEnd` returns -1 if the block is never closed. */
 function parseLua(state: ParserState, name: string, position: ConfigPosition): ConfigNode {
-  const end = endOfLua(state.text, state.offset)
+  const end = findLuaBlockEnd(state.text, state.offset)
   if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.offset)
   const code = state.text.slice(state.offset, end === -1 ? undefined : end)
   state.offset = end === -1 ? state.text.length : end + 1
@@ -98,8 +98,8 @@ function parseLua(state: ParserState, name: string, position: ConfigPosition): C
 
 // Strips the parentheses from an `if` condition. `if ($a = b)` is lexed as `($a`, `=` and `b)`. If the last token is
 // quoted, `)` is a separate token.
-function conditionOf(state: ParserState, statement: ConfigStatement): Argument[] {
-  const tokens = statement.words.slice(1)
+function parseIfCondition(state: ParserState, statement: ConfigStatement): Argument[] {
+  const tokens = statement.tokens.slice(1)
   if (!tokens[0]?.startsWith('(') || !tokens.at(-1)?.endsWith(')')) {
     report(state, 'expected a condition in parentheses behind if', statement.start)
   }
@@ -142,11 +142,11 @@ function lineStarts(text: string): number[] {
 /** Converts an offset into a line and column, by binary search. */
 function positionAt(state: ParserState, offset: number): ConfigPosition {
   let low = 0
-  let high = state.lines.length - 1
+  let high = state.lineOffsets.length - 1
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
-    if ((state.lines[middle] as number) <= offset) low = middle
+    if ((state.lineOffsets[middle] as number) <= offset) low = middle
     else high = middle - 1
   }
-  return { line: low + 1, column: offset - (state.lines[low] as number) + 1 }
+  return { line: low + 1, column: offset - (state.lineOffsets[low] as number) + 1 }
 }

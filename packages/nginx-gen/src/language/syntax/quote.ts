@@ -36,18 +36,18 @@ export function quoteArgument(argument: Argument, position: ArgumentPosition): s
  * Line breaks and tabs are escaped, so that a directive stays on one line.
  */
 export function quoteText(text: string): string {
-  if (plainWord.test(text) || safeBare.test(text)) return text
+  if (plainWord.test(text) || safeWithoutQuotes.test(text)) return text
   const escaped = text.replaceAll(/[\\"\n\r\t\0]/g, (c) => escapes[c] ?? '')
   return `"${escaped}"`
 }
 
-// A fast path that matches most arguments. It is a subset of `safeBare`.
+// A fast path that matches most arguments. It is a subset of `safeWithoutQuotes`.
 const plainWord = /^\$?[A-Za-z0-9_./=:~*-]+$/
 
 // Matches text that needs no quotes: no white space, quote, `;`, brace, backslash or control character (`\p{C}`).
 // `${name}` is allowed, because nginx reads it as part of the token. The two groups are the same, except that the
 // first also excludes `#`, which would start a comment.
-const safeBare = /^(?:[^\s"'\\;{}#$\p{C}]|\$\{\w+\}|\$(?!\{))(?:[^\s"'\\;{}$\p{C}]|\$\{\w+\}|\$(?!\{))*$/u
+const safeWithoutQuotes = /^(?:[^\s"'\\;{}#$\p{C}]|\$\{\w+\}|\$(?!\{))(?:[^\s"'\\;{}$\p{C}]|\$\{\w+\}|\$(?!\{))*$/u
 
 const escapes: { readonly [character: string]: string } = {
   '\\': '\\\\',

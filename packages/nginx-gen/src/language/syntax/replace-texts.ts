@@ -7,12 +7,12 @@ import type { Argument, ConfigNode, TextArgument } from './node.ts'
  * Applies `replace` to every argument of a node and its children. Returns the same object if nothing changed, so that
  * caches stay valid.
  */
-export function replaceTexts(node: ConfigNode, replace: (text: TextArgument) => TextArgument): ConfigNode {
+export function mapTextArguments(node: ConfigNode, replace: (text: TextArgument) => TextArgument): ConfigNode {
   if (node.kind !== 'directive' && node.kind !== 'block') return node
   const args = node.args.map((arg) => replaceArgument(arg, replace))
   const isSame = args.every((arg, index) => arg === node.args[index])
   if (node.kind === 'directive') return isSame ? node : { ...node, args }
-  const children = node.children.map((child) => replaceTexts(child, replace))
+  const children = node.children.map((child) => mapTextArguments(child, replace))
   return isSame && children.every((child, index) => child === node.children[index]) ? node : { ...node, args, children }
 }
 

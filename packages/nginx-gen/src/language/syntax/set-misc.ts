@@ -3,7 +3,7 @@
 // example, `set_md5 $hash $uri;` becomes `set_by_lua $hash "return ngx.md5(ngx.arg[1])" $uri;`.
 
 import { lexStatement } from './lex.ts'
-import { endOfLua } from './lex-lua.ts'
+import { findLuaBlockEnd } from './lex-lua.ts'
 import { type Raw, raw } from './node.ts'
 import { quoteText } from './quote.ts'
 
@@ -21,25 +21,25 @@ const expressions: ReadonlyMap<string, string> = new Map([
 ])
 
 /** Rewrites the set-misc directives of a user's snippet, and returns a node that is printed verbatim in nginx.conf. */
-export function snippetNode(text: string): Raw {
+export function renderUserSnippet(text: string): Raw {
   let rewritten = ''
   let copiedUpTo = 0
   for (let offset = 0; offset < text.length; ) {
-    // A statement of kind `simple` ends in `;`, and one of kind `open` in `{`. `next` is the offset after it.
-    const { kind, words, start, next } = lexStatement(text, offset)
+    // A statement of kind `simple` ends in `;`, and one of kind `open` in `{`. `nextOffset` is the offset after it.
+    const { kind, tokens, start, nextOffset } = lexStatement(text, offset)
     // With one argument, the directive transforms the variable in place.
-    const [name = '', target, source = target] = words
+    const [name = '', target, source = target] = tokens
     // Always advance, so that the loop ends on malformed text too.
-    offset = Math.max(next, offset + 1)
+    offset = Math.max(nextOffset, offset + 1)
     // Skip the body of a Lua block, which is not nginx syntax.
     const isLuaBlock = kind === 'open' && name.endsWith('_by_lua_block')
-    if (isLuaBlock) offset = Math.max(offset, endOfLua(text, next))
+    if (isLuaBlock) offset = Math.max(offset, findLuaBlockEnd(text, nextOffset))
     const expression = expressions.get(name)
     if (kind !== 'simple' || expression === undefined) continue
     if (target === undefined || source === undefined) continue
     const args = [target, `return ${expression}`, source, ...(name === 'set_if_empty' ? [target] : [])]
     rewritten += `${text.slice(copiedUpTo, start)}set_by_lua ${args.map(quoteText).join(' ')};`
-    copiedUpTo = next
+    copiedUpTo = nextOffset
   }
   return raw(rewritten + text.slice(copiedUpTo))
 }

@@ -1,7 +1,7 @@
 // Finds the directives that a snippet contains and the variables that it defines. A snippet is nginx configuration text
 // that a user supplies, as in the `server-snippet` annotation.
 
-import { hasKeys } from './directives.ts'
+import { isKeyValueBlock } from './directives.ts'
 import { raw } from './node.ts'
 import { type PlainNode, plainTree } from './plain.ts'
 
@@ -19,30 +19,30 @@ export function snippetDirectives(text: string | undefined): readonly PlainNode[
 
 /**
  * Flattens the nodes and all their descendants into one list. It does not descend into blocks such as `map` and `geo`
- * (`hasKeys`), which contain key-value entries instead of directives.
+ * (`isKeyValueBlock`), which contain key-value entries instead of directives.
  */
-export function nestedDirectives(nodes: readonly PlainNode[]): readonly PlainNode[] {
-  return nodes.flatMap((node) => [node, ...(hasKeys(node.name) ? [] : nestedDirectives(node.children ?? []))])
+export function flattenDirectives(nodes: readonly PlainNode[]): readonly PlainNode[] {
+  return nodes.flatMap((node) => [node, ...(isKeyValueBlock(node.name) ? [] : flattenDirectives(node.children ?? []))])
 }
 
 /** Returns the names of the variables that a snippet defines, in lower case and without `$`. */
 export function definedVariables(text: string): readonly string[] {
   // `geoip2` defines one variable for each entry, `map` and `geo` define their last argument, and directives such as
   // `set` and `auth_request_set` define their first.
-  const targets = nestedDirectives(snippetDirectives(text)).flatMap(({ name, args, children = [] }) => {
+  const targets = flattenDirectives(snippetDirectives(text)).flatMap(({ name, args, children = [] }) => {
     if (name === 'geoip2') return children.map((child) => child.name)
-    if (hasKeys(name)) return args.slice(-1)
+    if (isKeyValueBlock(name)) return args.slice(-1)
     return /^set$|^set_|_set$/.test(name) ? args.slice(0, 1) : []
   })
   // The parser drops the arguments of a Lua block, so the variable of `set_by_lua_block` is found by a regex.
   const byLua = [...text.matchAll(/set_by_lua_block\s+(\$\w+)/g)].map(([, name = '']) => name)
-  return [...[...targets, ...byLua].map((name) => name.slice(1).toLowerCase()), ...namedGroups(text)]
+  return [...[...targets, ...byLua].map((name) => name.slice(1).toLowerCase()), ...captureGroupNames(text)]
 }
 
 /**
  * Returns the lower-case names of the capture groups `(?<name>`, `(?P<name>` and `(?'name'` in a text. nginx defines a
  * variable for each.
  */
-export function namedGroups(text: string): readonly string[] {
+export function captureGroupNames(text: string): readonly string[] {
   return [...text.matchAll(/\(\?(?:P?<|')(\w+)/g)].map(([, name = '']) => name.toLowerCase())
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { compiles } from './compiles.ts'
-import { nativePattern } from './native-pattern.ts'
+import { isValidPcre } from './compiles.ts'
+import { compileNativePattern } from './native-pattern.ts'
 import { compilePattern, mayHitMatchLimit } from './pattern.ts'
 
 it.each([
@@ -11,7 +11,7 @@ it.each([
   '^/(?!admin|api)(.*)',
   '^(dev|stage|prod)\\.(.+)\\.(.+)\\.test$',
 ])('%s has a small bound on its backtracking steps', (pattern) => {
-  expect(nativePattern(pattern, true).steps(64)).toBeLessThan(1e8)
+  expect(compileNativePattern(pattern, true).worstCaseSteps(64)).toBeLessThan(1e8)
 })
 
 it.each([
@@ -25,7 +25,7 @@ it.each([
   '(?=(a+)+b)',
   '^(A|a)*x',
 ])('%s is not evaluated on a long subject, and is reported as possibly hitting the match limit', (pattern) => {
-  expect(compiles(pattern)).toBe(true)
+  expect(isValidPcre(pattern)).toBe(true)
   expect(compilePattern(pattern, true)?.test('a'.repeat(60))).toBe(false)
   expect(mayHitMatchLimit(pattern, 'a'.repeat(60))).toBe(true)
 })

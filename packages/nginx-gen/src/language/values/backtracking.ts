@@ -4,7 +4,7 @@
 // A choice between alternatives or repetitions is free if the next character decides it, as in `([a-z]+\.)*`. Every
 // other choice multiplies the work.
 //
-// The pattern is parsed into `Part`s, which `sequence`, `choice` and `repeat` combine. A part is evaluated in two
+// The pattern is parsed into `PatternPart`s, which `sequence`, `choice` and `repeat` combine. A part is evaluated in two
 // stages: `part.matchCount(follow)` runs once for the pattern, and the function that it returns runs for each subject
 // length. For `a*` followed by `a`, that function gives `length + 1`. Followed by `b`, it gives 1.
 
@@ -20,22 +20,22 @@ const endOfPattern = 1n << 130n
 const anyCharacter = endOfPattern - 1n
 
 /** The analysis of one part of a pattern. */
-interface Part {
+interface PatternPart {
   /** The characters that a match of this part can start with. */
-  readonly first: Characters
+  readonly firstCharacters: Characters
   readonly mayBeEmpty: boolean
   /**
-   * Returns a bound on the number of ways in which this part can match. `follow` has the characters that the rest of
+   * Returns a bound on the number of ways in which this part can match. `followCharacters` has the characters that the rest of
    * the pattern can start with: for `a*` in `a*[bc]`, these are `b` and `c`.
    */
-  readonly matchCount: (follow: Characters) => MatchCount
+  readonly matchCountGiven: (followCharacters: Characters) => MatchCountBound
 }
 
 /** Maps the length of the subject to the number of different matches that the engine may have to try. */
-type MatchCount = (length: number) => number
+type MatchCountBound = (length: number) => number
 
-const singleMatch: MatchCount = () => 1
-const empty: Part = { first: 0n, mayBeEmpty: true, matchCount: () => singleMatch }
+const singleMatch: MatchCountBound = () => 1
+const empty: PatternPart = { firstCharacters: 0n, mayBeEmpty: true, matchCountGiven: () => singleMatch }
 
 /**
  * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
@@ -47,10 +47,10 @@ const tokenPattern =
  * Returns a function that bounds the steps needed to match a subject of a given length. `source` must be a valid
  * JavaScript pattern. The bound may be `Infinity`.
  */
-export function backtrackingSteps(source: string): (length: number) => number {
+export function createBacktrackingBound(source: string): (length: number) => number {
   const tokens = source.match(tokenPattern) ?? []
   const alternatives = parseAlternatives(tokens.values())
-  const matchCount = choice(alternatives).matchCount(endOfPattern)
+  const matchCount = choice(alternatives).matchCountGiven(endOfPattern)
   const isAnchored = tokens[0] === '^' && alternatives.length === 1
   // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
   // position, which costs another. The last factor makes the bound grow with the size of the pattern.
@@ -61,11 +61,11 @@ export function backtrackingSteps(source: string): (length: number) => number {
  * Consumes the tokens up to the next `)`, and returns one part for each alternative. A recursive call advances the same
  * iterator, so its caller continues after the group.
  */
-function parseAlternatives(tokens: IterableIterator<string>): Part[] {
-  const alternatives: Part[][] = [[]]
+function parseAlternatives(tokens: IterableIterator<string>): PatternPart[] {
+  const alternatives: PatternPart[][] = [[]]
   for (const text of tokens) {
     if (text === ')') break
-    const items = alternatives.at(-1) as Part[]
+    const items = alternatives.at(-1) as PatternPart[]
     const counts = parseQuantifier(text)
     if (text === '|') alternatives.push([])
     else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
@@ -91,14 +91,14 @@ function parseQuantifier(text: string): readonly [min: number, max: number] | un
 }
 
 /** Analyzes a token that is not a group, a quantifier or `|`: an anchor, a back reference, or a single character. */
-function atom(text: string): Part {
+function atom(text: string): PatternPart {
   if (text === '^' || text === '\\b' || text === '\\B') return empty
   // A back reference can match any text, of any length up to that of the subject.
   if (/^\\(?:[1-9]|k<)/.test(text))
-    return { first: anyCharacter, mayBeEmpty: true, matchCount: () => (length) => length + 1 }
+    return { firstCharacters: anyCharacter, mayBeEmpty: true, matchCountGiven: () => (length) => length + 1 }
   // `$` also matches before a final newline.
-  const first = text === '$' ? endOfSubject | bitOf('\n'.charCodeAt(0)) : charactersOf(text)
-  return { first, mayBeEmpty: false, matchCount: () => singleMatch }
+  const firstCharacters = text === '$' ? endOfSubject | bitOf('\n'.charCodeAt(0)) : charactersOf(text)
+  return { firstCharacters, mayBeEmpty: false, matchCountGiven: () => singleMatch }
 }
 
 /**
@@ -123,23 +123,23 @@ function bitOf(code: number): Characters {
 
 /**
  * Returns the characters that the part and the rest of the pattern, taken together, can start with. The first
- * characters of the rest (`follow`) count only if the part may match the empty string.
+ * characters of the rest (`followCharacters`) count only if the part may match the empty string.
  */
-function startOf({ first, mayBeEmpty }: Part, follow: Characters): Characters {
-  return mayBeEmpty ? first | follow : first
+function firstCharactersWith({ firstCharacters, mayBeEmpty }: PatternPart, followCharacters: Characters): Characters {
+  return mayBeEmpty ? firstCharacters | followCharacters : firstCharacters
 }
 
-function sequence(items: readonly Part[]): Part {
+function sequence(items: readonly PatternPart[]): PatternPart {
   return {
-    first: items.reduceRight((follow, item) => startOf(item, follow), 0n),
+    firstCharacters: items.reduceRight((followCharacters, item) => firstCharactersWith(item, followCharacters), 0n),
     mayBeEmpty: items.every(({ mayBeEmpty }) => mayBeEmpty),
-    matchCount: (follow) => {
-      const factors: MatchCount[] = []
-      let next = follow
+    matchCountGiven: (followCharacters) => {
+      const factors: MatchCountBound[] = []
+      let next = followCharacters
       // Go from right to left, because each item needs the characters that may follow it.
       for (const item of items.toReversed()) {
-        factors.push(item.matchCount(next))
-        next = startOf(item, next)
+        factors.push(item.matchCountGiven(next))
+        next = firstCharactersWith(item, next)
       }
       const ambiguousFactors = factors.filter((matchCount) => matchCount !== singleMatch)
       return ambiguousFactors.length === 0
@@ -151,21 +151,26 @@ function sequence(items: readonly Part[]): Part {
 
 /** One alternative of a choice, given what follows the choice. */
 interface Branch {
-  readonly start: Characters
-  readonly matchCount: MatchCount
+  readonly firstCharacters: Characters
+  readonly matchCount: MatchCountBound
 }
 
-function choice(alternatives: readonly Part[]): Part {
+function choice(alternatives: readonly PatternPart[]): PatternPart {
   return {
-    first: alternatives.reduce((characters, { first }) => characters | first, 0n),
+    firstCharacters: alternatives.reduce((characters, { firstCharacters }) => characters | firstCharacters, 0n),
     mayBeEmpty: alternatives.some(({ mayBeEmpty }) => mayBeEmpty),
-    matchCount: (follow) => {
+    matchCountGiven: (followCharacters) => {
       const branches = alternatives.map(
-        (part): Branch => ({ start: startOf(part, follow), matchCount: part.matchCount(follow) }),
+        (part): Branch => ({
+          firstCharacters: firstCharactersWith(part, followCharacters),
+          matchCount: part.matchCountGiven(followCharacters),
+        }),
       )
       // The engine may have to try all branches that can start with the same character, so their counts add up. The
       // largest such sum is the bound.
-      const overlapSets = branches.map(({ start }) => branches.filter((other) => (other.start & start) !== 0n))
+      const overlapSets = branches.map(({ firstCharacters }) =>
+        branches.filter((other) => (other.firstCharacters & firstCharacters) !== 0n),
+      )
       return (length) => Math.max(1, ...sumsOfCounts(overlapSets, branches, length))
     },
   }
@@ -178,20 +183,20 @@ function sumsOfCounts(sets: readonly (readonly Branch[])[], allBranches: readonl
 }
 
 /** A lookahead or lookbehind consumes nothing, but each attempt at it may scan the subject. */
-function lookAround(body: Part): Part {
-  const matchCount = body.matchCount(endOfPattern)
-  return { ...empty, matchCount: () => (length) => matchCount(length) * (length + 1) }
+function lookAround(body: PatternPart): PatternPart {
+  const matchCount = body.matchCountGiven(endOfPattern)
+  return { ...empty, matchCountGiven: () => (length) => matchCount(length) * (length + 1) }
 }
 
-function repeat(body: Part, [min, max]: readonly [number, number]): Part {
+function repeat(body: PatternPart, [min, max]: readonly [number, number]): PatternPart {
   return {
-    first: body.first,
+    firstCharacters: body.firstCharacters,
     mayBeEmpty: min === 0 || body.mayBeEmpty,
-    matchCount: (follow) => {
+    matchCountGiven: (followCharacters) => {
       // If the body can repeat, it may be followed by itself.
-      const bodyCount = body.matchCount(max > 1 ? body.first | follow : follow)
+      const bodyCount = body.matchCountGiven(max > 1 ? body.firstCharacters | followCharacters : followCharacters)
       // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
-      const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
+      const hasChoice = min < max && (body.mayBeEmpty || (body.firstCharacters & followCharacters) !== 0n)
       return (length) => {
         // Beyond the required `min`, each repetition must consume a character, so `length` limits their number.
         const rounds = Math.min(max, Math.max(min, length))

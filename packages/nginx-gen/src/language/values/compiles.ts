@@ -4,16 +4,16 @@
 // One invalid pattern would make every later reload fail, so doubtful patterns are rejected. The pattern is compiled
 // with JavaScript's engine, with extra checks for the syntax where JavaScript is more lenient than PCRE2.
 
-import { pcreSource } from './pcre-source.ts'
+import { translatePcre } from './pcre-source.ts'
 
 /** nginx limits the length of an argument, and real patterns are far shorter than this. */
 const maxPatternLength = 1024
 
 /** Predicts whether PCRE2 compiles `pattern`, given without nginx's `~` prefix. Some valid patterns give false. */
-export function compiles(pattern: string): boolean {
+export function isValidPcre(pattern: string): boolean {
   if (pattern.length > maxPatternLength) return false
   // The pattern in JavaScript syntax, or `undefined` if it cannot be translated.
-  const source = pcreSource(pattern)?.source
+  const source = translatePcre(pattern)?.source
   if (source === undefined || lenientInJavaScript.some((syntax) => syntax.test(source))) return false
   try {
     new RegExp(source)

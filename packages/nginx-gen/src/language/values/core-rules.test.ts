@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
 import { imageModsecurity } from '../../read/flags/image-modules.ts'
 import { simulateRequest } from '../../simulate/run.ts'
-import { shop } from '../../testing/shop.ts'
-import { whyVariablesIgnored } from './core-rules.ts'
+import { renderShop } from '../../testing/shop.ts'
+import { whyCrsVariablesIgnored } from './core-rules.ts'
 
 const setting = (name: string) => `SecAction "id:900000,phase:1,pass,nolog,setvar:${name}=2"`
 
@@ -16,7 +16,7 @@ it.each([
   [setting('tx.restricted_headers_basic'), '4.22.0', undefined],
   [setting('tx.paranoia_level'), undefined, undefined],
 ])('checks whether %s has an effect under core rule set %s', (rules, version, name) => {
-  expect(whyVariablesIgnored(rules, version)).toEqual(name && expect.stringContaining(name))
+  expect(whyCrsVariablesIgnored(rules, version)).toEqual(name && expect.stringContaining(name))
 })
 
 it.each([
@@ -30,7 +30,7 @@ it.each([
   const snippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
   const include = { 'modsecurity-snippet': `Include ${imageModsecurity.coreRules}` }
   const warnings = (annotations, configMap) =>
-    shop({
+    renderShop({
       annotations,
       configMap: { ...snippets, 'enable-modsecurity': 'true', ...configMap },
       options: { modules: { modsecurity: { ...imageModsecurity, coreRulesVersion } } },
@@ -42,7 +42,7 @@ it.each([
 
 it('warns about a version 4 variable in the ConfigMap and in an Ingress, and still applies their rules', () => {
   const snippet = { 'enable-modsecurity': 'true', 'modsecurity-snippet': setting('tx.blocking_paranoia_level') }
-  const { problems, text } = shop({
+  const { problems, text } = renderShop({
     annotations: snippet,
     configMap: { ...snippet, 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
     options: { modules: { modsecurity: imageModsecurity } },
@@ -66,7 +66,7 @@ it.each([
     const test = { configMap: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } }
     const asked = { 'enable-modsecurity': 'true', [key]: 'true', 'modsecurity-snippet': `SecRuleEngine ${engine}` }
     const modules = { modsecurity: { rules: '/rules.conf', coreRules: undefined } }
-    const { problems, tree } = shop({ ...test, [place]: asked, options: { modules } })
+    const { problems, tree } = renderShop({ ...test, [place]: asked, options: { modules } })
     expect(problems).toContainEqual(expect.objectContaining({ severity, path: expect.stringContaining(key) }))
     expect(simulateRequest(tree, { host: 'tea.example' }).outcome.kind).toBe(kind)
   },

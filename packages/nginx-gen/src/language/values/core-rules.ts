@@ -24,18 +24,18 @@ export function includesCoreRules(rules: string): boolean {
 }
 
 /** Returns `coreRulesDifference` if the snippet includes the core rule set, and otherwise `undefined`. */
-export function differenceOfRules(rules: string): string | undefined {
+export function coreRulesDifferenceFor(rules: string): string | undefined {
   return includesCoreRules(rules) ? coreRulesDifference : undefined
 }
 
 /** The message for a configuration that enables the core rule set when it is not installed. */
-export const missingCoreRules = 'the OWASP core rule set is not installed (modsecurity-crs)'
+export const missingCoreRulesMessage = 'the OWASP core rule set is not installed (modsecurity-crs)'
 
 /**
  * Returns a message if the rules use variables that only the other major CRS version reads, and that therefore have no
  * effect. `version` is the installed CRS version. Returns `undefined` if it is unknown or no such variable is used.
  */
-export function whyVariablesIgnored(rules: string, version: string | undefined): string | undefined {
+export function whyCrsVariablesIgnored(rules: string, version: string | undefined): string | undefined {
   if (version === undefined) return undefined
   const otherVersion = version.startsWith('3.') ? 4 : 3
   const variable = otherVersion === 4 ? version4Variable : version3Variable
@@ -44,7 +44,7 @@ export function whyVariablesIgnored(rules: string, version: string | undefined):
   return `only core rule set ${otherVersion} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
-/** Accompanies the message of `whyVariablesIgnored`, and tells the user what happens as a result. */
+/** Accompanies the message of `whyCrsVariablesIgnored`, and tells the user what happens as a result. */
 export const ignoredVariablesFallback = 'those settings have no effect; the other rules apply'
 
 /**
@@ -52,12 +52,12 @@ export const ignoredVariablesFallback = 'those settings have no effect; the othe
  * 4.25 is the oldest supported line. A version without a patch number gives no message. Tools that cannot inspect the
  * installed rules therefore never warn, because they assume `imageCoreRulesVersion`.
  */
-export function whyOutdated(version: string | undefined): string | undefined {
+export function whyCoreRulesOutdated(version: string | undefined): string | undefined {
   const [, major, minor] = /^(\d+)\.(\d+)\.\d/.exec(version ?? '') ?? []
   const isOutdated = Number(major) < 4 || (Number(major) === 4 && Number(minor) < 25)
   if (!isOutdated) return undefined
   return `core rule set ${version} is past its end of life; mount 4.25 or later with the chart value controller.coreRuleSet`
 }
 
-/** Accompanies the message of `whyOutdated`, and tells the user what happens as a result. */
-export const outdatedFallback = 'its rules apply, but get no security fixes'
+/** Accompanies the message of `whyCoreRulesOutdated`, and tells the user what happens as a result. */
+export const outdatedCoreRulesFallback = 'its rules apply, but get no security fixes'

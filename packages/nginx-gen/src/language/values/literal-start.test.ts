@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { literalEnd, literalStart } from './literal-start.ts'
+import { regexLiteralPrefix, regexLiteralSuffix } from './literal-start.ts'
 
 const rows: readonly (readonly [fact: string, pattern: string, start: string])[] = [
   ['the prefix of a plain path is the whole path in lower case', '/Tea/Cup', '/tea/cup'],
@@ -13,7 +13,7 @@ const rows: readonly (readonly [fact: string, pattern: string, start: string])[]
   ['a pattern with a quoted run has no prefix', '/tea\\Q(\\E|/milk', ''],
 ]
 it.each(rows)('%s', (_, pattern, start) => {
-  expect(literalStart(pattern)).toBe(start)
+  expect(regexLiteralPrefix(pattern)).toBe(start)
 })
 
 it.each([
@@ -28,5 +28,5 @@ it.each([
   ['(?x)a#\\.example$', ''],
   ['a(*ACCEPT)\\.example$', ''],
 ])('every match of %s ends with "%s"', (pattern, end) => {
-  expect(literalEnd(pattern)).toBe(end)
+  expect(regexLiteralSuffix(pattern)).toBe(end)
 })

@@ -5,7 +5,7 @@
  * Returns the lower-case text that every match of `^pattern` starts with: `/api/(.*)` gives `/api/`. Returns the empty
  * string if no prefix is certain.
  */
-export function literalStart(pattern: string): string {
+export function regexLiteralPrefix(pattern: string): string {
   // `a|b` has no single prefix. PCRE's `(?...)` groups and `\Q` quoting are not analysed, and could hide such a `|`.
   if (hasTopLevelAlternation(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
   const [prefix = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
@@ -19,7 +19,7 @@ export function literalStart(pattern: string): string {
  * Returns the lower-case text that every match ends with, for a pattern that ends in `$`: `.*\.example\.org$` gives
  * `.example.org`. Returns the empty string if no suffix is certain.
  */
-export function literalEnd(pattern: string): string {
+export function regexLiteralSuffix(pattern: string): string {
   if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
   const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
   // The suffix may begin inside an escape: in `\d\.org$`, the `d` is not a literal. That is possible if a backslash

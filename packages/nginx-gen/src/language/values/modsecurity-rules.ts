@@ -3,7 +3,7 @@
 import { lexStatement } from '../syntax/lex.ts'
 
 /** Reports whether the rules make ModSecurity block requests instead of only logging them. */
-export function enforcesRules(rules: string): boolean {
+export function enablesBlockingMode(rules: string): boolean {
   return /^[ \t]*SecRuleEngine[ \t]+"?On\b/im.test(rules)
 }
 
@@ -14,7 +14,7 @@ export function enforcesRules(rules: string): boolean {
  */
 export function readAsSingleQuoted(text: string): string | null {
   const statement = `'${text}';`
-  const { words, next, kind } = lexStatement(statement, 0)
-  const isOneStatement = kind === 'simple' && next === statement.length
-  return isOneStatement && words.length === 1 ? (words[0] ?? '') : null
+  const { tokens, nextOffset, kind } = lexStatement(statement, 0)
+  const isOneStatement = kind === 'simple' && nextOffset === statement.length
+  return isOneStatement && tokens.length === 1 ? (tokens[0] ?? '') : null
 }

@@ -1,8 +1,8 @@
 // Compiles a PCRE pattern, such as a regex path of an Ingress, into a JavaScript `RegExp`. A `RegExp` backtracks
 // without a limit, so each pattern comes with a bound on its work, which callers must check before they run it.
 
-import { backtrackingSteps } from './backtracking.ts'
-import { pcreSource } from './pcre-source.ts'
+import { createBacktrackingBound } from './backtracking.ts'
+import { translatePcre } from './pcre-source.ts'
 
 /** A PCRE pattern compiled as a JavaScript `RegExp`, with a bound on its cost. */
 export interface NativePattern {
@@ -12,40 +12,42 @@ export interface NativePattern {
    * Returns an upper bound on the backtracking steps, in both JavaScript and PCRE, for an input of this length. It is
    * `Infinity` if the pattern could not be compiled.
    */
-  readonly steps: (length: number) => number
+  readonly worstCaseSteps: (length: number) => number
 }
 
 const cache = new Map<string, NativePattern>()
 const maxCached = 2000
-const unsupported: NativePattern = { regex: undefined, steps: () => Infinity }
+const unsupported: NativePattern = { regex: undefined, worstCaseSteps: () => Infinity }
 
 /** Compiles and caches a PCRE pattern. `ignoresCase` corresponds to nginx's `~*`. */
-export function nativePattern(pattern: string, ignoresCase: boolean): NativePattern {
+export function compileNativePattern(pattern: string, ignoresCase: boolean): NativePattern {
   const key = `${ignoresCase ? 'i' : ''}/${pattern}`
-  const compiled = cache.get(key) ?? compile(pattern, ignoresCase)
+  const compiled = cache.get(key) ?? compileUncached(pattern, ignoresCase)
   if (cache.size > maxCached) cache.clear()
   cache.set(key, compiled)
   return compiled
 }
 
-function compile(pattern: string, ignoresCase: boolean): NativePattern {
+function compileUncached(pattern: string, ignoresCase: boolean): NativePattern {
   // If the whole pattern ignores case and never turns that off with `(?-i)`, then `(?i)` changes nothing. Remove it,
-  // because `pcreSource`, which rewrites PCRE syntax for JavaScript, cannot translate it exactly in mid-pattern.
+  // because `translatePcre`, which rewrites PCRE syntax for JavaScript, cannot translate it exactly in mid-pattern.
   const canDropInlineFlag = ignoresCase && !pattern.includes('(?-')
-  const rewritten = pcreSource(canDropInlineFlag ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
+  const rewritten = translatePcre(
+    canDropInlineFlag ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern,
+  )
   if (rewritten === undefined) return unsupported
   try {
     const flags = new Set(rewritten.flags)
     if (ignoresCase) flags.add('i')
     const regex = new RegExp(rewritten.source, [...flags].join(''))
-    const bound = backtrackingSteps(rewritten.source)
+    const computeWorstCaseSteps = createBacktrackingBound(rewritten.source)
     const stepsByLength = new Map<number, number>()
-    const steps = (length: number): number => {
-      if (!stepsByLength.has(length)) stepsByLength.set(length, bound(length))
+    const worstCaseSteps = (length: number): number => {
+      if (!stepsByLength.has(length)) stepsByLength.set(length, computeWorstCaseSteps(length))
       return stepsByLength.get(length) as number
     }
     // An inexact rewrite has substitutes for features that JavaScript lacks. It gives a bound, but would match wrongly.
-    return { regex: rewritten.isExact ? regex : undefined, steps }
+    return { regex: rewritten.isExact ? regex : undefined, worstCaseSteps }
   } catch {
     return unsupported
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { compiles } from './compiles.ts'
+import { isValidPcre } from './compiles.ts'
 import { compilePattern } from './pattern.ts'
 
 it.each([
@@ -11,17 +11,17 @@ it.each([
   ['^a\\++$', 'a++', 'aa'],
   ['^/(?i)abc', '/ABC', '/AB'],
 ])('%s matches %s and not %s', (pattern, yes, no) => {
-  expect(compiles(pattern)).toBe(true)
+  expect(isValidPcre(pattern)).toBe(true)
   expect([yes, no].map((text) => compilePattern(pattern, false)?.test(text))).toEqual([true, false])
 })
 
 it.each(['a++a', '(?>a+)a', 'a(?i)b', '\\p{L}', 'a\\Kb'])(
   'accepts the regex %s as valid, but cannot compile it for the simulator',
   (pattern) => {
-    expect([compiles(pattern), compilePattern(pattern, false)]).toEqual([true, undefined])
+    expect([isValidPcre(pattern), compilePattern(pattern, false)]).toEqual([true, undefined])
   },
 )
 
 it.each(['[:digit:]', '[[.a.]]', '[[:nope:]]', '[]', '\\y', '(a'])('rejects the regex %s as invalid', (pattern) => {
-  expect(compiles(pattern)).toBe(false)
+  expect(isValidPcre(pattern)).toBe(false)
 })

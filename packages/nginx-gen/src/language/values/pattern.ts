@@ -3,7 +3,7 @@
 // If neither can give a reliable result, `mayHitMatchLimit` returns true or `compilePattern` returns `undefined`.
 
 import { RE2JS } from 're2js'
-import { type NativePattern, nativePattern } from './native-pattern.ts'
+import { compileNativePattern, type NativePattern } from './native-pattern.ts'
 
 /** The matched text, followed by the capture groups, as from `RegExp.exec`. */
 export type PatternMatch = readonly (string | undefined)[] & {
@@ -30,8 +30,8 @@ const maxShortSubjectLength = 20
  * engine can compute it in bounded time. Returns false for a pattern that `compilePattern` cannot compile at all.
  */
 export function mayHitMatchLimit(pattern: string, subject: string): boolean {
-  const native = nativePattern(pattern, false)
-  return native.regex !== undefined && engineOf(native, subject) === undefined
+  const native = compileNativePattern(pattern, false)
+  return native.regex !== undefined && chooseEngine(native, subject) === undefined
 }
 
 /**
@@ -40,8 +40,8 @@ export function mayHitMatchLimit(pattern: string, subject: string): boolean {
  * @param ignoresCase - true for nginx's `~*`
  */
 export function compilePattern(pattern: string, ignoresCase: boolean): Pattern | undefined {
-  const native = nativePattern(pattern, ignoresCase)
-  const exec = (subject: string): PatternMatch | null => engineOf(native, subject)?.exec(subject) ?? null
+  const native = compileNativePattern(pattern, ignoresCase)
+  const exec = (subject: string): PatternMatch | null => chooseEngine(native, subject)?.exec(subject) ?? null
   return native.regex && { exec, test: (subject) => exec(subject) !== null }
 }
 
@@ -62,19 +62,19 @@ export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
  * Chooses the engine for a subject: JavaScript's, RE2, or `undefined` if neither gives a reliable result. RE2 is not
  * used where PCRE may give up, because its result could then differ from nginx's.
  */
-function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
-  if (regex === undefined || steps(length) <= maxNativeSteps) return regex
-  return steps(length) <= maxPcreSteps || length <= maxShortSubjectLength ? linearEngine(regex) : undefined
+function chooseEngine({ regex, worstCaseSteps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
+  if (regex === undefined || worstCaseSteps(length) <= maxNativeSteps) return regex
+  return worstCaseSteps(length) <= maxPcreSteps || length <= maxShortSubjectLength ? cachedRe2Engine(regex) : undefined
 }
 
-const linearEngines = new WeakMap<RegExp, Pick<Pattern, 'exec'> | undefined>()
+const re2EngineCache = new WeakMap<RegExp, Pick<Pattern, 'exec'> | undefined>()
 
-function linearEngine(regex: RegExp): Pick<Pattern, 'exec'> | undefined {
-  if (!linearEngines.has(regex)) linearEngines.set(regex, compileLinear(regex))
-  return linearEngines.get(regex)
+function cachedRe2Engine(regex: RegExp): Pick<Pattern, 'exec'> | undefined {
+  if (!re2EngineCache.has(regex)) re2EngineCache.set(regex, compileWithRe2(regex))
+  return re2EngineCache.get(regex)
 }
 
-function compileLinear({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undefined {
+function compileWithRe2({ source, flags }: RegExp): Pick<Pattern, 'exec'> | undefined {
   try {
     const compiled = RE2JS.compile(flags === '' ? source : `(?${flags})${source}`)
     return {

@@ -2,7 +2,7 @@
 // (compiles.ts) and evaluated (native-pattern.ts). Source: pcre2pattern(3).
 
 /** A pattern and its flags in JavaScript syntax. */
-export interface PcreSource {
+export interface TranslatedPcre {
   readonly source: string
   readonly flags: string
   /** False if the pattern uses a feature that JavaScript lacks. `source` is then good only for checking the syntax. */
@@ -53,7 +53,7 @@ const tokenPattern =
  * Translates a PCRE2 pattern. Returns `undefined` for known syntax that JavaScript would accept, but that PCRE2 rejects
  * or that has no translation, such as `\g` and `\p{Greek}`.
  */
-export function pcreSource(pattern: string): PcreSource | undefined {
+export function translatePcre(pattern: string): TranslatedPcre | undefined {
   let flags = ''
   let isExact = true
   let isValid = true

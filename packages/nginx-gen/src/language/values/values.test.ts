@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { compiles } from './compiles.ts'
-import { basic, cidr, flag, integer, nginxTime, pathWithCaptures, serverName, size, url } from './values.ts'
+import { isValidPcre } from './compiles.ts'
+import { basicChars, cidr, flag, integer, nginxTime, pathWithCaptures, serverName, size, url } from './values.ts'
 
 describe('value parsers', () => {
   it.each([
@@ -18,8 +18,8 @@ describe('value parsers', () => {
     ['cidr', cidr, '192.0.2.7/24', '192.0.2.0/24'],
     ['cidr', cidr, '2001:db8::1', '2001:db8::1'],
     ['cidr', cidr, '192.0.2.0/33', undefined],
-    ['basic', basic, 'a/b-c', 'a/b-c'],
-    ['basic', basic, 'a b', undefined],
+    ['basic', basicChars, 'a/b-c', 'a/b-c'],
+    ['basic', basicChars, 'a b', undefined],
     ['path', pathWithCaptures, '/$1/x', '/$1/x'],
     ['path', pathWithCaptures, '/a b', undefined],
     ['url', url, 'https://a.example/?x=1', 'https://a.example/?x=1'],
@@ -50,6 +50,6 @@ describe('compiles', () => {
     ['(*ACCEPT)', false],
     ['a'.repeat(2000), false],
   ])('predicts whether PCRE2 accepts %s: %s', (pattern, good) => {
-    expect(compiles(pattern)).toBe(good)
+    expect(isValidPcre(pattern)).toBe(good)
   })
 })

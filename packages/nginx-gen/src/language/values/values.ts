@@ -5,7 +5,7 @@
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../syntax/lex.ts'
-import { compiles } from './compiles.ts'
+import { isValidPcre } from './compiles.ts'
 
 /**
  * Parses and validates one kind of value. Unless `multiline` is set, `parse` receives trimmed text without control
@@ -54,7 +54,7 @@ export const controlCharacters: RegExp = /[\u0000-\u001f\u007f-\u009f\u2028\u202
 const maxValueLength = 3000
 
 /** Creates a parser that accepts text that matches `pattern` and does not exceed `maxValueLength`. */
-export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
+export function textMatching(pattern: RegExp, expected: string): ValueParser<string> {
   return {
     expected,
     parse: (text) => (text.length <= maxValueLength && pattern.test(text) ? text : undefined),
@@ -65,29 +65,29 @@ export function textOf(pattern: RegExp, expected: string): ValueParser<string> {
  * Accepts any single line of up to `maxValueLength` characters. That is safe, because the configuration printer keeps
  * it inside one argument.
  */
-export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
+export const anyLine: ValueParser<string> = textMatching(/^/, 'text on one line')
 
 /**
  * Splits a text into arguments as nginx would. Returns `undefined` if the text is malformed or too long, would end the
  * directive or open a block, or has a control character in an argument.
  */
-export function argumentsOf(text: string): readonly string[] | undefined {
+export function parseNginxArguments(text: string): readonly string[] | undefined {
   // A `simple` statement ends with `;` rather than opening a block.
-  // `next` is the offset after the statement. It is past `text` only if the appended `;` is what ended the statement.
-  const { kind, words, next } = lexStatement(`${text};`, 0)
-  const isOneStatement = kind === 'simple' && next > text.length
+  // `nextOffset` is the offset after the statement. It is past `text` only if the appended `;` is what ended the statement.
+  const { kind, tokens, nextOffset } = lexStatement(`${text};`, 0)
+  const isOneStatement = kind === 'simple' && nextOffset > text.length
   if (!isOneStatement || text.length > maxValueLength) return undefined
-  return words.some((token) => controlCharacters.test(token)) ? undefined : words
+  return tokens.some((token) => controlCharacters.test(token)) ? undefined : tokens
 }
 
 /**
  * Accepts one nginx argument, and removes its quotes. ingress-nginx writes such values unquoted, so users may have
  * added their own quotes.
  */
-export const argument: ValueParser<string> = {
+export const nginxArgument: ValueParser<string> = {
   expected: 'one nginx argument',
   parse: (text) => {
-    const [first, second] = argumentsOf(text) ?? []
+    const [first, second] = parseNginxArguments(text) ?? []
     return second === undefined ? first : undefined
   },
 }
@@ -95,7 +95,7 @@ export const argument: ValueParser<string> = {
 /** Accepts `off`, or the two arguments of a cookie rewrite such as `proxy-cookie-path`. */
 export const argumentPair: ValueParser<string> = {
   expected: 'off, or two arguments',
-  parse: (text) => (text === 'off' || argumentsOf(text)?.length === 2 ? text : undefined),
+  parse: (text) => (text === 'off' || parseNginxArguments(text)?.length === 2 ? text : undefined),
 }
 
 /**
@@ -106,7 +106,7 @@ export function validatedText(
   expected: string,
   unvalidated: ValueParser<string> = anyLine,
 ): ValueParser<string> {
-  return { ...textOf(pattern, expected), unvalidated }
+  return { ...textMatching(pattern, expected), unvalidated }
 }
 
 /** Accepts the same booleans as ingress-nginx, which parses them with Go's `strconv.ParseBool`. */
@@ -170,7 +170,7 @@ export function bytesOf(text: string): number {
 }
 
 /** Accepts an nginx time, such as `240s`, `1h30m` or a plain number of seconds. */
-export const nginxTime: ValueParser<string> = textOf(
+export const nginxTime: ValueParser<string> = textMatching(
   /^(?:[0-9]{1,9}(?:ms|s|m|h|d|w|M|y)?)(?:[0-9]{1,9}(?:ms|s|m|h|d|w|M|y))*$/,
   'a time such as 60s or 1h',
 )
@@ -222,16 +222,16 @@ export const cidr: ValueParser<string> = {
 export const cidrList: ValueParser<readonly string[]> = listOf(cidr)
 
 /** Accepts letters, digits and `/-._~:`. */
-export const basic: ValueParser<string> = textOf(/^[/\-._~a-zA-Z0-9:]*$/, 'letters, digits and / - . _ ~ :')
+export const basicChars: ValueParser<string> = textMatching(/^[/\-._~a-zA-Z0-9:]*$/, 'letters, digits and / - . _ ~ :')
 
-/** Accepts the characters of `basic`, and spaces. */
-export const basicWithSpace: ValueParser<string> = validatedText(
+/** Accepts the characters of `basicChars`, and spaces. */
+export const basicCharsWithSpace: ValueParser<string> = validatedText(
   /^[/\-._~a-zA-Z0-9: ]*$/,
   'letters, digits, spaces and / - . _ ~ :',
 )
 
 /** Accepts the characters of a URL without nginx variables. It does not check the structure of the URL. */
-export const url: ValueParser<string> = validatedText(/^[/\-._~a-zA-Z0-9:,?&=]*$/, 'a URL', argument)
+export const url: ValueParser<string> = validatedText(/^[/\-._~a-zA-Z0-9:,?&=]*$/, 'a URL', nginxArgument)
 
 /** Accepts a URL that may contain nginx variables. */
 export const urlWithVariables: ValueParser<string> = validatedText(
@@ -243,7 +243,7 @@ export const urlWithVariables: ValueParser<string> = validatedText(
 export const pathWithCaptures: ValueParser<string> = validatedText(
   /^\/?[-._~a-zA-Z0-9:/$]*$/,
   'a path of letters, digits and - . _ ~ : / $',
-  argument,
+  nginxArgument,
 )
 
 /** Accepts non-empty text with the characters of `regexText`, which covers host names with `$name` or `${name}`. */
@@ -253,13 +253,13 @@ export const hostWithVariables: ValueParser<string> = validatedText(
 )
 
 /** Accepts nginx variables mixed with letters, digits, `-` and `_`. */
-export const variables: ValueParser<string> = validatedText(
+export const textWithVariables: ValueParser<string> = validatedText(
   /^[A-Za-z0-9\-_${}]*$/,
   'letters, digits, - _ and nginx variables',
 )
 
-/** Like `variables`, but also accepts spaces, which stay part of the value. */
-export const variablesWithSpaces: ValueParser<string> = validatedText(
+/** Like `textWithVariables`, but also accepts spaces, which stay part of the value. */
+export const textWithVariablesAndSpaces: ValueParser<string> = validatedText(
   /^[A-Za-z0-9\-_${} ]*$/,
   'letters, digits, spaces, - _ and nginx variables',
 )
@@ -290,18 +290,18 @@ export const serverName: ValueParser<string> = {
   parse: (text) => {
     const checked = regexText.parse(text)
     if (checked === undefined || checked === '') return undefined
-    return checked.startsWith('~') && !compiles(checked.slice(1)) ? undefined : checked
+    return checked.startsWith('~') && !isValidPcre(checked.slice(1)) ? undefined : checked
   },
 }
 
 /** Accepts a reference to a Kubernetes object, as `name` or `namespace/name`. */
-export const objectName: ValueParser<string> = textOf(
+export const objectName: ValueParser<string> = textMatching(
   /^(?:[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?\/)?[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/,
   'a name or namespace/name',
 )
 
 /** Reports whether a text is a valid `namespace/name`. A name without a namespace is not. */
-export function isQualifiedName(text: string): boolean {
+export function isNamespacedName(text: string): boolean {
   return text.includes('/') && objectName.parse(text) !== undefined
 }
 

@@ -9,9 +9,9 @@ import { hashText } from '../../language/encoding/hash.ts'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { featureOf } from '../model/annotation.ts'
-import type { ProtectedRule } from '../model/built-in-family.ts'
+import type { ProtectionContext } from '../model/built-in-family.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { basicAuth } from './basic-auth.ts'
 import { externalAuth } from './external-auth.ts'
 import { snippets } from './snippets.ts'
@@ -45,7 +45,7 @@ export function readAccessRequirements(
 ): AccessRequirements {
   const isNoAuthLocation = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   // Only the presence of basic authentication matters here, so the password file is not read.
-  const rule: ProtectedRule = { settings, isExempt: isNoAuthLocation, readFile: () => '' }
+  const rule: ProtectionContext = { settings, isNoAuthLocation, readFile: () => '' }
   // A family's `protections` lists the access checks that its annotations impose on this rule.
   const authKinds: AuthKind[] = []
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) authKinds.push('basic')
@@ -55,8 +55,8 @@ export function readAccessRequirements(
   // As in nginx, the location's setting overrides that of the `server` and `http` blocks.
   const effectiveSatisfy =
     satisfy ??
-    satisfyIn([featureOf(features, snippets).location, settings['location-snippet']]) ??
-    satisfyIn([serverSnippet, settings['server-snippet'], settings['http-snippet']])
+    findSatisfyArgument([featureOf(features, snippets).location, settings['location-snippet']]) ??
+    findSatisfyArgument([serverSnippet, settings['server-snippet'], settings['http-snippet']])
   return {
     allowed,
     denied,
@@ -67,25 +67,25 @@ export function readAccessRequirements(
 }
 
 /** Returns the argument of the first `satisfy` directive in these snippets. */
-function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
+function findSatisfyArgument(texts: readonly (string | undefined)[]): string | undefined {
   return texts.flatMap(snippetDirectives).find(({ name }) => name === 'satisfy')?.args[0]
 }
 
 /** The name of one of the address lists of `AccessRequirements`. */
-export type RangeList = 'allowed' | 'denied' | 'blocked'
+export type AddressListName = 'allowed' | 'denied' | 'blocked'
 
 /** Returns the token with which an nginx worker reports that it applied an address list: the list's name and a hash. */
-export function rangesToken(list: RangeList, ranges: readonly string[]): string {
+export function addressListToken(list: AddressListName, ranges: readonly string[]): string {
   return `${list}:${hashRanges(ranges)}`
 }
 
-const hashRanges = oncePerObject((ranges: readonly string[]) => hashText(ranges.join()).slice(0, 16))
+const hashRanges = memoizeByIdentity((ranges: readonly string[]) => hashText(ranges.join()).slice(0, 16))
 
 /**
  * Returns the token with which an nginx worker reports that it checked the subject of a client certificate against the
  * pattern of the annotation `auth-tls-match-cn`.
  */
-export function subjectToken(pattern: string): string {
+export function certificateSubjectToken(pattern: string): string {
   return `subject:${hashText(pattern).slice(0, 16)}`
 }
 
@@ -93,21 +93,21 @@ export function subjectToken(pattern: string): string {
  * Evaluates an address as nginx's `allow` and `deny` would. Returns `unlisted` if it is not denied and there is no
  * allow list.
  */
-export function checkAddress(
-  { allowed, denied, blocked }: Pick<AccessRequirements, RangeList>,
+export function evaluateAddressLists(
+  { allowed, denied, blocked }: Pick<AccessRequirements, AddressListName>,
   address: string,
 ): 'allowed' | 'denied' | 'unlisted' {
   // Any allow list provides an IPv4 rule, because it is followed by `deny all`.
   const hasIpv4Rule = allowed.length > 0 || hasIpv4(blocked) || hasIpv4(denied)
   const ip = parseAsNginxMatches(address, hasIpv4Rule)
-  if (isListed(blocked, ip) || isListed(denied, ip)) return 'denied'
+  if (rangesContain(blocked, ip) || rangesContain(denied, ip)) return 'denied'
   if (allowed.length === 0) return 'unlisted'
-  return isListed(allowed, ip) ? 'allowed' : 'denied'
+  return rangesContain(allowed, ip) ? 'allowed' : 'denied'
 }
 
 /** nginx matches an IPv4-mapped address (`::ffff:10.0.0.1`) as IPv4 if there is an IPv4 rule, else as IPv6. */
 function parseAsNginxMatches(address: string, hasIpv4Rule: boolean): Ip | undefined {
-  const ip = parseIp(unmapped(address))
+  const ip = parseIp(unmapIpv4Address(address))
   const isIpv4Mapped = ip?.family === 4 && address.includes(':')
   return isIpv4Mapped && !hasIpv4Rule ? ipOf(6, ipv4MappedPrefix | ip.value) : ip
 }
@@ -116,14 +116,14 @@ function parseAsNginxMatches(address: string, hasIpv4Rule: boolean): Ip | undefi
 const ipv4MappedPrefix = 0xffff_0000_0000n
 
 /** Converts an IPv4-mapped address (`::ffff:10.0.0.1`) to IPv4. Returns other addresses unchanged. */
-export function unmapped(address: string): string {
+export function unmapIpv4Address(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '')
 }
 
-const hasIpv4 = oncePerObject((ranges: readonly string[]) => ranges.some((range) => !range.includes(':')))
+const hasIpv4 = memoizeByIdentity((ranges: readonly string[]) => ranges.some((range) => !range.includes(':')))
 
 /** Reports whether one of the ranges contains `ip`. */
-function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
+function rangesContain(ranges: readonly string[], ip: Ip | undefined): boolean {
   if (ip === undefined || ranges.length === 0) return false
   const bySize = indexRanges(ranges)
   for (const [size, firstAddresses] of bySize) {
@@ -138,7 +138,7 @@ function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
  * Indexes the ranges by their number of addresses. Each value is a set of `FAMILY FIRST_ADDRESS` keys, with the address
  * as a number. A list may have thousands of ranges but only a few sizes, so a lookup needs few steps.
  */
-const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigint, ReadonlySet<string>> => {
+const indexRanges = memoizeByIdentity((ranges: readonly string[]): ReadonlyMap<bigint, ReadonlySet<string>> => {
   const bySize = new Map<bigint, Set<string>>()
   for (const { family, first, last } of parseRanges(ranges)) {
     const size = last - first + 1n
@@ -148,8 +148,9 @@ const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigin
 })
 
 /** Parses CIDRs and single addresses (as /32 or /128). Skips invalid entries. */
-export const parseRanges: (ranges: readonly string[]) => readonly Cidr[] = oncePerObject((ranges: readonly string[]) =>
-  ranges.map((range) => parseCidrSloppy(withPrefixLength(range))).filter((cidr) => cidr !== undefined),
+export const parseRanges: (ranges: readonly string[]) => readonly Cidr[] = memoizeByIdentity(
+  (ranges: readonly string[]) =>
+    ranges.map((range) => parseCidrSloppy(withPrefixLength(range))).filter((cidr) => cidr !== undefined),
 )
 
 function withPrefixLength(range: string): string {

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 
 /** Returns the cookie affinity of the test backend under these annotations. */
 function affinity(annotations: { readonly [name: string]: string }) {
-  return shop({ annotations, path: '/cart' }).translation.value.backends.find(({ name }) => name === 'shop-tea-80')
-    ?.affinity
+  return renderShop({ annotations, path: '/cart' }).translation.value.backends.find(
+    ({ name }) => name === 'shop-tea-80',
+  )?.affinity
 }
 
 describe('cookie affinity', () => {

@@ -2,7 +2,7 @@
 // registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/sessionaffinity.
 
-import { anyLine, basic, flag, oneOf, url, type ValueParser } from '../../language/values/values.ts'
+import { anyLine, basicChars, flag, oneOf, url, type ValueParser } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { CookieAffinity } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -128,7 +128,7 @@ const sessionCookieDomain = defineAnnotation({
   names: ['session-cookie-domain'],
   access: 'harmless',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   fallback: 'no Domain',
   summary: 'Domain of the cookie',
   tier: 3,

@@ -4,21 +4,21 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, type ConfigNode, interpolated, list, literal } from '../../language/syntax/node.ts'
-import { replaceTexts } from '../../language/syntax/replace-texts.ts'
-import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
-import { featureOf, perRoute, type RenderContext } from '../model/annotation.ts'
+import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
+import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { featureOf, markPerRoute, type RenderContext } from '../model/annotation.ts'
 import { snippets } from './snippets.ts'
 
 /**
  * Reports whether Lua may apply a setting in place of its directives. That requires dynamic routing, and that no
- * snippet contains a directive matching `related`, because nginx would combine the two.
+ * snippet contains a directive matching `conflictingDirectives`, because nginx would combine the two.
  */
-export function canUseRouteData(context: RenderContext, related: RegExp): boolean {
-  return context.hasRouteData === true && !isInSnippets(context, related)
+export function canUseRouteData(context: RenderContext, conflictingDirectives: RegExp): boolean {
+  return context.hasRouteData === true && !snippetsHaveDirective(context, conflictingDirectives)
 }
 
 /** Reports whether a snippet that applies to the location contains a directive whose name matches `names`. */
-export function isInSnippets({ location, server, settings }: RenderContext, names: RegExp): boolean {
+export function snippetsHaveDirective({ location, server, settings }: RenderContext, names: RegExp): boolean {
   const texts = [
     settings['http-snippet'],
     settings['server-snippet'],
@@ -28,7 +28,7 @@ export function isInSnippets({ location, server, settings }: RenderContext, name
   ]
   // A `server` or `location` block in a snippet is a separate scope, so its directives are not searched.
   const inherited = texts.flatMap(snippetDirectives).filter(({ name }) => name !== 'server' && name !== 'location')
-  return nestedDirectives(inherited).some(({ name }) => names.test(name))
+  return flattenDirectives(inherited).some(({ name }) => names.test(name))
 }
 
 /**
@@ -38,16 +38,16 @@ export function isInSnippets({ location, server, settings }: RenderContext, name
  */
 export function perRoutePrefix(name: `route_${string}`, text: string): Argument {
   const [start = ''] = text.split('$')
-  return list('', perRoute(name, literal(start)), interpolated(text.slice(start.length)))
+  return list('', markPerRoute(name, literal(start)), interpolated(text.slice(start.length)))
 }
 
 /**
  * Hashes directives without their per-route values, so that routes that differ only in those values get the same hash.
- * An argument is a per-route value if it has a `carrier`, the mark that `perRoute` adds.
+ * An argument is a per-route value if it has a `carrier`, the mark that `markPerRoute` adds.
  */
 export function hashWithoutRouteValues(nodes: readonly ConfigNode[]): string {
   const blanked = nodes.map((node) =>
-    replaceTexts(node, (argument) => (argument.carrier ? { ...argument, text: '' } : argument)),
+    mapTextArguments(node, (argument) => (argument.carrier ? { ...argument, text: '' } : argument)),
   )
   return hashText(JSON.stringify(blanked))
 }

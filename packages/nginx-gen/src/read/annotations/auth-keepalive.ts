@@ -17,7 +17,7 @@ import { flag, integer } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import { type Annotation, type AnnotationReader, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
-import { luaAuthRequest, luaAuthUpstream } from './lua-directives.ts'
+import { luaAuthRequestHook, renderLuaAuthBalancer } from './lua-directives.ts'
 
 /** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
@@ -106,7 +106,7 @@ export function readAuthKeepalive(
     sharesVariables: read(sharesVariables) ?? false,
   }
   if (pool.connections <= 0) return undefined
-  const endpoint = endpointOf(url)
+  const endpoint = parseUrlEndpoint(url)
   const fallback = 'each auth subrequest opens a new connection'
   if (endpoint === undefined) {
     context.warn(connections, 'the host of auth-url has a variable', fallback)
@@ -137,7 +137,7 @@ function whyNoKeepalive(
 }
 
 /** Returns the host and port of an HTTP(S) URL, or `undefined` if either has a variable or cannot be parsed. */
-function endpointOf(url: string): BackendEndpoint | undefined {
+function parseUrlEndpoint(url: string): BackendEndpoint | undefined {
   const [, scheme, host, port] = /^(https?):\/\/([^/:?#$]+)(?::([0-9]{1,5}))?(?=[/?]|$)/i.exec(url) ?? []
   if (host === undefined) return undefined
   const defaultPort = scheme?.toLowerCase() === 'https' ? 443 : 80
@@ -150,7 +150,7 @@ export function renderAuthUpstream(value: AuthKeepalive): ConfigNode {
     'upstream',
     [value.upstream],
     [
-      ...luaAuthUpstream(),
+      ...renderLuaAuthBalancer(),
       directive('keepalive', value.connections),
       directive('keepalive_requests', value.requests),
       directive('keepalive_timeout', `${value.timeoutSeconds}s`),
@@ -175,7 +175,7 @@ export function renderLuaAuthRequest(
     directive('set', '$auth_path', path),
     directive('set', '$auth_shares_variables', value.sharesVariables ? 'true' : 'false'),
     directive('set', '$auth_response_headers', literal(responseHeaders.join(','))),
-    luaAuthRequest(),
+    luaAuthRequestHook(),
   ]
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 describe('the request to the backend', () => {
   it.each([
@@ -41,12 +41,12 @@ describe('the request to the backend', () => {
       'proxy_set_header Connection close',
     ],
   ])('%s', (_, annotations, line) => {
-    expect(locationLines(shop({ annotations: annotations as { [name: string]: string } }))).toContain(line)
+    expect(locationLines(renderShop({ annotations: annotations as { [name: string]: string } }))).toContain(line)
   })
 
   it('backend-protocol: GRPCS renders timeouts and headers as grpc_* directives', () => {
     const annotations = { 'backend-protocol': 'GRPCS', 'proxy-read-timeout': '33', 'upstream-vhost': 'x.example' }
-    const lines = locationLines(shop({ annotations }))
+    const lines = locationLines(renderShop({ annotations }))
     expect(lines).toContain('grpc_read_timeout 33s')
     expect(lines).toContain('grpc_set_header Host x.example')
     expect(lines.join()).not.toContain('proxy_pass')
@@ -59,17 +59,19 @@ describe('the request to the backend', () => {
       'fastcgi-index': 'index.php',
     }
     const objects = [configMap('shop/params', { SCRIPT_FILENAME: '/srv$fastcgi_script_name' })]
-    const lines = locationLines(shop({ annotations, objects }))
+    const lines = locationLines(renderShop({ annotations, objects }))
     expect(lines).toContain('fastcgi_index index.php')
     expect(lines).toContain('fastcgi_param SCRIPT_FILENAME /srv$fastcgi_script_name')
   })
 
   it('a missing fastcgi-params-configmap returns 503, even if the protocol is not FCGI', () => {
-    expect(locationLines(shop({ annotations: { 'fastcgi-params-configmap': 'gone' } }))).toContain('return 503')
+    expect(locationLines(renderShop({ annotations: { 'fastcgi-params-configmap': 'gone' } }))).toContain('return 503')
   })
 
   it('an invalid value in fastcgi-params-configmap rejects the Ingress', () => {
     const objects = [configMap('shop/params', { A: 'x;y' })]
-    expect(shop({ annotations: { 'fastcgi-params-configmap': 'params' }, objects }).translation.accepted).toEqual([])
+    expect(renderShop({ annotations: { 'fastcgi-params-configmap': 'params' }, objects }).translation.accepted).toEqual(
+      [],
+    )
   })
 })

@@ -4,22 +4,29 @@
 // Source: ingress-nginx 1.15 annotations/{backendprotocol,fastcgi,upstreamvhost,connection}.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
-import { argument, basic, hostWithVariables, oneOf, textOf, validatedText } from '../../language/values/values.ts'
+import {
+  basicChars,
+  hostWithVariables,
+  nginxArgument,
+  oneOf,
+  textMatching,
+  validatedText,
+} from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import {
   at,
   defineAnnotation,
-  type Placed,
-  perRoute,
+  markPerRoute,
+  type PlacedOutput,
+  parseObjectReference,
   type ResolveContext,
-  referenceOf,
   requestHeader,
 } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { entriesWithCaptures } from './captures.ts'
-import { foreignObject, missingObject } from './reference-errors.ts'
-import { unknownVariable, withKnownVariables } from './variables.ts'
+import { entriesWithRenamedCaptures } from './captures.ts'
+import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { findUnknownVariable, requireKnownVariables } from './variables.ts'
 
 /** The protocol between nginx and the backend. `AUTO_HTTP` uses the scheme of the client's request. */
 export type BackendProtocol = 'HTTP' | 'HTTPS' | 'AUTO_HTTP' | 'GRPC' | 'GRPCS' | 'FCGI'
@@ -72,7 +79,7 @@ const connectionProxyHeader = defineAnnotation({
   group: 'headers',
   scope: 'location',
   risk: 'Low',
-  value: validatedText(/^(?:close|keep-alive)$/, 'one of close, keep-alive', argument),
+  value: validatedText(/^(?:close|keep-alive)$/, 'one of close, keep-alive', nginxArgument),
   invalid: 'refuse',
   fallback: 'as keep-alive and websockets need it',
   summary: 'sends this Connection header to the backend',
@@ -85,7 +92,7 @@ const fastcgiIndex = defineAnnotation({
   group: 'proxy',
   scope: 'location',
   risk: 'Medium',
-  value: textOf(/^[A-Za-z0-9.\-_]+$/, 'a file name'),
+  value: textMatching(/^[A-Za-z0-9.\-_]+$/, 'a file name'),
   invalid: 'refuse',
   fallback: 'none',
   summary: 'file that FastCGI gets for a path that ends in a slash',
@@ -98,7 +105,7 @@ const fastcgiParamsConfigMap = defineAnnotation({
   group: 'proxy',
   scope: 'location',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'refuse',
   fallback: 'no further parameters',
   summary: 'ConfigMap of further FastCGI parameters',
@@ -107,17 +114,17 @@ const fastcgiParamsConfigMap = defineAnnotation({
 
 const parameterName = /^[A-Za-z0-9.\-_]+$/
 // A value may have letters, digits, `-_/.` and nginx variables, written as `$name` or `${name}`.
-const parameterValue = textOf(/^(?:[A-Za-z0-9\-_/.]|\$(?=[a-z_])|\$\{[a-z_][a-z0-9_]*\})*$/, 'a parameter')
+const parameterValue = textMatching(/^(?:[A-Za-z0-9\-_/.]|\$(?=[a-z_])|\$\{[a-z_][a-z0-9_]*\})*$/, 'a parameter')
 
 function isValidParameterValue(value: string): boolean {
-  return parameterValue.parse(value) !== undefined && unknownVariable(value) === undefined
+  return parameterValue.parse(value) !== undefined && findUnknownVariable(value) === undefined
 }
 
 /**
  * The annotation family that renders `proxy_pass`, `grpc_pass` or `fastcgi_pass`, and the Host and Connection
  * overrides.
  */
-export const upstreaming: BuiltInFamily<UpstreamSettings> = {
+export const backendProtocolFamily: BuiltInFamily<UpstreamSettings> = {
   name: 'upstreaming',
   annotations: [backendProtocol, upstreamVhost, connectionProxyHeader, fastcgiIndex, fastcgiParamsConfigMap],
   // Only the annotations that name one above have a Gateway API equivalent.
@@ -130,8 +137,8 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
     const configMapName = read(fastcgiParamsConfigMap)
     return {
       protocol,
-      host: withKnownVariables(upstreamVhost, read(upstreamVhost), context),
-      connection: withKnownVariables(connectionProxyHeader, read(connectionProxyHeader), context),
+      host: requireKnownVariables(upstreamVhost, read(upstreamVhost), context),
+      connection: requireKnownVariables(connectionProxyHeader, read(connectionProxyHeader), context),
       fastcgiIndex: read(fastcgiIndex),
       fastcgiParams: configMapName === undefined ? [] : readFastcgiParams(configMapName, protocol, context),
     }
@@ -140,9 +147,10 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
     // With Lua, all locations share one upstream, whose balancer picks the endpoint. Otherwise each backend has one.
     const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
     // A location is printed in named sections. `pass` is the one for the directives that hand the request over.
-    const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
-    // If Lua routes the host, `perRoute` keeps the value in shared memory, so that changing it needs no reload.
-    if (value.host !== undefined) placed.push(requestHeader('Host', perRoute('route_vhost', interpolated(value.host))))
+    const placed: PlacedOutput[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
+    // If Lua routes the host, `markPerRoute` keeps the value in shared memory, so that changing it needs no reload.
+    if (value.host !== undefined)
+      placed.push(requestHeader('Host', markPerRoute('route_vhost', interpolated(value.host))))
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed
   },
@@ -157,17 +165,17 @@ function readFastcgiParams(
   protocol: BackendProtocol,
   context: ResolveContext,
 ): UpstreamSettings['fastcgiParams'] {
-  const { namespace, name } = referenceOf(configMapName, context.namespace)
+  const { namespace, name } = parseObjectReference(configMapName, context.namespace)
   if (namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
+    if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, crossNamespaceError('ConfigMap', name))
     return []
   }
   // COMPAT: a ConfigMap in a permitted namespace is checked even if the protocol is not FCGI (fastcgi/main.go Parse).
   const configMap = context.snapshot.configMaps.get(name, namespace)
   if (configMap === undefined)
-    context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
+    context.deny(fastcgiParamsConfigMap, missingObjectError('ConfigMap', name, { namespace, name }))
   // A value may refer to a named group of a regex path. Such groups are renamed in nginx.conf, so references are too.
-  const entries = entriesWithCaptures(configMap?.data ?? {}, context)
+  const entries = entriesWithRenamedCaptures(configMap?.data ?? {}, context)
   const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
   if (!areValid) {
     context.refuse(fastcgiParamsConfigMap, 'the ConfigMap holds a name or value that is not a valid FastCGI parameter')

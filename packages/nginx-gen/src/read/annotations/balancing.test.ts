@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 
 /** Returns the backend of the test Ingress. */
-function backend(test: Parameters<typeof shop>[0]) {
-  return shop(test).translation.value.backends.find(({ name }) => name === 'shop-tea-80')
+function backend(test: Parameters<typeof renderShop>[0]) {
+  return renderShop(test).translation.value.backends.find(({ name }) => name === 'shop-tea-80')
 }
 
 describe('balancing of a backend', () => {
@@ -51,6 +51,6 @@ describe('balancing of a backend', () => {
     ['chash without a key', { 'load-balance': 'chash' }],
     ['a hash of an unknown variable', { 'upstream-hash-by': '$nothing' }],
   ])('%s is served, as in ingress-nginx', (_, annotations) => {
-    expect(shop({ annotations: annotations as { [name: string]: string } }).translation.accepted).toHaveLength(1)
+    expect(renderShop({ annotations: annotations as { [name: string]: string } }).translation.accepted).toHaveLength(1)
   })
 })

@@ -2,12 +2,12 @@
 // `service-upstream`. read/translate/backends.ts applies the result.
 // Source: ingress-nginx 1.15 annotations/{loadbalancing,upstreamhashby,serviceupstream}, lua/balancer.lua.
 
-import { flag, integer, validatedText, variablesWithSpaces } from '../../language/values/values.ts'
+import { flag, integer, textWithVariablesAndSpaces, validatedText } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { Balancing } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { withKnownVariables } from './variables.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /** The load balancing settings of one Ingress. If several Ingresses use a backend, only one's settings apply. */
 export interface BalancingSettings {
@@ -44,7 +44,7 @@ const upstreamHashBy = defineAnnotation({
   group: 'balancing',
   scope: 'location',
   risk: 'High',
-  value: variablesWithSpaces,
+  value: textWithVariablesAndSpaces,
   invalid: 'refuse',
   fallback: 'no hash',
   summary: 'picks endpoints by a consistent hash of this text with variables',
@@ -105,10 +105,10 @@ export const balancing: BuiltInFamily<BalancingSettings> = {
   resolve: (read, context) => {
     const { settings } = context
     // The Lua balancer treats an unknown variable in the key as empty. A configuration without Lua uses nginx's `hash`
-    // directive, which rejects such a variable, so in that case `withKnownVariables` rejects the Ingress first.
+    // directive, which rejects such a variable, so in that case `requireKnownVariables` rejects the Ingress first.
     const key = hasLua(context.options)
       ? read(upstreamHashBy)
-      : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
+      : requireKnownVariables(upstreamHashBy, read(upstreamHashBy), context)
     const givenSize = read(hashSubsetSize) ?? defaultSubsetSize
     const size = givenSize > 0 ? givenSize : defaultSubsetSize
     const subsetSize = read(hashSubset) ? size : undefined

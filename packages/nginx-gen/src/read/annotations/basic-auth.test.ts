@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 const objects = [
   secret('shop/file', { auth: 'ada:$apr1$x\n' }),
@@ -12,7 +12,7 @@ const objects = [
 
 describe('auth-type: basic', () => {
   it('requires the passwords in auth-secret, and removes the Authorization header', () => {
-    const built = shop({
+    const built = renderShop({
       objects,
       annotations: { 'auth-type': 'basic', 'auth-secret': 'file', 'auth-realm': 'Shop floor' },
     })
@@ -26,16 +26,16 @@ describe('auth-type: basic', () => {
 
   it('keeps authentication enabled if auth-realm is "off"', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'file', 'auth-realm': 'off' }
-    expect(locationLines(shop({ objects, annotations }))).toContain('auth_basic "off "')
+    expect(locationLines(renderShop({ objects, annotations }))).toContain('auth_basic "off "')
   })
 
   it('writes one sorted line per key of an auth-map Secret', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'map', 'auth-secret-type': 'auth-map' }
-    expect(shop({ objects, annotations }).translation.value.files[0]?.content).toBe('ada:$apr1$x\nbob:$apr1$y\n')
+    expect(renderShop({ objects, annotations }).translation.value.files[0]?.content).toBe('ada:$apr1$x\nbob:$apr1$y\n')
   })
 
   it('names files by hash, so that namespaces cannot collide', () => {
-    const name = shop({ objects, annotations: { 'auth-type': 'basic', 'auth-secret': 'file' } }).translation.value
+    const name = renderShop({ objects, annotations: { 'auth-type': 'basic', 'auth-secret': 'file' } }).translation.value
       .files[0]?.name
     expect(name).toMatch(/^passwd-[0-9a-f]{32}$/)
   })
@@ -50,19 +50,21 @@ describe('auth-type: basic', () => {
     ['the unsupported type digest', { 'auth-type': 'digest', 'auth-secret': 'file' }],
   ]
   it.each(denied)('returns 503 for %s', (_, annotations) => {
-    const built = shop({ objects, annotations })
+    const built = renderShop({ objects, annotations })
     expect(locationLines(built)).toContain('return 503')
     expect(built.translation.value.files).toEqual([])
   })
 
   it('reads a Secret in another namespace only with allow-cross-namespace-resources', () => {
     const annotations = { 'auth-type': 'basic', 'auth-secret': 'other/file' }
-    expect(shop({ objects, annotations }).translation.problems[0]?.message).toContain('allow-cross-namespace-resources')
-    const built = shop({ objects, annotations, configMap: { 'allow-cross-namespace-resources': 'true' } })
+    expect(renderShop({ objects, annotations }).translation.problems[0]?.message).toContain(
+      'allow-cross-namespace-resources',
+    )
+    const built = renderShop({ objects, annotations, configMap: { 'allow-cross-namespace-resources': 'true' } })
     expect(built.translation.value.files[0]?.content).toBe('eve:z')
   })
 
   it('rejects an Ingress with an unknown auth-type', () => {
-    expect(shop({ annotations: { 'auth-type': 'basicx' } }).translation.accepted).toEqual([])
+    expect(renderShop({ annotations: { 'auth-type': 'basicx' } }).translation.accepted).toEqual([])
   })
 })

@@ -5,12 +5,19 @@
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { hashText } from '../../language/encoding/hash.ts'
 import { directive, literal, word } from '../../language/syntax/node.ts'
-import { basicWithSpace, objectName, oneOf } from '../../language/values/values.ts'
-import { budgets } from '../flags/budgets.ts'
-import { at, defineAnnotation, perRoute, type ResolveContext, referenceOf, requestHeader } from '../model/annotation.ts'
+import { basicCharsWithSpace, objectName, oneOf } from '../../language/values/values.ts'
+import { resourceLimits } from '../flags/budgets.ts'
+import {
+  at,
+  defineAnnotation,
+  markPerRoute,
+  parseObjectReference,
+  type ResolveContext,
+  requestHeader,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { isTooCostly } from './password-cost.ts'
-import { foreignObject, missingObject } from './reference-errors.ts'
+import { isHashTooCostly } from './password-cost.ts'
+import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 
 /** The basic authentication of a location. */
 export interface BasicAuth {
@@ -78,7 +85,7 @@ const authRealm = defineAnnotation({
   group: 'access',
   scope: 'location',
   risk: 'Medium',
-  value: basicWithSpace,
+  value: basicCharsWithSpace,
   invalid: 'refuse',
   fallback: 'empty',
   summary: 'realm that browsers show',
@@ -96,8 +103,8 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   changesBackends: () => false,
   // `kubewire diff` compares these hashes, of the file and of each entry, to detect a change of the passwords.
   // `isExempt` is true if `no-auth-locations` exempts the rule's path from authentication.
-  protections: (value, { isExempt, readFile }) => {
-    if (value === undefined || (isExempt && !value.isMandatory)) return {}
+  protections: (value, { isNoAuthLocation, readFile }) => {
+    if (value === undefined || (isNoAuthLocation && !value.isMandatory)) return {}
     const text = readFile(value.file)
     const entries = text.split('\n').filter((line) => line.trim() !== '' && !line.startsWith('#'))
     return { basicAuth: hashText(text), passwords: entries.map((line) => hashText(line)) }
@@ -124,13 +131,13 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
     if (value === undefined || (isExempt && !value.isMandatory)) return []
-    // `at` names the section of the location that gets the directives. With dynamic routing, `perRoute` lets Lua
+    // `at` names the section of the location that gets the directives. With dynamic routing, `markPerRoute` lets Lua
     // supply the value through the named nginx variable, so that changing it needs no reload.
     return [
       at(
         'auth',
-        directive('auth_basic', perRoute('route_realm', literal(value.realm))),
-        directive('auth_basic_user_file', perRoute('route_passwords', literal(filePath(value.file)))),
+        directive('auth_basic', markPerRoute('route_realm', literal(value.realm))),
+        directive('auth_basic_user_file', markPerRoute('route_passwords', literal(filePath(value.file)))),
       ),
       // An empty value removes the header, so that the backend does not see the password.
       requestHeader('Authorization', word('')),
@@ -151,12 +158,12 @@ function escapeRealmOff(realm: string): string {
  * Verifying a password blocks an nginx worker, which other Ingresses need too.
  */
 function withoutCostlyHashes(entries: string, context: ResolveContext): string {
-  const { maxPasswordCost = budgets.passwordCost } = context.options
+  const { maxPasswordCost = resourceLimits.maxPasswordCost } = context.options
   const lines = entries.split('\n')
   const kept = lines.filter((line) => {
     if (line.startsWith('#')) return true
     const [, hash = ''] = line.split(':')
-    return !isTooCostly(hash, maxPasswordCost)
+    return !isHashTooCostly(hash, maxPasswordCost)
   })
   if (kept.length < lines.length)
     context.warn(
@@ -172,14 +179,14 @@ function withoutCostlyHashes(entries: string, context: ResolveContext): string {
  * `undefined`.
  */
 function readPasswordFile(name: string, layout: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
-  const reference = referenceOf(name, context.namespace)
+  const reference = parseObjectReference(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    context.deny(authSecret, foreignObject('Secret', name))
+    context.deny(authSecret, crossNamespaceError('Secret', name))
     return undefined
   }
   const secret = context.snapshot.secrets.get(reference.name, reference.namespace)
   if (secret === undefined) {
-    context.deny(authSecret, missingObject('Secret', name, reference))
+    context.deny(authSecret, missingObjectError('Secret', name, reference))
     return undefined
   }
   if (layout === 'auth-file') {

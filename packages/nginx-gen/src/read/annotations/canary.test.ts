@@ -1,7 +1,7 @@
 import { emptySnapshot } from '@kubewire/kube-model'
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 import { defaultSettings } from '../config-map/parse.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultExtendedOptions } from '../model/extended-options.ts'
@@ -41,7 +41,7 @@ describe('canary policy', () => {
   })
 
   it('a weight without canary: "true" is reported, and the Ingress is served', () => {
-    const { accepted, problems } = shop({ annotations: { 'canary-weight': '50' } }).translation
+    const { accepted, problems } = renderShop({ annotations: { 'canary-weight': '50' } }).translation
     expect([accepted.length, problems.length]).toEqual([1, 1])
   })
 })

@@ -2,8 +2,8 @@
 // with the same host and path. read/translate/canary.ts attaches it to that Ingress.
 // Source: ingress-nginx 1.15 annotations/canary.
 
-import { compiles } from '../../language/values/compiles.ts'
-import { basic, basicWithSpace, flag, integer, regexText } from '../../language/values/values.ts'
+import { isValidPcre } from '../../language/values/compiles.ts'
+import { basicChars, basicCharsWithSpace, flag, integer, regexText } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -59,7 +59,7 @@ const canaryByHeader = defineAnnotation({
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'ignore',
   fallback: 'no header decides',
   summary: 'request header that selects the canary: always, never, or canary-by-header-value',
@@ -73,7 +73,7 @@ const canaryByHeaderValue = defineAnnotation({
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
-  value: basicWithSpace,
+  value: basicCharsWithSpace,
   invalid: 'ignore',
   fallback: 'always and never decide',
   summary: 'value of canary-by-header that selects the canary',
@@ -101,7 +101,7 @@ const canaryByCookie = defineAnnotation({
   group: 'canary',
   scope: 'ingress',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'ignore',
   fallback: 'no cookie decides',
   summary: 'cookie that selects the canary: always or never',
@@ -144,7 +144,7 @@ export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
         )
       return undefined
     }
-    if (headerPattern !== undefined && !compiles(headerPattern)) {
+    if (headerPattern !== undefined && !isValidPcre(headerPattern)) {
       context.warn(canaryByHeaderPattern, 'the regex does not compile', 'the header never selects the canary')
     }
     return {

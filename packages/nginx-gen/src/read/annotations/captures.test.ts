@@ -2,11 +2,11 @@ import { expect, it } from 'vitest'
 import { modelLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { configMap } from '../../testing/objects.ts'
-import { shop } from '../../testing/shop.ts'
-import { site } from '../../testing/sync-objects.ts'
-import { captureVariable, withGeneratedGroupNames } from './captures.ts'
+import { renderShop } from '../../testing/shop.ts'
+import { simpleIngress } from '../../testing/sync-objects.ts'
+import { generatedGroupName, withGeneratedGroupNames } from './captures.ts'
 
-const ours = captureVariable('n')
+const ours = generatedGroupName('n')
 
 it.each([
   ['(?<n>a)\\k<n>\\k{n}\\g{n}', `(?<${ours}>a)\\k<${ours}>\\k{${ours}}\\g{${ours}}`],
@@ -23,7 +23,7 @@ const outcomeOf = ({ tree, translation }, host, path) =>
   simulateRequest(tree, { host, path }, { lua: modelLua(translation.value) }).outcome
 
 it('an Ingress can use its named groups in annotations and in referenced ConfigMaps', () => {
-  const built = shop({
+  const built = renderShop({
     ...regexPath,
     annotations: {
       'rewrite-target': '/v2/$cookie_session',
@@ -44,15 +44,15 @@ it('an Ingress can use its named groups in annotations and in referenced ConfigM
 
 it('a group named cookie_session does not shadow the nginx variable for other Ingresses', () => {
   const annotations = { 'use-regex': 'true', 'upstream-vhost': '$cookie_session' }
-  const objects = [site('older', annotations), site('newer', annotations)]
-  const built = shop({ ...regexPath, annotations, objects })
+  const objects = [simpleIngress('older', annotations), simpleIngress('newer', annotations)]
+  const built = renderShop({ ...regexPath, annotations, objects })
   expect(outcomeOf(built, 'tea.example', '/app/cups').headers.host).toBe('cups')
   expect(built.text.match(/Host "?\$cookie_session/g)).toHaveLength(2)
 })
 
 it('accepts 32 named groups in an Ingress and rejects 33', () => {
   const withNames = (count) =>
-    shop({
+    renderShop({
       ...regexPath,
       path: `/${Array.from({ length: count }, (_, at) => `(?<n${at}>a)`).join('')}`,
       annotations: { 'use-regex': 'true' },

@@ -5,7 +5,7 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
-import { namedGroups } from '../../language/syntax/snippet.ts'
+import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import type { ResolveContext } from '../model/annotation.ts'
 
 /**
@@ -13,16 +13,16 @@ import type { ResolveContext } from '../model/annotation.ts'
  * prefix, such as `nginx.ingress.kubernetes.io`. Snippets are skipped: they may define any variable anyway, so renaming
  * their groups would protect nothing.
  */
-export function captureNames({ spec, metadata }: Ingress, prefix: string): ReadonlySet<string> {
+export function listCaptureGroups({ spec, metadata }: Ingress, prefix: string): ReadonlySet<string> {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ path }) => path ?? ''))
   const texts = Object.entries(metadata?.annotations ?? {})
     .filter(([key]) => key.startsWith(`${prefix}/`) && !key.endsWith('-snippet'))
     .map(([, text]) => text)
-  return new Set([...paths, ...texts].filter((text) => text.includes('(?')).flatMap(namedGroups))
+  return new Set([...paths, ...texts].filter((text) => text.includes('(?')).flatMap(captureGroupNames))
 }
 
 /** Returns the generated name of a group. It is a hash, because PCRE limits names to 32 characters. */
-export function captureVariable(name: string): string {
+export function generatedGroupName(name: string): string {
   return `capture_${hashText(name.toLowerCase()).slice(0, 16)}`
 }
 
@@ -39,16 +39,16 @@ export function captureVariable(name: string): string {
 const nameInContext = /(\(\?(?:P?<|'|P[=>]|&|\((?:R&|[<'])?)|\\[kg][<'{]|\$\{?|\bngx\.var\.)(\w+)/g
 
 /** Replaces the definitions of, and references to, the groups in `names` with their generated names. */
-export function withCaptureVariables(text: string, names: ReadonlySet<string>): string {
+export function renameCaptureGroups(text: string, names: ReadonlySet<string>): string {
   if (names.size === 0) return text
   return text.replaceAll(nameInContext, (whole, before: string, name: string) =>
-    names.has(name.toLowerCase()) ? before + captureVariable(name) : whole,
+    names.has(name.toLowerCase()) ? before + generatedGroupName(name) : whole,
   )
 }
 
 /** Returns a path regex with generated group names, which makes it safe to write to nginx.conf. */
 export function withGeneratedGroupNames(pattern: string): string {
-  return withCaptureVariables(pattern, new Set(namedGroups(pattern)))
+  return renameCaptureGroups(pattern, new Set(captureGroupNames(pattern)))
 }
 
 /**
@@ -64,10 +64,10 @@ export function withoutCaptureNames(pattern: string): string {
  * Returns the entries of a ConfigMap that an Ingress refers to, with references to the Ingress's capture groups
  * renamed.
  */
-export function entriesWithCaptures(
+export function entriesWithRenamedCaptures(
   data: { readonly [key: string]: string },
   { ingress = {}, options }: ResolveContext,
 ): [key: string, value: string][] {
-  const names = captureNames(ingress, options.annotationsPrefix)
-  return Object.entries(data).map(([key, text]) => [key, withCaptureVariables(text, names)])
+  const names = listCaptureGroups(ingress, options.annotationsPrefix)
+  return Object.entries(data).map(([key, text]) => [key, renameCaptureGroups(text, names)])
 }

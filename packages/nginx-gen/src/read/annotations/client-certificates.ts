@@ -6,19 +6,27 @@
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { isCompleteBundle, pemBlocks } from '../../language/encoding/certificate.ts'
 import { word } from '../../language/syntax/node.ts'
-import { compiles } from '../../language/values/compiles.ts'
-import { argument, basic, flag, integer, isQualifiedName, oneOf, validatedText } from '../../language/values/values.ts'
+import { isValidPcre } from '../../language/values/compiles.ts'
+import {
+  basicChars,
+  flag,
+  integer,
+  isNamespacedName,
+  nginxArgument,
+  oneOf,
+  validatedText,
+} from '../../language/values/values.ts'
 import {
   type AnnotationFault,
   defineAnnotation,
+  parseObjectReference,
   type ResolveContext,
-  referenceOf,
   requestHeader,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ClientAuth } from '../model/server.ts'
-import { foreignObject, missingObject } from './reference-errors.ts'
-import { withKnownVariables } from './variables.ts'
+import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { requireKnownVariables } from './variables.ts'
 
 // In the definitions below:
 // - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
@@ -33,7 +41,7 @@ const authTlsSecret = defineAnnotation({
   group: 'access',
   scope: 'location',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'refuse',
   fallback: 'no client certificates',
   summary: 'Secret (namespace/name) with the CA (ca.crt) that verifies client certificates',
@@ -76,7 +84,7 @@ const authTlsErrorPage = defineAnnotation({
   value: validatedText(
     /^(?=.)(?:@[A-Za-z0-9_-]+|(?:(?:https?:\/\/)?[A-Za-z0-9\-.]+(?::[0-9]{1,5})?)?(?:\/[A-Za-z0-9\-_.]+)*\/?)$/,
     'a URL, a path or @name',
-    argument,
+    nginxArgument,
   ),
   invalid: 'refuse',
   fallback: 'status 400',
@@ -107,7 +115,7 @@ const authTlsMatchCn = defineAnnotation({
   risk: 'High',
   value: {
     expected: 'CN= and a regular expression',
-    parse: (text) => (text.startsWith('CN=') && text.length > 3 && compiles(text.slice(3)) ? text : undefined),
+    parse: (text) => (text.startsWith('CN=') && text.length > 3 && isValidPcre(text.slice(3)) ? text : undefined),
   },
   invalid: 'refuse',
   fallback: 'any subject',
@@ -140,7 +148,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
         context.warn(authTlsVerifyClient, 'it needs auth-tls-secret', 'client certificates are not verified')
       return undefined
     }
-    if (!isQualifiedName(name)) {
+    if (!isNamespacedName(name)) {
       const reason = 'expected namespace/name'
       context.deny(authTlsSecret, reason, 'the hosts of the Ingress answer 403')
       return { kind: 'denied', reason }
@@ -149,7 +157,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
       verifyClient: read(authTlsVerifyClient) ?? 'on',
       // A depth that is absent, 0 or negative counts as 1.
       depth: Math.max(read(authTlsVerifyDepth) || 1, 1),
-      errorPage: withKnownVariables(authTlsErrorPage, read(authTlsErrorPage), context),
+      errorPage: requireKnownVariables(authTlsErrorPage, read(authTlsErrorPage), context),
       passCertificate: read(authTlsPassCertificate) ?? false,
       matchCn: read(authTlsMatchCn),
     } as const
@@ -181,12 +189,12 @@ function readCaSecret(
   name: string,
   context: ResolveContext,
 ): { ca: string; crl: string | undefined } | AnnotationFault {
-  const reference = referenceOf(name, context.namespace)
+  const reference = parseObjectReference(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return foreignObject('Secret', name)
+    return crossNamespaceError('Secret', name)
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return missingObject('Secret', name, reference)
+  if (data === undefined) return missingObjectError('Secret', name, reference)
   const ca = decodeBase64(data['ca.crt'])
   if (ca === undefined || pemBlocks(ca, /CERTIFICATE$/).length === 0) return { message: `Secret ${name} has no ca.crt` }
   if (!isCompleteBundle(ca, /CERTIFICATE$/)) return { message: `ca.crt of Secret ${name} has a damaged certificate` }

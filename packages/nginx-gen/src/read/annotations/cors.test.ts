@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { describeRequests } from '../../testing/describe-requests.ts'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
-const listed = shop({
+const listed = renderShop({
   annotations: { 'enable-cors': 'true', 'cors-allow-origin': 'https://a.example, https://*.b.example:8443' },
 })
 
@@ -20,7 +20,7 @@ describeRequests('cors-allow-origin with a list of origins', listed.tree, [
 
 describe('enable-cors', () => {
   it('allows every origin by default', () => {
-    const lines = locationLines(shop({ annotations: { 'enable-cors': 'true' } }))
+    const lines = locationLines(renderShop({ annotations: { 'enable-cors': 'true' } }))
     expect(lines).toContain('more_set_headers "Access-Control-Allow-Origin: *"')
     expect(lines).toContain('more_set_headers "Access-Control-Max-Age: 1728000"')
   })
@@ -28,15 +28,15 @@ describe('enable-cors', () => {
   it.each([['evil.example'], ['https://a.example"; return 299; #'], ['']])(
     'allows no origin for an invalid cors-allow-origin, and all for an empty one: %j',
     (value) => {
-      const lines = locationLines(shop({ annotations: { 'enable-cors': 'true', 'cors-allow-origin': value } })).join(
-        '\n',
-      )
+      const lines = locationLines(
+        renderShop({ annotations: { 'enable-cors': 'true', 'cors-allow-origin': value } }),
+      ).join('\n')
       expect(lines.includes('Access-Control-Allow-Origin')).toBe(value === '')
     },
   )
 
   it('uses the default methods if cors-allow-methods is invalid', () => {
-    const lines = locationLines(shop({ annotations: { 'enable-cors': 'true', 'cors-allow-methods': 'GET; x' } }))
+    const lines = locationLines(renderShop({ annotations: { 'enable-cors': 'true', 'cors-allow-methods': 'GET; x' } }))
     expect(lines).toContain('more_set_headers "Access-Control-Allow-Methods: GET, PUT, POST, DELETE, PATCH, OPTIONS"')
   })
 })

@@ -2,7 +2,7 @@
 // access check. registry.ts lists this family (group of related annotations).
 //
 // With dynamic routing (`hasRouteData`), many routes share one location. The values that differ between them are stored
-// in a routing table that Lua reads, so changing them needs no reload. `routeData` and `perRoute` put them there.
+// in a routing table that Lua reads, so changing them needs no reload. `routeData` and `markPerRoute` put them there.
 // Source: ingress-nginx 1.15 annotations/cors and template CORS.
 
 import { quoteFound } from '@kubewire/kube-model'
@@ -24,22 +24,22 @@ import {
   defineAnnotation,
   featureOf,
   inHttp,
-  type Placed,
-  perRoute,
+  markPerRoute,
+  type PlacedOutput,
   type RenderContext,
   type ResolveContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { corsHeaders, originsRegex } from '../model/cors-policy.ts'
+import { buildCorsHeaders, originsRegex } from '../model/cors-policy.ts'
 import { snippets } from './snippets.ts'
-import { unknownVariable } from './variables.ts'
+import { findUnknownVariable } from './variables.ts'
 
 /** The values of the CORS response headers. An empty `origins` list allows no origin. */
 export interface Cors {
   readonly origins: readonly string[] | '*'
   readonly methods: string
   readonly headers: string
-  readonly credentials: boolean
+  readonly allowsCredentials: boolean
   readonly exposeHeaders: string | undefined
   readonly maxAgeSeconds: number
 }
@@ -176,7 +176,7 @@ export const cors: BuiltInFamily<Cors | undefined> = {
       origins: readOrigins(read, context),
       methods: read(corsAllowMethods) ?? defaultMethods,
       headers: read(corsAllowHeaders) ?? defaultHeaders,
-      credentials: read(corsAllowCredentials) ?? true,
+      allowsCredentials: read(corsAllowCredentials) ?? true,
       exposeHeaders: read(corsExposeHeaders),
       maxAgeSeconds: read(corsMaxAge) ?? 1728000,
     }
@@ -190,7 +190,7 @@ export const cors: BuiltInFamily<Cors | undefined> = {
     if (value === undefined) return []
     const { location, http } = renderCors(value, context)
     // `at` puts directives into the named section of the location, and `inHttp` puts them into the `http` block.
-    const placed: Placed[] = [at('cors', ...renderCorsVariables(value, context), ...location)]
+    const placed: PlacedOutput[] = [at('cors', ...renderCorsVariables(value, context), ...location)]
     return http.length === 0 ? placed : [...placed, inHttp(...http)]
   },
 }
@@ -208,7 +208,7 @@ export function renderCors(
     return { location: [renderPreflight(['$request_method', '=', 'OPTIONS'], headers), ...headers], http: [] }
   }
   if (value.origins.length === 0) return { location: [], http: [] }
-  const allowedVariable = originVariable(value.origins, context)
+  const allowedVariable = originAllowedVariable(value.origins, context)
   // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
   // Its `map` joins the method and the first variable, which gives `OPTIONS1` for such a request.
   const preflightVariable = allowedVariable.replace('cors', 'cors_preflight')
@@ -232,7 +232,7 @@ export function renderCors(
  * Returns the nginx variable that is 1 if the request's origin is allowed. If the location takes its values from the
  * routing table (`hasRouteData`), Lua sets the variable. Otherwise a `map` does.
  */
-function originVariable(origins: readonly string[], { hasRouteData }: RenderContext): string {
+function originAllowedVariable(origins: readonly string[], { hasRouteData }: RenderContext): string {
   return hasRouteData ? '$route_cors' : `$cors_${hashText(origins.join(','))}`
 }
 
@@ -262,7 +262,7 @@ const routeVariables: Readonly<Record<string, `route_${string}`>> = {
  * preflight responses.
  */
 function renderHeaders(policy: Cors, context: RenderContext): readonly ConfigNode[] {
-  const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
+  const headers = buildCorsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
   return headers.flatMap(({ name, value }) => {
     if (value === '') return []
     // `{ echoes: 'origin' }` stands for the value of that request header.
@@ -274,9 +274,9 @@ function renderHeaders(policy: Cors, context: RenderContext): readonly ConfigNod
 /** Returns a header's value as an argument. With dynamic routing, a value without variables is in the routing table. */
 function headerArgument(name: string, value: string, { hasRouteData }: RenderContext): TextArgument {
   const routeVariable = routeVariables[name]
-  if (hasRouteData && routeVariable && !value.includes('$')) return perRoute(routeVariable, literal(value))
+  if (hasRouteData && routeVariable && !value.includes('$')) return markPerRoute(routeVariable, literal(value))
   // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
-  return unknownVariable(value) === undefined ? interpolated(value) : literal(value)
+  return findUnknownVariable(value) === undefined ? interpolated(value) : literal(value)
 }
 
 /** Returns the valid origins of `cors-allow-origin`, or `*` for all, and warns about invalid ones. */
@@ -306,5 +306,5 @@ function renderCorsVariables({ origins }: Cors, context: RenderContext): readonl
   if (origins.length === 0) return [directive('set', '$cors', literal(''))]
   const setCors = directive('set', '$cors', 'true')
   if (origins === '*') return [...setOrigin, setCors]
-  return [block('if', [originVariable(origins, context)], [setCors])]
+  return [block('if', [originAllowedVariable(origins, context)], [setCors])]
 }

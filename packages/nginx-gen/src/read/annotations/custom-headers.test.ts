@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 const objects = [
   configMap('shop/good', { 'X-Team': 'tea $ and more' }),
@@ -11,13 +11,17 @@ const admitted = { 'global-allowed-response-headers': 'X-Team' }
 
 describe('custom-headers', () => {
   it('adds the headers of the ConfigMap without expanding $', () => {
-    const built = shop({ objects, configMap: admitted, annotations: { 'custom-headers': 'shop/good' } })
+    const built = renderShop({ objects, configMap: admitted, annotations: { 'custom-headers': 'shop/good' } })
     expect(locationLines(built)).toContain('more_set_headers "X-Team: tea ${literal_dollar} and more"')
   })
 
   it('reads a ConfigMap in another namespace', () => {
     const annotations = { 'custom-headers': 'edge/all' }
-    const built = shop({ objects: [configMap('edge/all', { 'X-Team': 'edge' })], configMap: admitted, annotations })
+    const built = renderShop({
+      objects: [configMap('edge/all', { 'X-Team': 'edge' })],
+      configMap: admitted,
+      annotations,
+    })
     expect(locationLines(built)).toContain('more_set_headers "X-Team: edge"')
   })
 
@@ -28,7 +32,7 @@ describe('custom-headers', () => {
     ['a ConfigMap without its namespace', 'good'],
     ['an invalid ConfigMap name', 'a b'],
   ])('returns 503 for %s', (_, value) => {
-    const built = shop({ objects, configMap: admitted, annotations: { 'custom-headers': value } })
+    const built = renderShop({ objects, configMap: admitted, annotations: { 'custom-headers': value } })
     expect(locationLines(built)).toContain('return 503')
   })
 })

@@ -3,21 +3,21 @@
 // Source: ingress-nginx 1.15 annotations/customheaders.
 
 import { directive, list, literal } from '../../language/syntax/node.ts'
-import { basic, isHeaderName, isQualifiedName } from '../../language/values/values.ts'
-import { at, defineAnnotation, referenceOf } from '../model/annotation.ts'
+import { basicChars, isHeaderName, isNamespacedName } from '../../language/values/values.ts'
+import { at, defineAnnotation, parseObjectReference } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { missingObject } from './reference-errors.ts'
+import { missingObjectError } from './reference-errors.ts'
 
 // `invalid: 'deny'` makes the Ingress's paths answer 503 if the value is malformed, and `context.deny` below does the
 // same. `access: 'not-simulated'` means that a change can affect who is admitted, but `kubewire diff` cannot show how.
-// `basic` accepts letters, digits and `/-._~:`. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
+// `basicChars` accepts letters, digits and `/-._~:`. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
   access: 'not-simulated',
   group: 'headers',
   scope: 'location',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'deny',
   fallback: 'no headers',
   summary: 'ConfigMap of response headers; each must be in global-allowed-response-headers',
@@ -39,14 +39,14 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
     if (name === undefined) return []
     // COMPAT: the namespace is required, and may be any namespace. The administrator's allow list limits what can be
     // sent.
-    if (!isQualifiedName(name)) {
+    if (!isNamespacedName(name)) {
       context.deny(customHeadersAnnotation, 'expected namespace/name')
       return []
     }
-    const reference = referenceOf(name, context.namespace)
+    const reference = parseObjectReference(name, context.namespace)
     const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
     if (data === undefined) {
-      context.deny(customHeadersAnnotation, missingObject('ConfigMap', name, reference))
+      context.deny(customHeadersAnnotation, missingObjectError('ConfigMap', name, reference))
       return []
     }
     const entries = Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))

@@ -3,14 +3,14 @@
 // error codes. A later step, "translation" (read/translate/default-backend.ts), resolves that Service to a backend.
 
 import { directive, literal, word } from '../../language/syntax/node.ts'
-import { flag, textOf, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, inServer, type Placed, perRoute, requestHeader } from '../model/annotation.ts'
+import { flag, textMatching, type ValueParser } from '../../language/values/values.ts'
+import { at, defineAnnotation, inServer, markPerRoute, type PlacedOutput, requestHeader } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { errorLocation, errorLocationName } from './error-pages.ts'
+import { errorLocationName, renderErrorLocation } from './error-pages.ts'
 
 /** The name prefix of backends that substitute for a backend without endpoints. */
-export const substitutePrefix = 'custom-default-backend-'
+export const substituteBackendPrefix = 'custom-default-backend-'
 
 /** The error handling of a location. */
 export interface ErrorHandling {
@@ -51,7 +51,7 @@ const defaultBackendAnnotation = defineAnnotation({
   group: 'routing',
   scope: 'location',
   risk: 'Low',
-  value: textOf(/^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/, 'the name of a Service'),
+  value: textMatching(/^[a-z](?:[a-z0-9-]{0,61}[a-z0-9])?$/, 'the name of a Service'),
   invalid: 'refuse',
   fallback: 'none',
   summary: 'Service that answers where the backend has no endpoints, and for custom-http-errors',
@@ -115,19 +115,19 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
     }
   },
   render: (value, { location, settings, options }) => {
-    const placed: Placed[] = []
+    const placed: PlacedOutput[] = []
     const backend = value.backend ?? defaultBackendName
     if (value.isStandby) {
-      // Tells Lua the substitute, and the backend that it may replace. With dynamic routing, `perRoute` stores the name
+      // Tells Lua the substitute, and the backend that it may replace. With dynamic routing, `markPerRoute` stores the name
       // in the routing table instead of nginx.conf.
       placed.push(
         at(
           'variables',
-          directive('set', '$substitute_backend', perRoute('route_substitute', literal(backend))),
+          directive('set', '$substitute_backend', markPerRoute('route_substitute', literal(backend))),
           directive('set', '$substitute_for', '$proxy_upstream_name'),
         ),
       )
-    } else if (location.route.backend.startsWith(substitutePrefix)) {
+    } else if (location.route.backend.startsWith(substituteBackendPrefix)) {
       // Translation has already replaced a backend without endpoints by its substitute.
       placed.push(...substituteHeaders.map(([name, text]) => requestHeader(name, word(text))))
     }
@@ -139,7 +139,7 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
         ...(value.keepsUpstreamErrors ? [] : [directive('proxy_intercept_errors', 'on')]),
         ...codes.map((code) => directive('error_page', code, '=', errorLocationName(backend, code))),
       ),
-      ...codes.map((code) => inServer(errorLocation(backend, code, { settings, options }))),
+      ...codes.map((code) => inServer(renderErrorLocation(backend, code, { settings, options }))),
     )
     return placed
   },

@@ -17,8 +17,8 @@ import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { hasLua } from '../flags/form.ts'
 import { defaultBackendName } from '../model/backend.ts'
-import { luaLoopProtection } from './lua-directives.ts'
-import { withoutModsecurity } from './modsecurity.ts'
+import { luaLoopProtectionHook } from './lua-directives.ts'
+import { renderModsecurityOptOut } from './modsecurity.ts'
 
 /** Returns the name of the error location for one backend and status code. */
 export function errorLocationName(backend: string, code: number): TextArgument {
@@ -26,7 +26,7 @@ export function errorLocationName(backend: string, code: number): TextArgument {
 }
 
 /** Renders the error location for one backend and status code. Every server that refers to it must contain it. */
-export function errorLocation(
+export function renderErrorLocation(
   backend: string,
   code: number,
   { settings, options }: { readonly settings: Settings; readonly options: ControllerOptions },
@@ -37,9 +37,9 @@ export function errorLocation(
     [
       directive('internal'),
       // Keeps ModSecurity from inspecting the request a second time.
-      ...withoutModsecurity(settings, options),
+      ...renderModsecurityOptOut(settings, options),
       // The backend may lead back to this nginx. Such loops are detected by a hop count, which must include this hop.
-      ...luaLoopProtection('count_hop', options),
+      ...luaLoopProtectionHook('count_hop', options),
       directive('proxy_intercept_errors', 'off'),
       ...errorPageRequestHeaders.map(([name, value]) => directive('proxy_set_header', name, word(value))),
       directive('proxy_set_header', 'X-Code', code),
@@ -59,7 +59,7 @@ export function errorLocation(
  * Renders the `error_page` directives for the ConfigMap's `custom-http-errors`. A block with an `error_page` of its own
  * inherits none, so it must repeat these.
  */
-export function globalErrorDirectives(settings: Settings): readonly Directive[] {
+export function renderGlobalErrorPages(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].map((code) =>
     directive('error_page', code, '=', errorLocationName(defaultBackendName, code)),
   )
@@ -69,7 +69,7 @@ export function globalErrorDirectives(settings: Settings): readonly Directive[] 
  * Stops a server that has no error locations from inheriting the global `error_page` directives, which would make it
  * return 500. Any `error_page` of its own has that effect, so it gets one for 306, a status that nginx never generates.
  */
-export function withoutErrorPages(settings: Settings): readonly Directive[] {
+export function renderErrorPageOptOut(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].length === 0 ? [] : [directive('error_page', 306, '/')]
 }
 

@@ -23,10 +23,18 @@ import {
   type TextArgument,
   word,
 } from '../../language/syntax/node.ts'
-import { snippetNode } from '../../language/syntax/set-misc.ts'
-import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
+import { parseFixedHostPort, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
+import {
+  at,
+  featureOf,
+  inHttp,
+  inServer,
+  type PlacedOutput,
+  type RenderContext,
+  requestHeader,
+} from '../model/annotation.ts'
 import { hashWithoutRouteValues, perRoutePrefix } from './as-data.ts'
 import {
   type AuthKeepalive,
@@ -36,9 +44,9 @@ import {
 } from './auth-keepalive.ts'
 import { cors, renderCors } from './cors.ts'
 import { errorHandling } from './default-backend.ts'
-import { globalErrorDirectives } from './error-pages.ts'
-import { withoutModsecurity } from './modsecurity.ts'
-import { proxy, renderBody, renderBuffers } from './proxy.ts'
+import { renderGlobalErrorPages } from './error-pages.ts'
+import { renderModsecurityOptOut } from './modsecurity.ts'
+import { proxy, renderRequestBodySizes, renderResponseBuffers } from './proxy.ts'
 
 /** The settings of an auth subrequest, from the `auth-*` annotations or the ConfigMap's `global-auth-*` keys. */
 export interface ExternalAuth {
@@ -73,28 +81,28 @@ export interface ExternalAuth {
 const cacheZone = 'auth_cache'
 
 /** Renders everything that a location needs for external authentication, or nothing if its path is exempt. */
-export function renderExternalAuth(value: ExternalAuth | undefined, context: RenderContext): readonly Placed[] {
+export function renderExternalAuth(value: ExternalAuth | undefined, context: RenderContext): readonly PlacedOutput[] {
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
-  const subrequest = renderSubrequest(subrequestOf(value, context), context)
+  const subrequest = renderSubrequest(buildAuthSubrequest(value, context), context)
   // A URL that skips the destination check (`isDirect`) is kept in a different variable from one that needs it. A
   // backend can enter any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a
   // location that skips the check.
   const urlVariable = subrequest.isDirect ? 'route_auth_direct_url' : 'route_auth_url'
-  const target = routeArgument(urlVariable, withPath(value.url), value, context)
+  const target = perRouteArgument(urlVariable, withDefaultPath(value.url), value, context)
   const body = [...renderAuthLocation(value, target, context), ...subrequest.location]
   // The path is a hash of the directives, apart from values in the routing table. Locations with equal settings
   // therefore share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
-  const placed: Placed[] = [
+  const placed: PlacedOutput[] = [
     inServer(block('location', ['=', literal(path)], body)),
     inHttp(subrequest.http),
     at('auth', ...renderAuthRequest(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
     ...(value.signin === undefined ? [] : renderSignin(value.signin, value, context)),
   ]
-  if (value.cacheKey !== undefined) placed.push(inHttp(cachePath(context.tempDir)))
+  if (value.cacheKey !== undefined) placed.push(inHttp(renderAuthCachePath(context.tempDir)))
   if (value.keepalive !== undefined) placed.push(inHttp(renderAuthUpstream(value.keepalive)))
   return placed
 }
@@ -109,31 +117,37 @@ function isUrlInRoutingTable(
 ): boolean {
   if (!hasRouteData || url === settings['global-auth-url']) return false
   if (keepalive !== undefined || snippet !== undefined) return false
-  return /^https?:\/\/[^/$]+\//i.test(withPath(url))
+  return /^https?:\/\/[^/$]+\//i.test(withDefaultPath(url))
 }
 
 /**
  * Returns `text` as the argument of a directive. If the auth URL is in the routing table, the part of `text` before its
  * first variable is stored there too, and the directive reads that part from the nginx variable `name`.
  */
-function routeArgument(name: `route_${string}`, text: string, value: ExternalAuth, context: RenderContext): Argument {
+function perRouteArgument(
+  name: `route_${string}`,
+  text: string,
+  value: ExternalAuth,
+  context: RenderContext,
+): Argument {
   return isUrlInRoutingTable(value, context) ? perRoutePrefix(name, text) : interpolated(text)
 }
 
-function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
+function buildAuthSubrequest(value: ExternalAuth, context: RenderContext): Subrequest {
   const { settings } = context
   const { url, host, requestRedirect = '', setHeaders, keepalive, snippet = '' } = value
-  // The global URL is not trusted if a variable can change its host or port (`fixedAuthority` is then `undefined`).
-  const isFixedGlobalUrl = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
+  // The global URL is not trusted if a variable can change its host or port (`parseFixedHostPort` is then `undefined`).
+  const isFixedGlobalUrl = url === settings['global-auth-url'] && parseFixedHostPort(url) !== undefined
   return {
-    use: 'auth',
+    purpose: 'auth',
     url,
-    host: routeArgument('route_auth_host', host, value, context),
-    headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
+    sniHost: perRouteArgument('route_auth_host', host, value, context),
+    headerValues: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
     // A trusted URL skips the destination check. The global URL comes from the administrator. The endpoints of a
     // keepalive upstream are already checked. A snippet may set its own `resolver` or `proxy_ssl_name`, because its
     // author counts as an administrator.
-    isTrusted: isFixedGlobalUrl || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
+    skipsDestinationPolicy:
+      isFixedGlobalUrl || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
   }
 }
 
@@ -153,7 +167,7 @@ function renderAuthRequest(value: ExternalAuth, path: TextArgument): readonly Co
   ]
 }
 
-function cachePath(tempDir: string): ConfigNode {
+function renderAuthCachePath(tempDir: string): ConfigNode {
   return directive(
     'proxy_cache_path',
     literal(`${tempDir}/auth-cache`),
@@ -174,7 +188,7 @@ function renderAuthLocation(value: ExternalAuth, target: Argument, context: Rend
   return [
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
-    ...withoutModsecurity(settings, context.options),
+    ...renderModsecurityOptOut(settings, context.options),
     // This placeholder stops the location from inheriting any `error_page`. nginx never generates status 306.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
@@ -182,13 +196,13 @@ function renderAuthLocation(value: ExternalAuth, target: Argument, context: Rend
     directive('proxy_pass_request_body', 'off'),
     directive('proxy_pass_request_headers', 'on'),
     ...renderMethodAndHeaders(value, context),
-    ...renderBody(proxySettings),
-    ...renderBuffers(buffers),
+    ...renderRequestBodySizes(proxySettings),
+    ...renderResponseBuffers(buffers),
     directive('proxy_request_buffering', proxySettings.requestBuffering),
     ...(value.keepalive === undefined ? [directive('proxy_http_version', proxySettings.httpVersion)] : []),
     directive('proxy_ssl_server_name', 'on'),
-    ...(readsEscapedRequestUri(value) ? [escapedRequestUri(context)] : []),
-    ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
+    ...(readsEscapedRequestUri(value) ? [renderEscapedRequestUri(context)] : []),
+    ...(value.snippet === undefined ? [] : [renderUserSnippet(value.snippet)]),
     ...(value.keepalive === undefined
       ? [directive('set', '$auth_target', target)]
       : renderKeepaliveTarget(value.keepalive, value.url)),
@@ -212,7 +226,7 @@ function renderMethodAndHeaders(value: ExternalAuth, context: RenderContext): re
           header('X-Original-URI', '$request_uri'),
           header('X-Scheme', '$pass_access_scheme'),
         ]),
-    directive('proxy_set_header', 'Host', routeArgument('route_auth_host', value.host, value, context)),
+    directive('proxy_set_header', 'Host', perRouteArgument('route_auth_host', value.host, value, context)),
     directive('proxy_set_header', 'X-Original-URL', interpolated('$scheme://$http_host$request_uri')),
     header('X-Original-Method', '$request_method'),
     directive('proxy_set_header', 'X-Sent-From', literal('nginx-ingress-controller')),
@@ -243,7 +257,7 @@ const certificateHeaders: readonly (readonly [string, string])[] = [
 /**
  * Sets `$escaped_request_uri` to the request URI, escaped for use as a query parameter. Without Lua it is not escaped.
  */
-export function escapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
+export function renderEscapedRequestUri({ options }: Pick<RenderContext, 'options'>): ConfigNode {
   if (!hasLua(options)) return directive('set', '$escaped_request_uri', '$request_uri')
   return directive('set_by_lua', '$escaped_request_uri', literal('return ngx.escape_uri(ngx.var.request_uri)'))
 }
@@ -257,31 +271,31 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   const key = `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`
   return [
     directive('proxy_cache', cacheZone),
-    directive('proxy_cache_key', routeArgument('route_auth_cache', key, value, context)),
+    directive('proxy_cache_key', perRouteArgument('route_auth_cache', key, value, context)),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
 }
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
-function renderSignin(signin: string, value: ExternalAuth, context: RenderContext): readonly Placed[] {
+function renderSignin(signin: string, value: ExternalAuth, context: RenderContext): readonly PlacedOutput[] {
   const url = signinUrl(signin, value.signinRedirectParam)
   const corsSettings = featureOf(context.location.features, cors)
   const children = [
     directive('internal'),
-    ...withoutModsecurity(context.settings, context.options),
+    ...renderModsecurityOptOut(context.settings, context.options),
     directive('add_header', 'Set-Cookie', '$auth_cookie'),
     ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
-    escapedRequestUri(context),
-    directive('return', 302, routeArgument('route_auth_signin', url, value, context)),
+    renderEscapedRequestUri(context),
+    directive('return', 302, perRouteArgument('route_auth_signin', url, value, context)),
   ]
   // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
-  const hasOwnPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
+  const hasCustomErrorPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
   const name = `@signin-${hashWithoutRouteValues(children)}`
   return [
     at(
       'auth',
       directive('error_page', 401, '=', literal(name)),
-      ...(hasOwnPages ? [] : globalErrorDirectives(context.settings)),
+      ...(hasCustomErrorPages ? [] : renderGlobalErrorPages(context.settings)),
     ),
     inServer(block('location', [literal(name)], children)),
   ]
@@ -305,7 +319,7 @@ function signinUrl(signin: string, parameter: string): string {
  * Appends `/` to a URL without a path. Otherwise `proxy_pass` with a variable would send the path of the internal
  * location. A URL with a variable such as `$request_uri` is left alone, because the variable supplies the path.
  */
-function withPath(url: string): string {
+function withDefaultPath(url: string): string {
   const endsAfterAuthority = /^https?:\/\/[^/?]+$/i.test(url)
   if (!endsAfterAuthority) return url
   const hasPathVariable = /\$\{?\w*(?:uri|path)\b/.test(url)

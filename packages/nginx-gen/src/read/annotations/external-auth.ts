@@ -4,19 +4,19 @@
 // Source: ingress-nginx 1.15 annotations/authreq, authreqglobal.
 
 import {
-  argument,
-  basic,
+  basicChars,
   flag,
   headerList,
   hostOfUrl,
   isHeaderName,
-  isQualifiedName,
+  isNamespacedName,
+  nginxArgument,
   snippet,
-  textOf,
+  textMatching,
+  textWithVariables,
   url,
   urlWithVariables,
   validatedText,
-  variables,
 } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { whyForbiddenUrl } from '../destinations/subrequest.ts'
@@ -24,18 +24,18 @@ import {
   type AnnotationFault,
   type AnnotationReader,
   defineAnnotation,
+  parseObjectReference,
   type ResolveContext,
-  referenceOf,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { authKeepaliveAnnotations, readAuthKeepalive } from './auth-keepalive.ts'
-import { entriesWithCaptures } from './captures.ts'
+import { entriesWithRenamedCaptures } from './captures.ts'
 import { type ExternalAuth, renderExternalAuth } from './external-auth-render.ts'
-import { hopsHeader } from './lua-directives.ts'
-import { foreignObject, missingObject } from './reference-errors.ts'
+import { hopCountHeaderPattern } from './lua-directives.ts'
+import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
 import { snippetDifference } from './snippet-check.ts'
-import { allowedSnippet } from './snippets.ts'
-import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
+import { validateSnippet } from './snippets.ts'
+import { findUnknownVariable, mayBeUserDefinedVariable, requireKnownVariables } from './variables.ts'
 
 // In the definitions below:
 // - `invalid` is the effect of a malformed value: `ignore` it, `refuse` the Ingress, or `deny` its paths with 503.
@@ -67,7 +67,7 @@ const authMethod = defineAnnotation({
   access: 'not-simulated',
   protective: true,
   risk: 'Low',
-  value: textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
+  value: textMatching(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
   invalid: 'deny',
   fallback: 'GET',
   summary: 'HTTP method of the auth subrequest',
@@ -79,7 +79,7 @@ const authSignin = defineAnnotation({
   access: 'harmless',
   risk: 'High',
   // `unvalidated` is the more lenient parser for `--enable-annotation-validation=false`.
-  value: { ...urlWithVariables, unvalidated: argument },
+  value: { ...urlWithVariables, unvalidated: nginxArgument },
   invalid: 'ignore',
   fallback: 'status 401',
   summary: 'sign-in URL that clients are redirected to on 401',
@@ -115,7 +115,7 @@ const authCacheKey = defineAnnotation({
   names: ['auth-cache-key'],
   access: 'not-simulated',
   risk: 'Medium',
-  value: variables,
+  value: textWithVariables,
   invalid: 'ignore',
   fallback: 'no cache',
   summary: 'caches auth responses under this key',
@@ -126,7 +126,7 @@ const authCacheDuration = defineAnnotation({
   names: ['auth-cache-duration'],
   access: 'not-simulated',
   risk: 'Medium',
-  value: { expected: 'items of status codes and a time', parse: parseDurations },
+  value: { expected: 'items of status codes and a time', parse: parseCacheDurations },
   // With an invalid value, ingress-nginx serves the Ingress without authentication.
   invalid: 'deny',
   fallback: '200 202 401 5m',
@@ -152,7 +152,7 @@ const authProxySetHeaders = defineAnnotation({
   names: ['auth-proxy-set-headers'],
   access: 'not-simulated',
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'ignore',
   fallback: 'none',
   summary: 'ConfigMap (namespace/name) of headers for the auth subrequest',
@@ -164,7 +164,7 @@ const authRequestRedirect = defineAnnotation({
   access: 'not-simulated',
   risk: 'Medium',
   // Accepts variables, because `$request_uri` is common here. ingress-nginx rejects them and turns authentication off.
-  value: validatedText(/^[/\-.\w~:,?&=$]*$/, urlWithVariables.expected, argument),
+  value: validatedText(/^[/\-.\w~:,?&=$]*$/, urlWithVariables.expected, nginxArgument),
   invalid: 'deny',
   fallback: 'the request URI',
   summary: 'value of X-Auth-Request-Redirect',
@@ -216,16 +216,16 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
   ],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
-  // `isExempt` means that the path is in `no-auth-locations`. Authentication that `isMandatory` applies even there.
-  protections: (value, { isExempt }) =>
-    value === undefined || (isExempt && !value.isMandatory)
+  // `isNoAuthLocation` means that the path is in `no-auth-locations`. Authentication that `isMandatory` applies even there.
+  protections: (value, { isNoAuthLocation }) =>
+    value === undefined || (isNoAuthLocation && !value.isMandatory)
       ? {}
       : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
   resolve: (read, context): ExternalAuth | undefined => {
     const target = read(authUrl)
     // COMPAT: global authentication does not apply to the catch-all server's `/` location that no Ingress defines.
     const mayUseGlobalAuth = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
-    if (target === undefined) return mayUseGlobalAuth ? globalAuth(context.settings) : undefined
+    if (target === undefined) return mayUseGlobalAuth ? readGlobalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
     denyForbiddenUrl(target, context)
@@ -234,10 +234,10 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
     const cacheKey = read(authCacheKey)
     const requestRedirect = read(authRequestRedirect)
     // Each call rejects the Ingress if the value has an unknown nginx variable.
-    withKnownVariables(authUrl, target, context)
-    withKnownVariables(authSignin, signin, context)
-    withKnownVariables(authCacheKey, cacheKey, context)
-    withKnownVariables(authRequestRedirect, requestRedirect, context)
+    requireKnownVariables(authUrl, target, context)
+    requireKnownVariables(authSignin, signin, context)
+    requireKnownVariables(authCacheKey, cacheKey, context)
+    requireKnownVariables(authRequestRedirect, requestRedirect, context)
     return {
       url: target,
       // Without a host, the paths were denied above.
@@ -246,13 +246,13 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       signin,
       signinRedirectParam: read(authSigninRedirectParam) ?? 'rd',
       // The auth response must not overwrite the header that counts proxy hops to detect loops.
-      responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopsHeader.test(name)),
+      responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopCountHeaderPattern.test(name)),
       requestRedirect,
-      setHeaders: readHeaders(read(authProxySetHeaders), context),
+      setHeaders: readSubrequestHeaders(read(authProxySetHeaders), context),
       cacheKey,
       cacheDurations: read(authCacheDuration) ?? ['200 202 401 5m'],
       alwaysSetCookie: read(authAlwaysSetCookie) ?? false,
-      snippet: allowedSnippet(authSnippet, read(authSnippet), context),
+      snippet: validateSnippet(authSnippet, read(authSnippet), context),
       keepalive: host === undefined ? undefined : readAuthKeepalive(read, target, context),
     }
   },
@@ -277,11 +277,11 @@ function warnAboutRedirectVariables(read: AnnotationReader, context: ResolveCont
   }
 }
 
-function globalAuth(settings: Settings): ExternalAuth | undefined {
+function readGlobalAuth(settings: Settings): ExternalAuth | undefined {
   const target = settings['global-auth-url']
   const host = target === '' ? undefined : hostOfUrl(target)
   if (host === undefined) return undefined
-  const durations = parseDurations(settings['global-auth-cache-duration'])
+  const durations = parseCacheDurations(settings['global-auth-cache-duration'])
   return {
     url: target,
     host,
@@ -300,7 +300,7 @@ function globalAuth(settings: Settings): ExternalAuth | undefined {
 }
 
 /** Parses the arguments of `proxy_cache_valid` directives, such as `200 202 10m, 401 5m`. */
-function parseDurations(text: string): readonly string[] | undefined {
+function parseCacheDurations(text: string): readonly string[] | undefined {
   const items = text
     .split(',')
     .map((item) => item.trim().replaceAll(/ +/g, ' '))
@@ -310,21 +310,24 @@ function parseDurations(text: string): readonly string[] | undefined {
 }
 
 /** Reads the headers for the auth subrequest from a ConfigMap. On any error, denies the Ingress's paths. */
-function readHeaders(name: string | undefined, context: ResolveContext): readonly (readonly [string, string])[] {
+function readSubrequestHeaders(
+  name: string | undefined,
+  context: ResolveContext,
+): readonly (readonly [string, string])[] {
   if (name === undefined) return []
-  const reference = referenceOf(name, context.namespace)
+  const reference = parseObjectReference(name, context.namespace)
   const deny = (reason: string | AnnotationFault): readonly (readonly [string, string])[] => {
     context.deny(authProxySetHeaders, reason)
     return []
   }
-  if (!isQualifiedName(name)) return deny('expected namespace/name')
+  if (!isNamespacedName(name)) return deny('expected namespace/name')
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return deny(foreignObject('ConfigMap', name))
+    return deny(crossNamespaceError('ConfigMap', name))
   }
   const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return deny(missingObject('ConfigMap', name, reference))
+  if (data === undefined) return deny(missingObjectError('ConfigMap', name, reference))
   // The values may refer to the Ingress's regex capture groups, whose variables are renamed in nginx.conf.
-  const entries = entriesWithCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
+  const entries = entriesWithRenamedCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
   const invalid = entries.find(([header, value]) => !isValidHeader(header, value, context))
   if (invalid === undefined) return entries
   const [header] = invalid
@@ -336,9 +339,9 @@ const maxValueLength = 3000
 const controlCharacter = /[\u0000-\u001f\u007f\u2028\u2029]/
 
 function isValidHeader(name: string, value: string, context: ResolveContext): boolean {
-  if (!isHeaderName(name) || hopsHeader.test(name)) return false
+  if (!isHeaderName(name) || hopCountHeaderPattern.test(name)) return false
   if (value.length > maxValueLength || controlCharacter.test(value)) return false
-  return unknownVariable(value, (variable) => isUserVariable(variable, context)) === undefined
+  return findUnknownVariable(value, (variable) => mayBeUserDefinedVariable(variable, context)) === undefined
 }
 
 /**

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 import { annotationLimits } from './limits.ts'
 import { annotations } from './registry.ts'
 
@@ -20,7 +20,7 @@ it.each([
   ['proxy-buffer-size', '1g', 'proxy_buffer_size 64m;', 1],
   ['proxy-buffer-size', '128k', 'proxy_buffer_size 128k;', 0],
 ])('%s: %s gives %s', (name, text, line, warnings) => {
-  const built = shop({
+  const built = renderShop({
     annotations: { 'auth-url': 'http://auth.example/', [name]: text },
     configMap: { 'use-http2': 'false' },
   })
@@ -44,7 +44,7 @@ it.each([
   ['_zzzzsalt', undefined, false],
   ['$7$unknown', 31, true],
 ])('keeps the password hash %s under --max-password-cost=%s: %s', (hash, maxPasswordCost, isKept) => {
-  const { translation, problems } = shop({
+  const { translation, problems } = renderShop({
     annotations: { 'auth-type': 'basic', 'auth-secret': 'users' },
     objects: [secret('shop/users', { auth: `alice:${hash}\nbob:{PLAIN}b\n` })],
     options: { maxPasswordCost },
@@ -58,7 +58,7 @@ it.each(['auth-tls-secret', 'proxy-ssl-secret'])(
   (name) => {
     const damaged = pem.certificate.split('\n').toSpliced(3, 1).join('\n')
     const problemsOf = (bundle) =>
-      shop({ annotations: { [name]: 'shop/ca' }, objects: [secret('shop/ca', { 'ca.crt': bundle })] }).problems
+      renderShop({ annotations: { [name]: 'shop/ca' }, objects: [secret('shop/ca', { 'ca.crt': bundle })] }).problems
     expect(problemsOf(`${pem.certificate}# a comment\n${pem.commonNameOnly}`)).toEqual([])
     for (const bundle of [pem.certificate + damaged, pem.certificate + pem.certificate.slice(0, 100)])
       expect(problemsOf(bundle)).toMatchObject([{ code: 'NGX_ANNOTATION_REFERENCE', severity: 'error' }])
@@ -67,5 +67,5 @@ it.each(['auth-tls-secret', 'proxy-ssl-secret'])(
 
 it('auth-response-headers cannot set the loop counter X-Ingress-Hops', () => {
   const annotations = { 'auth-url': 'http://auth.example/', 'auth-response-headers': 'X-Ingress-Hops,X-User' }
-  expect(shop({ annotations }).text).not.toMatch(/x-ingress-hops/i)
+  expect(renderShop({ annotations }).text).not.toMatch(/x-ingress-hops/i)
 })

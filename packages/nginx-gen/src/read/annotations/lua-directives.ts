@@ -8,7 +8,7 @@
 import { block, type ConfigNode, directive, list, literal, lua } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { type ControllerOptions, defaultControllerOptions } from '../flags/controller-options.ts'
-import { hasLua, watchesSessions } from '../flags/form.ts'
+import { hasLua, tracksOpenSessions } from '../flags/form.ts'
 import { sendsLateGoaway } from '../flags/nginx-version.ts'
 
 /** The settings that the Lua code needs when nginx starts. */
@@ -38,7 +38,7 @@ export const defaultSharedDicts: { readonly [name: string]: string } = {
  * Renders the Lua setup for the `http` block: search paths, shared dictionaries, and the start-up code of master and
  * workers.
  */
-export function luaHttpDirectives(
+export function renderLuaHttpSetup(
   { luaDir, sharedDicts, maxBatchSize }: LuaOptions,
   options: ControllerOptions = defaultControllerOptions,
 ): readonly ConfigNode[] {
@@ -48,9 +48,9 @@ export function luaHttpDirectives(
   // Since 1.27.1, an exiting nginx worker itself sends GOAWAY on an HTTP/2 connection whose handshake completes late,
   // so the Lua workaround for that is disabled.
   if (sendsLateGoaway(options)) masterCode.push('require("kubewire.late_http2").leave_to_nginx()')
-  // With `watchesSessions`, the workers close open sessions, such as WebSockets, that the current rules deny. They also
+  // With `tracksOpenSessions`, the workers close open sessions, such as WebSockets, that the current rules deny. They also
   // enforce `limit-connections` in Lua.
-  if (watchesSessions(options)) {
+  if (tracksOpenSessions(options)) {
     // 20m is enough to count the connections of about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
     masterCode.push(loadSessionWatch)
@@ -59,7 +59,7 @@ export function luaHttpDirectives(
   }
   const dicts = Object.entries(sizes).sort(([a], [b]) => (a < b ? -1 : 1))
   return [
-    ...luaPaths(luaDir),
+    ...renderLuaSearchPaths(luaDir),
     ...dicts.map(([name, size]) => directive('lua_shared_dict', name, size)),
     lua('init_by_lua_block', [...masterCode, 'collectgarbage()'].join('\n')),
     lua('init_worker_by_lua_block', workerCode.join('\n')),
@@ -70,9 +70,9 @@ export function luaHttpDirectives(
  * Renders the Lua code that watches open sessions, for the `http` block of the separate nginx instance that serves TCP
  * and UDP. The prefix of that instance is a subdirectory of the run directory, hence `../`.
  */
-export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
+export function renderLuaStreamSessionWatch(luaDir: string): readonly ConfigNode[] {
   return [
-    ...luaPaths(luaDir),
+    ...renderLuaSearchPaths(luaDir),
     lua('init_by_lua_block', loadSessionWatch),
     lua('init_worker_by_lua_block', 'session_watch.start("../")'),
   ]
@@ -80,7 +80,7 @@ export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
 
 const loadSessionWatch = 'session_watch = require("kubewire.session_watch")'
 
-function luaPaths(luaDir: string): readonly ConfigNode[] {
+function renderLuaSearchPaths(luaDir: string): readonly ConfigNode[] {
   return [
     directive('lua_package_path', literal(`${luaDir}/?.lua;/usr/share/lua/5.1/?.lua;;`)),
     // Debian's multi-arch directories. Lua skips those that do not exist.
@@ -92,7 +92,7 @@ function luaPaths(luaDir: string): readonly ConfigNode[] {
 }
 
 /** Renders the Lua balancer of the upstream that all locations share. It must precede the keepalive directives. */
-export function luaUpstream(): readonly ConfigNode[] {
+export function renderLuaBalancer(): readonly ConfigNode[] {
   return [
     // nginx requires a `server` line, but the address is never used.
     directive('server', '0.0.0.1'),
@@ -104,12 +104,12 @@ export function luaUpstream(): readonly ConfigNode[] {
  * Renders the Lua balancer that picks an endpoint of the authentication service for an auth subrequest (a "question" in
  * the Lua code). It must precede the upstream's keepalive directives.
  */
-export function luaAuthUpstream(): readonly ConfigNode[] {
+export function renderLuaAuthBalancer(): readonly ConfigNode[] {
   return [directive('server', '0.0.0.1'), lua('balancer_by_lua_block', 'kubewire.balance_question()')]
 }
 
 /** Renders the hook that sends the auth subrequest over keepalive connections. */
-export function luaAuthRequest(): ConfigNode {
+export function luaAuthRequestHook(): ConfigNode {
   return lua('access_by_lua_block', 'kubewire.ask()')
 }
 
@@ -117,7 +117,7 @@ export function luaAuthRequest(): ConfigNode {
  * Renders the hook for the default server of a TLS listener. It selects the certificate by SNI, before nginx selects a
  * server.
  */
-export function luaClientHello(): ConfigNode {
+export function luaClientHelloHook(): ConfigNode {
   return lua('ssl_client_hello_by_lua_block', 'kubewire.client_hello()')
 }
 
@@ -125,7 +125,7 @@ export function luaClientHello(): ConfigNode {
  * Renders the hook for a server with its own TLS context. It selects the certificate by SNI, and staples an OCSP
  * response if `isStapled`.
  */
-export function luaCertificate(isStapled: boolean): ConfigNode {
+export function luaCertificateHook(isStapled: boolean): ConfigNode {
   return lua('ssl_certificate_by_lua_block', isStapled ? 'kubewire.stapled_certificate()' : 'kubewire.certificate()')
 }
 
@@ -134,20 +134,23 @@ export function luaCertificate(isStapled: boolean): ConfigNode {
  * if there are no endpoints, and chooses between the main backend and the canary. With `countsConnections`, it also
  * enforces `limit-connections`.
  */
-export function luaRewrite(countsConnections = false): ConfigNode {
+export function luaRewriteHook(countsConnections = false): ConfigNode {
   const limitCall = countsConnections ? '\nkubewire.limit_connections()' : ''
   return lua('rewrite_by_lua_block', `kubewire.rewrite()${limitCall}`)
 }
 
 /** Matches the request header in which lua/kubewire/hops.lua counts hops to detect loops. No annotation may set it. */
-export const hopsHeader: RegExp = /^x-ingress-hops$/i
+export const hopCountHeaderPattern: RegExp = /^x-ingress-hops$/i
 
 /**
  * Renders the hook that keeps an error page or a mirror from feeding a proxy loop, in which nginx proxies to itself.
- * `count_hop` counts the request for an error page in `hopsHeader`, and `mirror` drops a mirror subrequest that is part
+ * `count_hop` counts the request for an error page in `hopCountHeaderPattern`, and `mirror` drops a mirror subrequest that is part
  * of a loop. Returns no directives for a configuration without Lua.
  */
-export function luaLoopProtection(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
+export function luaLoopProtectionHook(
+  handler: 'count_hop' | 'mirror',
+  options: ControllerOptions,
+): readonly ConfigNode[] {
   return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${handler}()`)] : []
 }
 
@@ -158,17 +161,17 @@ export function luaLoopProtection(handler: 'count_hop' | 'mirror', options: Cont
  * @param entry - the Lua function to call: `route` for Ingresses, `route_gateway` for a Gateway's servers, or
  * `route_challenge` for the paths of ACME HTTP-01 challenges
  */
-export function luaRoute(entry: 'route' | 'route_gateway' | 'route_challenge' = 'route'): ConfigNode {
+export function luaRoutingHook(entry: 'route' | 'route_gateway' | 'route_challenge' = 'route'): ConfigNode {
   return lua('rewrite_by_lua_block', `kubewire.${entry}()`)
 }
 
 /** Renders the handler on the status port that lists the backends. */
-export function luaListBackends(): ConfigNode {
+export function luaListBackendsHandler(): ConfigNode {
   return lua('content_by_lua_block', 'kubewire.list_backends()')
 }
 
 /** Returns the sizes of `defaultSharedDicts`, overridden and extended by `lua-shared-dicts`. */
-export function configuredDicts(settings: Settings): { readonly [name: string]: string } {
+export function configuredSharedDictSizes(settings: Settings): { readonly [name: string]: string } {
   return {
     ...defaultSharedDicts,
     ...Object.fromEntries(settings['lua-shared-dicts'].map(({ name, size }) => [name, size])),
@@ -176,7 +179,7 @@ export function configuredDicts(settings: Settings): { readonly [name: string]: 
 }
 
 /** Renders the log hook for the `http` block, which updates EWMA statistics and metrics when a request ends. */
-export function luaLog(): ConfigNode {
+export function luaLogHook(): ConfigNode {
   return lua('log_by_lua_block', 'kubewire.log()')
 }
 
@@ -189,7 +192,7 @@ export function luaLog(): ConfigNode {
  * @param controlSocket - the socket's path. nginx creates it with mode 0666, so its directory must be closed to other
  * users.
  */
-export function luaServer(controlSocket: string, extraDirectives: readonly ConfigNode[] = []): ConfigNode {
+export function renderLuaControlServer(controlSocket: string, extraDirectives: readonly ConfigNode[] = []): ConfigNode {
   return block(
     'server',
     [],

@@ -4,12 +4,12 @@
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { hostWithVariables, onOff, textOf } from '../../language/values/values.ts'
+import { hostWithVariables, onOff, textMatching } from '../../language/values/values.ts'
 import { renderSubrequest, whyForbiddenUrl } from '../destinations/subrequest.ts'
 import { at, defineAnnotation, inHttp, inServer } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { luaLoopProtection } from './lua-directives.ts'
-import { withKnownVariables } from './variables.ts'
+import { luaLoopProtectionHook } from './lua-directives.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /** The URL and Host header of mirrored requests, and whether they include the body. */
 export interface Mirror {
@@ -27,7 +27,7 @@ const mirrorTarget = defineAnnotation({
   group: 'other',
   scope: 'ingress',
   risk: 'High',
-  value: textOf(
+  value: textMatching(
     /^https?:\/\/(?![Uu][Nn][Ii][Xx]:)[A-Za-z0-9\-._~[\]:]+(?:[/?][A-Za-z0-9\-._~/:?&=,%+${}]*|\$(?:request_)?uri[\w$?&=]*)?$/,
     'an http or https URL',
   ),
@@ -76,25 +76,25 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => {
-    // `withKnownVariables` rejects the Ingress if the value uses an unknown nginx variable.
-    const target = withKnownVariables(mirrorTarget, read(mirrorTarget), context)
-    const givenHost = withKnownVariables(mirrorHost, read(mirrorHost), context)
+    // `requireKnownVariables` rejects the Ingress if the value uses an unknown nginx variable.
+    const target = requireKnownVariables(mirrorTarget, read(mirrorTarget), context)
+    const annotatedHost = requireKnownVariables(mirrorHost, read(mirrorHost), context)
     const withBody = read(mirrorRequestBody) !== 'off'
     if (target === undefined) return undefined
     // A target on loopback, a link-local address or one of the controller's own ports is forbidden.
-    const forbidden = whyForbiddenUrl(target, 'mirror', context.options)
-    if (forbidden !== undefined) {
-      context.warn(mirrorTarget, forbidden, 'requests are not mirrored')
+    const forbiddenReason = whyForbiddenUrl(target, 'mirror', context.options)
+    if (forbiddenReason !== undefined) {
+      context.warn(mirrorTarget, forbiddenReason, 'requests are not mirrored')
       return undefined
     }
-    return { target, host: givenHost ?? hostOf(target), withBody }
+    return { target, host: annotatedHost ?? hostOf(target), withBody }
   },
   render: (value, context) => {
     if (value === undefined) return []
     const { target: url, host } = value
     // The `proxy_pass` for the mirror's location, and a `map` for the `http` block that validates `$mirror_target`.
     const subrequest = renderSubrequest(
-      { use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false },
+      { purpose: 'mirror', url, sniHost: hostOf(url), headerValues: [host], skipsDestinationPolicy: false },
       context,
     )
     // Locations with equal settings share one internal location.
@@ -109,7 +109,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
           ['=', literal(path)],
           [
             directive('internal'),
-            ...luaLoopProtection('mirror', context.options),
+            ...luaLoopProtectionHook('mirror', context.options),
             ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
             directive('proxy_set_header', 'Host', interpolated(value.host)),
             ...(value.withBody ? [] : [directive('proxy_set_header', 'Content-Length', literal(''))]),

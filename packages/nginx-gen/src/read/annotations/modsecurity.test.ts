@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { renderRouted } from '../../generate/routing/render-routed.ts'
-import { locationLines, type ShopOptions, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop, type ShopOptions } from '../../testing/shop.ts'
 
 const modules = {
   brotli: true,
   modsecurity: { rules: '/etc/nginx/modsecurity.conf', coreRules: '/usr/share/modsecurity-crs/owasp-crs.load' },
   geoip2: undefined,
 }
-const built = (test: ShopOptions) => shop({ ...test, options: { modules } })
+const built = (test: ShopOptions) => renderShop({ ...test, options: { modules } })
 
 /** Returns the ModSecurity directives in the location of the test Ingress. */
 function lines(annotations: { readonly [name: string]: string }, configMap: { readonly [key: string]: string } = {}) {
@@ -103,10 +103,10 @@ describe('ModSecurity', () => {
   })
 
   it('is reported and has no effect if the module is not installed', () => {
-    const plain = shop({ annotations: on })
+    const plain = renderShop({ annotations: on })
     expect(plain.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_UNAVAILABLE'])
-    expect(locationLines(plain)).toEqual(locationLines(shop()))
-    const setting = shop({ configMap: { 'enable-modsecurity': 'true' } })
+    expect(locationLines(plain)).toEqual(locationLines(renderShop()))
+    const setting = renderShop({ configMap: { 'enable-modsecurity': 'true' } })
     expect(setting.problems.map(({ code }) => code)).toEqual(['NGX_SETTING_UNAVAILABLE'])
     expect(setting.text).not.toContain('modsecurity')
   })

@@ -9,19 +9,19 @@ import {
   coreRulesDifference,
   ignoredVariablesFallback,
   includesCoreRules,
-  missingCoreRules,
-  outdatedFallback,
-  whyOutdated,
-  whyVariablesIgnored,
+  missingCoreRulesMessage,
+  outdatedCoreRulesFallback,
+  whyCoreRulesOutdated,
+  whyCrsVariablesIgnored,
 } from '../../language/values/core-rules.ts'
-import { enforcesRules, readAsSingleQuoted } from '../../language/values/modsecurity-rules.ts'
-import { flag, snippet, variables } from '../../language/values/values.ts'
+import { enablesBlockingMode, readAsSingleQuoted } from '../../language/values/modsecurity-rules.ts'
+import { flag, snippet, textWithVariables } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { missingModuleMessages } from '../flags/optional-modules.ts'
 import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { withKnownVariables } from './variables.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /** The ModSecurity settings of a location. */
 export interface Modsecurity {
@@ -69,7 +69,7 @@ const transactionId = defineAnnotation({
   names: ['modsecurity-transaction-id'],
   access: 'harmless',
   risk: 'High',
-  value: variables,
+  value: textWithVariables,
   fallback: 'one that ModSecurity makes',
   summary: 'id of the transaction, nginx variables expand',
   tier: 3,
@@ -106,22 +106,22 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const installed = options.modules.modsecurity
     // Without `SecRuleEngine On` ModSecurity only logs. If it would block requests, missing core rules or a missing
     // module deny the paths, so that no request passes uninspected. Otherwise they cause only a warning.
-    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(snippetText ?? '')
+    const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enablesBlockingMode(snippetText ?? '')
     if (usesCoreRules && installed !== undefined && installed.coreRules === undefined) {
-      if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
-      else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
+      if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRulesMessage)
+      else context.warn(enableOwaspCoreRules, missingCoreRulesMessage, 'its rules are not applied')
     }
     // `isBuiltIn` is true for the `/` location of the catch-all server, which belongs to no Ingress.
     if (installed === undefined && !context.isBuiltIn) {
       if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
-    const rules = snippetText === undefined ? undefined : rulesOfSnippet(snippetText, context)
+    const rules = snippetText === undefined ? undefined : readSnippetRules(snippetText, context)
     warnAboutCoreRulesVersion({ rules, usesCoreRules }, context)
     return {
       isOn,
       usesCoreRules,
-      transactionId: withKnownVariables(transactionId, read(transactionId), context),
+      transactionId: requireKnownVariables(transactionId, read(transactionId), context),
       rules,
     }
   },
@@ -141,15 +141,15 @@ function warnAboutCoreRulesVersion(
   context: ResolveContext,
 ): void {
   const version = context.options.modules.modsecurity?.coreRulesVersion
-  const versionMismatch = whyVariablesIgnored(rules, version)
+  const versionMismatch = whyCrsVariablesIgnored(rules, version)
   if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, ignoredVariablesFallback)
-  const outdated = whyOutdated(version)
+  const outdated = whyCoreRulesOutdated(version)
   if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules)))
-    context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
+    context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedCoreRulesFallback)
 }
 
 /** Returns the rules in `modsecurity-snippet`, or reports why they cannot be used and returns `undefined`. */
-function rulesOfSnippet(text: string, context: ResolveContext): string | undefined {
+function readSnippetRules(text: string, context: ResolveContext): string | undefined {
   if (!context.settings['allow-snippet-annotations']) {
     const reason = 'snippets are disabled (allow-snippet-annotations in the ConfigMap)'
     context.warn(modsecuritySnippet, reason, 'the snippet is ignored')
@@ -164,21 +164,22 @@ function rulesOfSnippet(text: string, context: ResolveContext): string | undefin
 /** Renders what a location needs on top of the ConfigMap's settings, which it inherits from the `http` block. */
 function renderLocation(value: Modsecurity, settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const installed = modules.modsecurity
-  const isOnForAll = settings['enable-modsecurity']
+  const isEnabledGlobally = settings['enable-modsecurity']
   if (installed === undefined) return []
-  if (!(value.isOn ?? isOnForAll)) return isOnForAll ? [modsecurityOff()] : []
+  if (!(value.isOn ?? isEnabledGlobally)) return isEnabledGlobally ? [modsecurityOff()] : []
   const { rules, transactionId, usesCoreRules } = value
   const nodes: ConfigNode[] = []
-  if (!isOnForAll) nodes.push(directive('modsecurity', 'on'))
+  if (!isEnabledGlobally) nodes.push(directive('modsecurity', 'on'))
   if (rules !== undefined) nodes.push(directive('modsecurity_rules', literal(rules)))
   if (transactionId !== undefined) nodes.push(directive('modsecurity_transaction_id', interpolated(transactionId)))
-  if (!isOnForAll && rules === undefined) nodes.push(directive('modsecurity_rules_file', literal(installed.rules)))
+  if (!isEnabledGlobally && rules === undefined)
+    nodes.push(directive('modsecurity_rules_file', literal(installed.rules)))
   if (usesCoreRules && !settings['enable-owasp-modsecurity-crs']) nodes.push(...renderCoreRules(installed.coreRules))
   return nodes
 }
 
 /** Renders the ConfigMap's ModSecurity settings for the `http` block, from which all locations inherit them. */
-export function renderModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
+export function renderGlobalModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const installed = modules.modsecurity
   if (installed === undefined || !settings['enable-modsecurity']) return []
   // A snippet replaces the installed rules. They still apply if it is empty, or has an unescaped single quote (null).
@@ -193,7 +194,7 @@ export function renderModsecurity(settings: Settings, { modules }: ControllerOpt
 }
 
 /** Turns the globally enabled ModSecurity off in an internal location or server, to avoid a second inspection. */
-export function withoutModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
+export function renderModsecurityOptOut(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   return modules.modsecurity !== undefined && settings['enable-modsecurity'] ? [modsecurityOff()] : []
 }
 

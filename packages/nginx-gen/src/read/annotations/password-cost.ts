@@ -6,8 +6,8 @@
 const maxBcryptCost = 31
 
 /** Reports whether verifying `hash` takes longer than bcrypt with the cost `maxCost`. A `maxCost` of 31 allows all. */
-export function isTooCostly(hash: string, maxCost: number): boolean {
-  return maxCost < maxBcryptCost && costOf(hash) > maxCost
+export function isHashTooCostly(hash: string, maxCost: number): boolean {
+  return maxCost < maxBcryptCost && equivalentBcryptCost(hash) > maxCost
 }
 
 /**
@@ -15,7 +15,7 @@ export function isTooCostly(hash: string, maxCost: number): boolean {
  * rounds, and one such round takes about as long as 128 rounds of the SHA-based schemes. So `rounds=131072` equals 1024
  * bcrypt rounds, or cost 10.
  */
-function costOf(hash: string): number {
+function equivalentBcryptCost(hash: string): number {
   const bcrypt = /^\$2[abxy]?\$(\d\d)\$/.exec(hash)?.[1]
   if (bcrypt !== undefined) return Number(bcrypt)
   // SHA-256 (`$5$`), SHA-512 (`$6$`) or SHA-1 with an explicit number of rounds.

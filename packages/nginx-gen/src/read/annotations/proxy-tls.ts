@@ -6,12 +6,25 @@
 import { decodeBase64 } from '../../language/encoding/base64.ts'
 import { isCompleteBundle, keyMatches } from '../../language/encoding/certificate.ts'
 import { type ConfigNode, type Directive, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { basic, hostWithVariables, integer, isQualifiedName, onOff, textOf } from '../../language/values/values.ts'
-import { type AnnotationFault, at, defineAnnotation, type ResolveContext, referenceOf } from '../model/annotation.ts'
+import {
+  basicChars,
+  hostWithVariables,
+  integer,
+  isNamespacedName,
+  onOff,
+  textMatching,
+} from '../../language/values/values.ts'
+import {
+  type AnnotationFault,
+  at,
+  defineAnnotation,
+  parseObjectReference,
+  type ResolveContext,
+} from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { ProxyTls } from '../model/server.ts'
-import { foreignObject, missingObject } from './reference-errors.ts'
-import { withKnownVariables } from './variables.ts'
+import { crossNamespaceError, missingObjectError } from './reference-errors.ts'
+import { requireKnownVariables } from './variables.ts'
 
 // The fields of the definitions below (read/model/annotation.ts describes the rest):
 // - `invalid`: the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or `deny` its paths with 503.
@@ -27,7 +40,7 @@ const proxySslSecret = defineAnnotation({
   access: 'not-simulated',
   protective: true,
   risk: 'Medium',
-  value: basic,
+  value: basicChars,
   invalid: 'refuse',
   fallback: 'the other proxy-ssl annotations are ignored',
   summary: 'Secret with tls.crt, tls.key and ca.crt for https backends',
@@ -39,7 +52,7 @@ const proxySslCiphers = defineAnnotation({
   names: ['proxy-ssl-ciphers'],
   access: 'not-simulated',
   risk: 'Medium',
-  value: textOf(/^[A-Za-z0-9+:_\-!]+$/, 'an OpenSSL cipher list'),
+  value: textMatching(/^[A-Za-z0-9+:_\-!]+$/, 'an OpenSSL cipher list'),
   fallback: 'DEFAULT',
   summary: 'ciphers towards the backend',
   tier: 3,
@@ -50,7 +63,7 @@ const proxySslProtocols = defineAnnotation({
   names: ['proxy-ssl-protocols'],
   access: 'not-simulated',
   risk: 'Low',
-  value: textOf(/^TLSv1\.[23](?: TLSv1\.[23])*$/, 'TLSv1.2 and TLSv1.3'),
+  value: textMatching(/^TLSv1\.[23](?: TLSv1\.[23])*$/, 'TLSv1.2 and TLSv1.3'),
   fallback: 'TLSv1.2',
   summary: 'TLS versions towards the backend',
   tier: 3,
@@ -129,7 +142,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
         context.warn(proxySslVerify, 'it needs proxy-ssl-secret', 'the certificate of the backend is not verified')
       return undefined
     }
-    const files = readFiles(name, context)
+    const files = readProxySslSecret(name, context)
     // Only an error has a `message`.
     if ('message' in files) {
       context.deny(proxySslSecret, files)
@@ -145,7 +158,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
       verify: read(proxySslVerify) === 'on',
       // A missing, zero or negative depth becomes 1.
       verifyDepth: Math.max(read(proxySslVerifyDepth) || 1, 1),
-      name: withKnownVariables(proxySslName, read(proxySslName), context),
+      name: requireKnownVariables(proxySslName, read(proxySslName), context),
       serverName: read(proxySslServerName) === 'on',
     }
   },
@@ -196,17 +209,17 @@ function renderProxyTls(
  * Returns the CA bundle (`ca`) and the client certificate followed by its key (`pair`) from a Secret, or the reason why
  * the Secret cannot be used.
  */
-function readFiles(
+function readProxySslSecret(
   name: string,
   context: ResolveContext,
 ): { ca: string | undefined; pair: string | undefined } | AnnotationFault {
-  if (!isQualifiedName(name)) return { message: 'expected namespace/name' }
-  const reference = referenceOf(name, context.namespace)
+  if (!isNamespacedName(name)) return { message: 'expected namespace/name' }
+  const reference = parseObjectReference(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-    return foreignObject('Secret', name)
+    return crossNamespaceError('Secret', name)
   }
   const data = context.snapshot.secrets.get(reference.name, reference.namespace)?.data
-  if (data === undefined) return missingObject('Secret', name, reference)
+  if (data === undefined) return missingObjectError('Secret', name, reference)
   const certificate = decodeBase64(data['tls.crt'])
   const key = decodeBase64(data['tls.key'])
   const ca = decodeBase64(data['ca.crt'])

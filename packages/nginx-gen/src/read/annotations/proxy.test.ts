@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 describe('proxy-* annotations', () => {
   const rows: readonly (readonly [string, string, string, string])[] = [
@@ -46,7 +46,7 @@ describe('proxy-* annotations', () => {
     ['limit-rate is in KiB per second', 'limit-rate', '50', 'limit_rate 50k'],
   ]
   it.each(rows)('%s', (_, name, value, line) => {
-    const built = shop({ annotations: { [name]: value } })
+    const built = renderShop({ annotations: { [name]: value } })
     expect(locationLines(built)).toContain(line)
     expect(built.problems).toEqual([])
   })
@@ -58,31 +58,31 @@ describe('proxy-* annotations', () => {
     ['busy buffers larger than all buffers but one', { 'proxy-busy-buffers-size': '1m' }],
     ['a temporary file smaller than a buffer', { 'proxy-max-temp-file-size': '1k' }],
   ])('reject an Ingress with %s, which nginx would not load', (_, annotations) => {
-    expect(shop({ annotations }).translation.accepted).toEqual([])
+    expect(renderShop({ annotations }).translation.accepted).toEqual([])
   })
 
   it('the proxy-body-size 16b gives the nginx default of 1m, regardless of the ConfigMap', () => {
-    const built = shop({ annotations: { 'proxy-body-size': '16b' }, configMap: { 'proxy-body-size': '8m' } })
+    const built = renderShop({ annotations: { 'proxy-body-size': '16b' }, configMap: { 'proxy-body-size': '8m' } })
     expect(locationLines(built)).toContain('client_max_body_size 1m')
   })
 
   it('a larger proxy-buffer-size is accepted without other buffer settings', () => {
-    expect(shop({ annotations: { 'proxy-buffer-size': '128k' } }).problems).toEqual([])
+    expect(renderShop({ annotations: { 'proxy-buffer-size': '128k' } }).problems).toEqual([])
   })
 
   it('a value equal to the default is not repeated in the location', () => {
-    expect(locationLines(shop({ annotations: { 'proxy-read-timeout': '60' } })).join('\n')).not.toContain(
+    expect(locationLines(renderShop({ annotations: { 'proxy-read-timeout': '60' } })).join('\n')).not.toContain(
       'proxy_read_timeout',
     )
   })
 
   it('proxy-redirect-from without proxy-redirect-to renders proxy_redirect default', () => {
     const annotations = { 'proxy-redirect-from': 'http://a.example/' }
-    expect(locationLines(shop({ annotations }))).toContain('proxy_redirect default')
+    expect(locationLines(renderShop({ annotations }))).toContain('proxy_redirect default')
   })
 
   it('proxy_redirect default comes after the proxy_pass that it is derived from', () => {
-    const lines = locationLines(shop({ annotations: { 'proxy-redirect-from': 'default' } }))
+    const lines = locationLines(renderShop({ annotations: { 'proxy-redirect-from': 'default' } }))
     expect(lines.indexOf('proxy_redirect default')).toBeGreaterThan(
       lines.indexOf('proxy_pass http://upstream_balancer'),
     )
@@ -97,13 +97,13 @@ describe('proxy-* annotations', () => {
     ['a value with a line break', 'proxy-body-size', '1m\n2m'],
   ]
   it.each(bad)('%s is ignored with a problem', (_, name, value) => {
-    const built = shop({ annotations: { [name]: value } })
-    expect(locationLines(built)).toEqual(locationLines(shop()))
+    const built = renderShop({ annotations: { [name]: value } })
+    expect(locationLines(built)).toEqual(locationLines(renderShop()))
     expect(built.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_VALUE'])
   })
 
   it('an invalid client-body-buffer-size rejects the whole Ingress', () => {
-    const built = shop({ annotations: { 'client-body-buffer-size': 'big' } })
+    const built = renderShop({ annotations: { 'client-body-buffer-size': 'big' } })
     expect(built.translation.refused).toEqual([{ kind: 'Ingress', namespace: 'shop', name: 'front' }])
     expect(locationLines(built)).toEqual([])
   })

@@ -10,7 +10,6 @@ import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   argumentPair,
-  argumentsOf,
   bodySize as bodySizeValue,
   bytesOf,
   integer,
@@ -18,7 +17,8 @@ import {
   memorySize,
   oneOf,
   onOff,
-  textOf,
+  parseNginxArguments,
+  textMatching,
   url,
   type ValueParser,
   validatedText,
@@ -36,8 +36,8 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
-import { type UpstreamSettings, upstreaming } from './backend-protocol.ts'
-import { withKnownVariables } from './variables.ts'
+import { backendProtocolFamily, type UpstreamSettings } from './backend-protocol.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /**
  * The proxy settings of a location, with defaults applied. Timeouts are in seconds, and sizes in nginx syntax, such as
@@ -72,7 +72,7 @@ const retryConditions =
  * Returns a parser for `off`, or for two arguments made of `characters`. A single argument other than `off` would make
  * nginx reject the whole configuration, and so block every later reload.
  */
-function pairOf(characters: string): ValueParser<string> {
+function offOrArgumentPair(characters: string): ValueParser<string> {
   return validatedText(new RegExp(`^(?:off|[${characters}]+ +[${characters}]+)$`), 'off, or two words', argumentPair)
 }
 
@@ -162,14 +162,14 @@ const requestBuffering = withExtensionRef(
 const httpVersion = proxyAnnotation('proxy-http-version', oneOf(['1.0', '1.1']), 'HTTP version to the backend', 2)
 const cookieDomain = proxyAnnotation(
   'proxy-cookie-domain',
-  pairOf('A-Za-z0-9\\-._~/:'),
+  offOrArgumentPair('A-Za-z0-9\\-._~/:'),
   'rewrites Domain of cookies: off, or from and to',
   2,
   'Medium',
 )
 const cookiePath = proxyAnnotation(
   'proxy-cookie-path',
-  pairOf('A-Za-z0-9\\-._~/:,?&='),
+  offOrArgumentPair('A-Za-z0-9\\-._~/:,?&='),
   'rewrites Path of cookies: off, or from and to',
   2,
   'Medium',
@@ -177,7 +177,7 @@ const cookiePath = proxyAnnotation(
 const nextUpstream = defineAnnotation({
   ...proxyAnnotation(
     'proxy-next-upstream',
-    textOf(new RegExp(`^(?:(?:${retryConditions}) ?)+$`), 'conditions of proxy_next_upstream'),
+    textMatching(new RegExp(`^(?:(?:${retryConditions}) ?)+$`), 'conditions of proxy_next_upstream'),
     'when another endpoint is tried',
     2,
     'Medium',
@@ -239,9 +239,9 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
   resolve: (read, context) => {
     const { settings } = context
     const value: ProxyAnnotations = {
-      connectTimeout: notNegative(read(connectTimeout), settings['proxy-connect-timeout']),
-      sendTimeout: notNegative(read(sendTimeout), settings['proxy-send-timeout']),
-      readTimeout: notNegative(read(readTimeout), settings['proxy-read-timeout']),
+      connectTimeout: nonNegativeOr(read(connectTimeout), settings['proxy-connect-timeout']),
+      sendTimeout: nonNegativeOr(read(sendTimeout), settings['proxy-send-timeout']),
+      readTimeout: nonNegativeOr(read(readTimeout), settings['proxy-read-timeout']),
       bodySize: read(bodySize) ?? settings['proxy-body-size'],
       clientBodyBufferSize: read(clientBodyBufferSize) ?? settings['client-body-buffer-size'],
       buffering: read(buffering) ?? settings['proxy-buffering'],
@@ -257,27 +257,30 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
         read(nextUpstream) ?? settings['proxy-next-upstream'],
         settings['retry-non-idempotent'],
       ),
-      nextUpstreamTimeout: notNegative(read(nextUpstreamTimeout), settings['proxy-next-upstream-timeout']),
-      nextUpstreamTries: notNegative(read(nextUpstreamTries), settings['proxy-next-upstream-tries']),
+      nextUpstreamTimeout: nonNegativeOr(read(nextUpstreamTimeout), settings['proxy-next-upstream-timeout']),
+      nextUpstreamTries: nonNegativeOr(read(nextUpstreamTries), settings['proxy-next-upstream-tries']),
       redirectFrom: read(redirectFrom) ?? settings['proxy-redirect-from'],
-      redirectTo: withKnownVariables(redirectTo, read(redirectTo), context) ?? settings['proxy-redirect-to'],
+      redirectTo: requireKnownVariables(redirectTo, read(redirectTo), context) ?? settings['proxy-redirect-to'],
     }
     rejectInvalidBuffers(value, context)
     return value
   },
-  routeData: timeoutsAsData,
+  routeData: timeoutsAsRouteData,
   render: (resolved, context) => {
     const { setHeader, location, options, settings } = context
     // If Lua applies the timeouts, the directives keep the defaults, so that the location can be shared.
-    const luaAppliesTimeouts = timeoutsAsData(resolved, context) !== undefined
+    const luaAppliesTimeouts = timeoutsAsRouteData(resolved, context) !== undefined
     const value = luaAppliesTimeouts ? { ...resolved, ...defaultTimeouts(settings) } : resolved
     // `setHeader` is the directive that sets request headers for the backend's protocol.
     const isGrpc = setHeader === 'grpc_set_header'
     // `at` places directives in a section of the location. `proxy_redirect` must follow `proxy_pass`.
     return [
-      at('body', ...renderBody(value)),
+      at('body', ...renderRequestBodySizes(value)),
       at('proxy', ...renderProxy(value), ...(isGrpc ? renderGrpcTimeouts(value) : [])),
-      at('after-pass', ...renderRedirect(value, featureOf(location.features, upstreaming), hasLua(options))),
+      at(
+        'after-pass',
+        ...renderProxyRedirect(value, featureOf(location.features, backendProtocolFamily), hasLua(options)),
+      ),
     ]
   },
 }
@@ -301,11 +304,11 @@ function defaultTimeouts(
  * - the backend uses FastCGI, to which the balancer would wrongly apply them;
  * - there is no routing table for them, or a snippet sets a timeout too (`canUseRouteData`).
  */
-function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
+function timeoutsAsRouteData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
   const defaults = defaultTimeouts(context.settings)
   const areDefaults = deepEqual(timeoutSeconds, [defaults.connectTimeout, defaults.sendTimeout, defaults.readTimeout])
-  const isFastCgi = featureOf(context.location.features, upstreaming).protocol === 'FCGI'
+  const isFastCgi = featureOf(context.location.features, backendProtocolFamily).protocol === 'FCGI'
   if (areDefaults || timeoutSeconds.includes(0) || isFastCgi) return undefined
   return canUseRouteData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
@@ -319,12 +322,12 @@ function rejectInvalidBuffers(value: ProxyAnnotations, context: ResolveContext):
     context.has(annotation),
   )
   if (bufferAnnotation === undefined) return
-  const contradiction = contradictionOf(value)
+  const contradiction = whyBufferSizesInvalid(value)
   if (contradiction !== undefined) context.refuse(bufferAnnotation, contradiction)
 }
 
 /** Returns a message for the first of nginx's rules on buffer sizes that is violated, or `undefined`. */
-function contradictionOf({
+function whyBufferSizesInvalid({
   buffersNumber,
   bufferSize,
   busyBuffersSize,
@@ -345,7 +348,7 @@ function contradictionOf({
 }
 
 /** Renders the request body directives. The internal auth location uses them too. */
-export function renderBody(value: ProxyAnnotations): ConfigNode[] {
+export function renderRequestBodySizes(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('client_max_body_size', literal(value.bodySize)),
     directive('client_body_buffer_size', literal(value.clientBodyBufferSize)),
@@ -357,12 +360,12 @@ function renderProxy(value: ProxyAnnotations): ConfigNode[] {
     directive('proxy_connect_timeout', `${value.connectTimeout}s`),
     directive('proxy_send_timeout', `${value.sendTimeout}s`),
     directive('proxy_read_timeout', `${value.readTimeout}s`),
-    ...renderBuffers(value),
+    ...renderResponseBuffers(value),
     directive('proxy_max_temp_file_size', literal(value.maxTempFileSize)),
     directive('proxy_request_buffering', value.requestBuffering),
     directive('proxy_http_version', value.httpVersion),
-    directive('proxy_cookie_domain', ...(argumentsOf(value.cookieDomain) ?? ['off']).map(interpolated)),
-    directive('proxy_cookie_path', ...(argumentsOf(value.cookiePath) ?? ['off']).map(interpolated)),
+    directive('proxy_cookie_domain', ...(parseNginxArguments(value.cookieDomain) ?? ['off']).map(interpolated)),
+    directive('proxy_cookie_path', ...(parseNginxArguments(value.cookiePath) ?? ['off']).map(interpolated)),
     directive('proxy_next_upstream', ...value.nextUpstream.split(' ').map(literal)),
     directive('proxy_next_upstream_timeout', value.nextUpstreamTimeout),
     directive('proxy_next_upstream_tries', value.nextUpstreamTries),
@@ -370,7 +373,7 @@ function renderProxy(value: ProxyAnnotations): ConfigNode[] {
 }
 
 /** Renders the response buffer directives. The internal auth location uses them too. */
-export function renderBuffers(value: ProxyAnnotations): ConfigNode[] {
+export function renderResponseBuffers(value: ProxyAnnotations): ConfigNode[] {
   return [
     directive('proxy_buffering', value.buffering),
     directive('proxy_buffer_size', literal(value.bufferSize)),
@@ -394,7 +397,7 @@ function renderGrpcTimeouts(value: ProxyAnnotations): ConfigNode[] {
  * @param hasConstantPass - true with Lua, where the upstream is always `upstream_balancer`. Without Lua, it is
  * `$proxy_upstream_name`.
  */
-function renderRedirect(
+function renderProxyRedirect(
   { redirectFrom: from, redirectTo: to }: ProxyAnnotations,
   { protocol }: UpstreamSettings,
   hasConstantPass: boolean,
@@ -412,7 +415,7 @@ function renderRedirect(
   return [directive('proxy_redirect', interpolated(from), interpolated(to))]
 }
 
-function notNegative(value: number | undefined, fallback: number): number {
+function nonNegativeOr(value: number | undefined, fallback: number): number {
   return value !== undefined && value >= 0 ? value : Math.max(fallback, 0)
 }
 

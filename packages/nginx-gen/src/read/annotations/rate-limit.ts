@@ -3,7 +3,7 @@
 //
 // - With a server block per host, it gets its own nginx zones.
 // - With dynamic routing (`hasRouteData`), Lua looks up each request in a routing table, and Ingresses with equal
-//   limits share a location and its zones. Each prefixes its keys with its own id, which `perRoute` puts in the table.
+//   limits share a location and its zones. Each prefixes its keys with its own id, which `markPerRoute` puts in the table.
 //
 // `at` places directives in a section of the location, and `inHttp` in the `http` block.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
@@ -17,12 +17,12 @@ import {
   defineAnnotation,
   featureOf,
   inHttp,
-  type Placed,
-  perRoute,
+  markPerRoute,
+  type PlacedOutput,
   type RenderContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { isInSnippets } from './as-data.ts'
+import { snippetsHaveDirective } from './as-data.ts'
 
 /** The limits of an Ingress. 0 means no limit. */
 export interface RateLimit {
@@ -162,7 +162,9 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const limits = renderLimits(nginxLimits, limitsId)
     const zones = renderZones(nginxLimits, limitsId, { keyVariable, isZoneShared })
     if (zones.length === 0) return [...luaLimit, at('limits', ...limits)]
-    const setOwner = isZoneShared ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
+    const setOwner = isZoneShared
+      ? [directive('set', '$limit_owner', markPerRoute('route_limit', literal(value.id)))]
+      : []
     return [...luaLimit, at('limits', ...setOwner, ...limits), inHttp(...zones)]
   },
 }
@@ -197,7 +199,7 @@ export function luaCountsConnections(context: RenderContext): boolean {
   if (!mayCountConnections || featureOf(location.features, rateLimit).connections <= 0) return false
   const isAddressSetAfterLua = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
   const isByAddress = settings['limit-conn-zone-variable'] === '$binary_remote_addr' && !isAddressSetAfterLua
-  return isByAddress && !isInSnippets(context, /^limit_conn|real_ip|input_headers|_by_lua/)
+  return isByAddress && !snippetsHaveDirective(context, /^limit_conn|real_ip|input_headers|_by_lua/)
 }
 
 /**
@@ -205,8 +207,8 @@ export function luaCountsConnections(context: RenderContext): boolean {
  * exempt, the Ingress's id and the client's address. It comes first in the location, because a `break` in a snippet
  * would skip it.
  */
-function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: Settings): readonly Placed[] {
-  const owner = perRoute('route_limit', literal(value.id))
+function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: Settings): readonly PlacedOutput[] {
+  const owner = markPerRoute('route_limit', literal(value.id))
   const text = list(
     ' ',
     value.connections,
@@ -217,12 +219,12 @@ function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: 
   )
   return [
     at('variables', directive('set', '$kubewire_limit', text)),
-    inHttp(renderUnlimited(limitsId, value.unlimited)),
+    inHttp(renderAllowlistGeo(limitsId, value.unlimited)),
   ]
 }
 
 /** Defines `$unlimited_ID`, which is 1 for the clients in `limit-allowlist`. */
-function renderUnlimited(limitsId: string, ranges: readonly string[]): ConfigNode {
+function renderAllowlistGeo(limitsId: string, ranges: readonly string[]): ConfigNode {
   const entries = ranges.map((range) => directive(range, '1'))
   return block('geo', ['$remote_addr', `$unlimited_${limitsId}`], [directive('default', '0'), ...entries])
 }
@@ -266,7 +268,7 @@ function renderZones(
   const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string): string => `zone=${name}_${limitsId}:${size}`
   return [
-    renderUnlimited(limitsId, unlimited),
+    renderAllowlistGeo(limitsId, unlimited),
     block(
       'map',
       [`$unlimited_${limitsId}`, key],

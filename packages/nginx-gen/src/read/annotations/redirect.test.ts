@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 describe('redirects', () => {
   const rows: readonly (readonly [string, { readonly [name: string]: string }, string])[] = [
@@ -27,7 +27,7 @@ describe('redirects', () => {
     ['relative-redirects renders absolute_redirect off', { 'relative-redirects': 'true' }, 'absolute_redirect off'],
   ]
   it.each(rows)('%s', (_, annotations, line) => {
-    expect(locationLines(shop({ annotations }))).toContain(line)
+    expect(locationLines(renderShop({ annotations }))).toContain(line)
   })
 
   it.each([
@@ -44,7 +44,7 @@ describe('redirects', () => {
       'absolute_redirect on',
     ],
   ])('%s', (_, annotations, absent) => {
-    const built = shop({ annotations, configMap: { 'relative-redirects': 'true' } })
+    const built = renderShop({ annotations, configMap: { 'relative-redirects': 'true' } })
     expect(built.translation.accepted).toHaveLength(1)
     expect(locationLines(built).join()).not.toContain(absent)
   })
@@ -53,11 +53,11 @@ describe('redirects', () => {
     ['a directive', { 'permanent-redirect': 'https://x.example; return 299' }],
     ['a variable', { 'permanent-redirect': 'https://$host' }],
   ])('%s in permanent-redirect rejects the Ingress', (_, annotations) => {
-    expect(shop({ annotations }).translation.accepted).toEqual([])
+    expect(renderShop({ annotations }).translation.accepted).toEqual([])
   })
 
   it('the error for a variable in permanent-redirect says that variables are not allowed', () => {
-    const { problems } = shop({ annotations: { 'permanent-redirect': 'https://new.example$request_uri' } })
+    const { problems } = renderShop({ annotations: { 'permanent-redirect': 'https://new.example$request_uri' } })
     expect(problems[0]?.message).toContain('without nginx variables')
   })
 })

@@ -4,10 +4,10 @@
 // Source: ingress-nginx 1.15 annotations/redirect.
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
-import { argument, flag, integer, url, type ValueParser } from '../../language/values/values.ts'
-import { at, defineAnnotation, type Placed, perRoute } from '../model/annotation.ts'
+import { flag, integer, nginxArgument, url, type ValueParser } from '../../language/values/values.ts'
+import { at, defineAnnotation, markPerRoute, type PlacedOutput } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { withKnownVariables } from './variables.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /** The redirect that a location returns for every request. `target` is `undefined` if there is none. */
 export interface RedirectAnnotations {
@@ -23,7 +23,7 @@ export interface RedirectAnnotations {
 const target: ValueParser<string> = {
   expected: 'a URL without nginx variables',
   parse: url.parse,
-  unvalidated: argument,
+  unvalidated: nginxArgument,
 }
 
 // In the definitions below, `invalid: 'refuse'` means that a malformed value rejects the whole Ingress, and `fallback`
@@ -111,8 +111,8 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     // COMPAT: the annotation can enable relative redirects, but not override a ConfigMap that enables them (template,
     // absolute_redirect).
     const relative = read(relativeRedirects) === true || settings['relative-redirects']
-    // `withKnownVariables` rejects the Ingress if the URL uses an nginx variable that is not defined.
-    const temporal = withKnownVariables(temporalRedirect, read(temporalRedirect), context)
+    // `requireKnownVariables` rejects the Ingress if the URL uses an nginx variable that is not defined.
+    const temporal = requireKnownVariables(temporalRedirect, read(temporalRedirect), context)
     if (temporal !== undefined && !/^http[a-z0-9+.-]*:/i.test(temporal)) {
       // COMPAT: an invalid `temporal-redirect` URL disables all annotations of this family (redirect.go, isValidURL).
       context.warn(temporalRedirect, 'expected a URL that begins with http', 'requests are not redirected')
@@ -122,18 +122,20 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
       return { target: temporal, code: redirectCode(read(temporalRedirectCode), { max: 307, fallback: 302 }), relative }
     }
     return {
-      target: withKnownVariables(permanentRedirect, read(permanentRedirect), context),
+      target: requireKnownVariables(permanentRedirect, read(permanentRedirect), context),
       code: redirectCode(read(permanentRedirectCode), { max: 308, fallback: 301 }),
       relative,
     }
   },
   render: (value, { settings }) => {
-    const placed: Placed[] = []
+    const placed: PlacedOutput[] = []
     if (value.relative && !settings['relative-redirects'])
       placed.push(at('response', directive('absolute_redirect', 'off')))
     if (value.target !== undefined)
-      // If Lua does the routing, `perRoute` passes the URL in `$route_redirect`, so that changing it needs no reload.
-      placed.push(at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target)))))
+      // If Lua does the routing, `markPerRoute` passes the URL in `$route_redirect`, so that changing it needs no reload.
+      placed.push(
+        at('return', directive('return', value.code, markPerRoute('route_redirect', interpolated(value.target)))),
+      )
     return placed
   },
 }

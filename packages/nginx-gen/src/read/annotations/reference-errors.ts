@@ -7,16 +7,19 @@ import type { AnnotationFault } from '../model/annotation.ts'
  *
  * @param written - the name as it is written in the annotation
  */
-export function missingObject(
+export function missingObjectError(
   kind: string,
-  written: string,
+  nameAsWritten: string,
   { namespace, name }: { readonly namespace: string; readonly name: string },
 ): AnnotationFault {
-  return { message: `${kind} ${written} does not exist`, missing: { kind, namespace, name } }
+  return { message: `${kind} ${nameAsWritten} does not exist`, missing: { kind, namespace, name } }
 }
 
 /** Returns the error for an object in another namespace, which the ConfigMap does not allow Ingresses to refer to. */
-export function foreignObject(kind: string, written: string): AnnotationFault {
+export function crossNamespaceError(kind: string, nameAsWritten: string): AnnotationFault {
   const needsSetting = 'allow-cross-namespace-resources'
-  return { message: `${kind} ${written} is in another namespace (${needsSetting} in the ConfigMap)`, needsSetting }
+  return {
+    message: `${kind} ${nameAsWritten} is in another namespace (${needsSetting} in the ConfigMap)`,
+    needsSetting,
+  }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { accessAnnotations, extensionAnnotations } from '../translate/gateway-extensions.ts'
+import { extensionRefAnnotations, gatewayAccessAnnotations } from '../translate/gateway-extensions.ts'
 import { gatewayEquivalentOf } from './registry.ts'
 
 it.each([
@@ -13,8 +13,8 @@ it.each([
 })
 
 it.each([
-  ['ExtensionRef', extensionAnnotations],
-  ['parametersRef', accessAnnotations],
+  ['ExtensionRef', extensionRefAnnotations],
+  ['parametersRef', gatewayAccessAnnotations],
 ])('names %s as the Gateway API equivalent of every annotation that it supports', (place, names) => {
   expect(names.filter((name) => !gatewayEquivalentOf(name).includes(place))).toEqual([])
 })

@@ -7,7 +7,7 @@
 import type { Annotation, Family } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { affinity } from './affinity.ts'
-import { upstreaming } from './backend-protocol.ts'
+import { backendProtocolFamily } from './backend-protocol.ts'
 import { balancing } from './balancing.ts'
 import { basicAuth } from './basic-auth.ts'
 import { canary } from './canary.ts'
@@ -54,7 +54,7 @@ export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   redirect,
   rewrite,
   http2Push,
-  upstreaming,
+  backendProtocolFamily,
   proxyTls,
   modsecurity,
   tracing,

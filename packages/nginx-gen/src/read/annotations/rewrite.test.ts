@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { describeRequests } from '../../testing/describe-requests.ts'
-import { locationHeads, locationLines, serverLines, shop } from '../../testing/shop.ts'
+import { locationLines, locationOpeningLines, renderShop, serverLines } from '../../testing/shop.ts'
 
-const captured = shop({
+const captured = renderShop({
   path: '/something(/|$)(.*)',
   pathType: 'ImplementationSpecific',
   annotations: { 'rewrite-target': '/$2' },
@@ -16,26 +16,26 @@ describeRequests('rewrite-target with a capture group of the path', captured.tre
 
 describe('rewrite-target', () => {
   it('makes all paths of the host regexes', () => {
-    expect(locationHeads(captured)).toEqual(['location ~* ^/something(/|$)(.*)', 'location ~* ^/'])
+    expect(locationOpeningLines(captured)).toEqual(['location ~* ^/something(/|$)(.*)', 'location ~* ^/'])
   })
 
   it('changes nothing if both it and the path are /', () => {
-    const same = shop({ annotations: { 'rewrite-target': '/' } })
+    const same = renderShop({ annotations: { 'rewrite-target': '/' } })
     expect(locationLines(same).filter((line) => line.startsWith('rewrite '))).toEqual([])
-    expect(locationHeads(same)).toEqual(['location /'])
+    expect(locationOpeningLines(same)).toEqual(['location /'])
   })
 
   it('makes the host use regexes if it equals the Prefix path /same, and rewrites /same/', () => {
-    const same = shop({ path: '/same', annotations: { 'rewrite-target': '/same' } })
-    expect(locationHeads(same)).toEqual(['location ~* ^/same/', 'location ~* ^/same', 'location ~* ^/'])
+    const same = renderShop({ path: '/same', annotations: { 'rewrite-target': '/same' } })
+    expect(locationOpeningLines(same)).toEqual(['location ~* ^/same/', 'location ~* ^/same', 'location ~* ^/'])
     expect(locationLines(same, 'location ~* ^/same/')).toContain('rewrite (?i)/same/ /same break')
     expect(locationLines(same, 'location ~* ^/same').join()).not.toContain('rewrite (')
   })
 
   it('sends X-Forwarded-Prefix only if the path is rewritten', () => {
-    const rewritten = shop({ path: '/a', annotations: { 'rewrite-target': '/b', 'x-forwarded-prefix': '/a' } })
+    const rewritten = renderShop({ path: '/a', annotations: { 'rewrite-target': '/b', 'x-forwarded-prefix': '/a' } })
     expect(locationLines(rewritten, 'location ~* ^/a')).toContain('proxy_set_header X-Forwarded-Prefix /a')
-    expect(shop({ annotations: { 'x-forwarded-prefix': '/a' } }).text).not.toContain('X-Forwarded-Prefix')
+    expect(renderShop({ annotations: { 'x-forwarded-prefix': '/a' } }).text).not.toContain('X-Forwarded-Prefix')
   })
 
   const refused: readonly (readonly [string, { readonly [name: string]: string }, string])[] = [
@@ -44,7 +44,7 @@ describe('rewrite-target', () => {
     ['a path that is not a valid regex', { 'use-regex': 'true' }, '/menu/((hot|cold)/?$'],
   ]
   it.each(refused)('rejects an Ingress with %s', (_, annotations, path) => {
-    const built = shop({ annotations, path, pathType: 'ImplementationSpecific' })
+    const built = renderShop({ annotations, path, pathType: 'ImplementationSpecific' })
     expect(built.translation.accepted).toEqual([])
     expect(built.problems[0]?.fallback).toBe('the Ingress is rejected; other Ingresses are not affected')
   })
@@ -52,16 +52,20 @@ describe('rewrite-target', () => {
 
 describe('app-root', () => {
   it('redirects the root of the host', () => {
-    expect(serverLines(shop({ annotations: { 'app-root': '/app' } }))).toContain('return 302 $scheme://$http_host/app')
+    expect(serverLines(renderShop({ annotations: { 'app-root': '/app' } }))).toContain(
+      'return 302 $scheme://$http_host/app',
+    )
   })
 
   it('accepts //x, which cannot change the host of the redirect', () => {
-    expect(serverLines(shop({ annotations: { 'app-root': '//x' } }))).toContain('return 302 $scheme://$http_host//x')
+    expect(serverLines(renderShop({ annotations: { 'app-root': '//x' } }))).toContain(
+      'return 302 $scheme://$http_host//x',
+    )
   })
 
   it('still redirects if the location returns 503', () => {
     const annotations = { 'app-root': '/app', 'auth-type': 'basic', 'auth-secret': 'gone' }
-    const built = shop({ annotations })
+    const built = renderShop({ annotations })
     expect(serverLines(built)).toContain('return 302 $scheme://$http_host/app')
     expect(locationLines(built)).toContain('return 503')
   })
@@ -69,7 +73,7 @@ describe('app-root', () => {
   it.each([['https://evil.example'], ['app']])(
     'ignores %s, which is not an absolute path, and reports a problem',
     (value) => {
-      const built = shop({ annotations: { 'app-root': value } })
+      const built = renderShop({ annotations: { 'app-root': value } })
       expect(serverLines(built).join('\n')).not.toContain('return 302')
       expect(built.problems).toHaveLength(1)
     },

@@ -4,21 +4,21 @@
 
 import { quoteFound } from '@kubewire/kube-model'
 import { directive, interpolated, regex } from '../../language/syntax/node.ts'
-import { compiles } from '../../language/values/compiles.ts'
-import { flag, pathWithCaptures, textOf } from '../../language/values/values.ts'
+import { isValidPcre } from '../../language/values/compiles.ts'
+import { flag, pathWithCaptures, textMatching } from '../../language/values/values.ts'
 import {
   at,
   defineAnnotation,
   hostRedirect,
-  matchedPerRoute,
-  type Placed,
-  perRoute,
+  markMatchedByRouter,
+  markPerRoute,
+  type PlacedOutput,
   type ResolveContext,
   requestHeader,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withGeneratedGroupNames } from './captures.ts'
-import { withKnownVariables } from './variables.ts'
+import { requireKnownVariables } from './variables.ts'
 
 /** The path rewriting of a location. */
 export interface Rewrite {
@@ -74,7 +74,7 @@ const appRoot = defineAnnotation({
     expected: 'an absolute path',
     parse: (text) => (text.startsWith('/') ? pathWithCaptures.parse(text) : undefined),
     // Replaces `parse` with `--enable-annotation-validation=false`.
-    unvalidated: textOf(/^\/\S*$/, 'an absolute path'),
+    unvalidated: textMatching(/^\/\S*$/, 'an absolute path'),
   },
   invalid: 'ignore',
   fallback: '/ is not redirected',
@@ -110,17 +110,17 @@ export const rewrite: BuiltInFamily<Rewrite> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const value: Rewrite = {
-      target: withKnownVariables(rewriteTarget, read(rewriteTarget), context),
+      target: requireKnownVariables(rewriteTarget, read(rewriteTarget), context),
       usesRegex: read(useRegex) ?? false,
-      appRoot: withKnownVariables(appRoot, read(appRoot), context),
-      forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
+      appRoot: requireKnownVariables(appRoot, read(appRoot), context),
+      forwardedPrefix: requireKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
     if (value.usesRegex) warnAboutCookiePath(context)
     rejectInvalidRegexPaths(value, context)
     return value
   },
   render: (value, { location }) => {
-    const placed: Placed[] = []
+    const placed: PlacedOutput[] = []
     if (value.appRoot !== undefined) {
       const target = interpolated(`$scheme://$http_host${value.appRoot}`)
       placed.push(hostRedirect('/', 302, target))
@@ -131,16 +131,16 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     // names, so that they cannot shadow other nginx variables.
     const pattern = `(?i)${withGeneratedGroupNames(path)}`
     const target = interpolated(value.target)
-    // `matchedPerRoute` and `perRoute` allow Lua to match the pattern and supply the new URI in `$route_uri`, so that
+    // `markMatchedByRouter` and `markPerRoute` allow Lua to match the pattern and supply the new URI in `$route_uri`, so that
     // both can change without a reload. An absolute URL must stay in nginx.conf: it turns the rewrite into a redirect,
     // and nginx detects that when it parses the file.
     const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(value.target)
-    const uri = isAbsoluteUrl ? target : perRoute('route_uri', target, pattern)
-    const matched = isAbsoluteUrl ? regex(pattern) : matchedPerRoute(regex(pattern))
+    const uri = isAbsoluteUrl ? target : markPerRoute('route_uri', target, pattern)
+    const matched = isAbsoluteUrl ? regex(pattern) : markMatchedByRouter(regex(pattern))
     placed.push(at('rewrite', directive('rewrite', matched, uri, 'break')))
     if (value.forwardedPrefix !== undefined) {
       const prefix = interpolated(value.forwardedPrefix)
-      placed.push(requestHeader('X-Forwarded-Prefix', perRoute('route_prefix', prefix, pattern)))
+      placed.push(requestHeader('X-Forwarded-Prefix', markPerRoute('route_prefix', prefix, pattern)))
     }
     return placed
   },
@@ -161,7 +161,7 @@ function warnAboutCookiePath(context: ResolveContext): void {
 
 function rejectInvalidRegexPaths(value: Rewrite, context: ResolveContext): void {
   for (const path of rulePaths(context)) {
-    if (!forcesRegex(value, path) || isUsablePattern(path)) continue
+    if (!forcesRegexPaths(value, path) || isValidPathRegex(path)) continue
     const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`
     context.refuse(value.usesRegex ? useRegex : rewriteTarget, { message, reason: 'InvalidPathRegex' })
   }
@@ -171,7 +171,7 @@ function rejectInvalidRegexPaths(value: Rewrite, context: ResolveContext): void 
  * Reports whether this location makes all paths of its host regexes. As in ingress-nginx, `use-regex` does, and so does
  * a `rewrite-target` that differs from the path.
  */
-export function forcesRegex(value: Rewrite, path: string): boolean {
+export function forcesRegexPaths(value: Rewrite, path: string): boolean {
   return value.usesRegex || (value.target !== undefined && value.target !== path)
 }
 
@@ -180,6 +180,6 @@ function rulePaths({ ingress }: ResolveContext): readonly string[] {
 }
 
 /** Reports whether a rule's path compiles as a regex, which it must on a host whose paths are regexes. */
-export function isUsablePattern(path: string): boolean {
-  return compiles(`^${path}`)
+export function isValidPathRegex(path: string): boolean {
+  return isValidPcre(`^${path}`)
 }

@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, serverLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop, serverLines } from '../../testing/shop.ts'
 
 describe('annotations of a whole host', () => {
   it('server-alias adds names to server_name, sorted and without duplicates', () => {
-    const built = shop({ annotations: { 'server-alias': 'b.example, a.example, b.example, tea.example' } })
+    const built = renderShop({ annotations: { 'server-alias': 'b.example, a.example, b.example, tea.example' } })
     expect(serverLines(built)[0]).toBe('server_name tea.example a.example b.example')
   })
 
   it('server-alias accepts a regex', () => {
-    expect(serverLines(shop({ annotations: { 'server-alias': '~^t\\d+\\.example$' } }))[0]).toMatch(/~\^t/)
+    expect(serverLines(renderShop({ annotations: { 'server-alias': '~^t\\d+\\.example$' } }))[0]).toMatch(/~\^t/)
   })
 
   it.each([['~^('], ['a.example; return 299'], ['a b']])('the invalid server-alias %s rejects the Ingress', (value) => {
-    expect(shop({ annotations: { 'server-alias': value } }).translation.accepted).toEqual([])
+    expect(renderShop({ annotations: { 'server-alias': value } }).translation.accepted).toEqual([])
   })
 
   it('ssl-ciphers and ssl-prefer-server-ciphers are rendered in the server block', () => {
     const annotations = { 'ssl-ciphers': 'ALL:!aNULL', 'ssl-prefer-server-ciphers': 'true' }
-    expect(serverLines(shop({ annotations }))).toEqual(
+    expect(serverLines(renderShop({ annotations }))).toEqual(
       expect.arrayContaining(['ssl_ciphers ALL:!aNULL', 'ssl_prefer_server_ciphers on']),
     )
   })
@@ -25,16 +25,18 @@ describe('annotations of a whole host', () => {
   it.each([['ALL:!EXPORT56:RC4+RSA:@STRENGTH'], ['DEFAULT@SECLEVEL=0:!aNULL'], ['HIGH:']])(
     'ssl-ciphers accepts %s',
     (value) => {
-      expect(serverLines(shop({ annotations: { 'ssl-ciphers': value } }))).toContain(`ssl_ciphers ${value}`)
+      expect(serverLines(renderShop({ annotations: { 'ssl-ciphers': value } }))).toContain(`ssl_ciphers ${value}`)
     },
   )
 
   it('http2-push-preload renders http2_push_preload in the location', () => {
-    expect(locationLines(shop({ annotations: { 'http2-push-preload': 'true' } }))).toContain('http2_push_preload on')
+    expect(locationLines(renderShop({ annotations: { 'http2-push-preload': 'true' } }))).toContain(
+      'http2_push_preload on',
+    )
   })
 
   it('ssl-passthrough forwards TLS to the cluster IP with --enable-ssl-passthrough', () => {
-    const built = shop({ annotations: { 'ssl-passthrough': 'true' }, options: { sslPassthrough: true } })
+    const built = renderShop({ annotations: { 'ssl-passthrough': 'true' }, options: { sslPassthrough: true } })
     expect(built.translation.value.servers.find(({ host }) => host === 'tea.example')?.passthrough).toEqual({
       address: '10.96.0.7',
       port: 80,

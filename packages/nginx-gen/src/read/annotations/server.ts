@@ -4,10 +4,10 @@
 
 import { quoteFound } from '@kubewire/kube-model'
 import { directive } from '../../language/syntax/node.ts'
-import { nativePattern } from '../../language/values/native-pattern.ts'
-import { flag, listOf, serverName, textOf } from '../../language/values/values.ts'
-import { textOrExpression } from '../config-map/values.ts'
-import { budgets } from '../flags/budgets.ts'
+import { compileNativePattern } from '../../language/values/native-pattern.ts'
+import { flag, listOf, serverName, textMatching } from '../../language/values/values.ts'
+import { textOrRegex } from '../config-map/values.ts'
+import { resourceLimits } from '../flags/budgets.ts'
 import { hasHttp2Directive } from '../flags/nginx-version.ts'
 import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -32,7 +32,7 @@ const serverAlias = defineAnnotation({
   group: 'routing',
   scope: 'ingress',
   risk: 'High',
-  value: { ...listOf(serverName), unvalidated: listOf(textOrExpression) },
+  value: { ...listOf(serverName), unvalidated: listOf(textOrRegex) },
   invalid: 'refuse',
   fallback: 'no further names',
   summary: 'further names of the host; ~ begins a regex',
@@ -47,7 +47,7 @@ const sslCiphers = defineAnnotation({
   group: 'tls',
   scope: 'ingress',
   risk: 'Low',
-  value: textOf(/^(?:[A-Za-z0-9!:+\-_]|@STRENGTH|@SECLEVEL=[0-5])+$/, 'an OpenSSL cipher list'),
+  value: textMatching(/^(?:[A-Za-z0-9!:+\-_]|@STRENGTH|@SECLEVEL=[0-5])+$/, 'an OpenSSL cipher list'),
   invalid: 'refuse',
   fallback: 'the ConfigMap value',
   summary: 'ciphers of the host',
@@ -106,12 +106,14 @@ export const serverAnnotations: BuiltInFamily<ServerAnnotations> = {
  */
 function checkRegexAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
   const regexes = aliases.filter((alias) => alias.startsWith('~'))
-  if (regexes.length > budgets.regexAliases) {
-    context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
+  if (regexes.length > resourceLimits.maxRegexAliases) {
+    context.refuse(serverAlias, `expected at most ${resourceLimits.maxRegexAliases} regexes, got ${regexes.length}`)
     return []
   }
   // Estimates the backtracking steps for a host name of 64 characters. `true` ignores case, as nginx does here.
-  const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
+  const slow = regexes.find(
+    (alias) => compileNativePattern(alias.slice(1), true).worstCaseSteps(64) > resourceLimits.maxAliasBacktrackSteps,
+  )
   if (slow === undefined) return aliases
   context.refuse(
     serverAlias,

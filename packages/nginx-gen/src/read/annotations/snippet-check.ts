@@ -2,7 +2,7 @@
 // enclosing block, and must not use the listed directives that run code, read files or affect the whole nginx process.
 // It must not proxy to a Unix socket either.
 
-import { hasKeys } from '../../language/syntax/directives.ts'
+import { isKeyValueBlock } from '../../language/syntax/directives.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
 
@@ -13,18 +13,18 @@ const forbiddenDirective =
  * Returns why a snippet is rejected, or `undefined` if it is acceptable. With `allowsUnsafe`, only its syntax is
  * checked.
  */
-export function checkSnippet(text: string, allowsUnsafe: boolean): string | undefined {
+export function whySnippetRejected(text: string, allowsUnsafe: boolean): string | undefined {
   const parsed = parseConfig(text)
   const [problem] = parsed.problems
   if (problem !== undefined) return `expected nginx configuration: ${problem.message}`
-  const name = allowsUnsafe ? undefined : forbiddenName(parsed.value)
+  const name = allowsUnsafe ? undefined : findForbiddenDirective(parsed.value)
   return name === undefined
     ? undefined
     : `the directive ${name} is not allowed in a snippet unless the controller runs with --allow-unsafe-snippet-directives`
 }
 
 /** Returns the first forbidden directive at any depth, as the error message names it: `root`, `proxy_pass to unix:`. */
-function forbiddenName(tree: ConfigTree): string | undefined {
+function findForbiddenDirective(tree: ConfigTree): string | undefined {
   for (const node of tree) {
     if (node.kind === 'lua') return node.name
     if (node.kind !== 'directive' && node.kind !== 'block') continue
@@ -33,9 +33,9 @@ function forbiddenName(tree: ConfigTree): string | undefined {
     const isUnixSocket = target?.kind !== 'list' && /unix:/i.test(target?.text ?? '')
     if (node.name.endsWith('_pass') && isUnixSocket) return `${node.name} to unix:`
     if (node.kind !== 'block') continue
-    // `hasKeys` is true for a block such as `map`, whose lines start with keys: there, `root` is not a directive. nginx
+    // `isKeyValueBlock` is true for a block such as `map`, whose lines start with keys: there, `root` is not a directive. nginx
     // still honours `include` in such a block, so that is checked separately.
-    const nested = hasKeys(node.name) ? undefined : forbiddenName(node.children)
+    const nested = isKeyValueBlock(node.name) ? undefined : findForbiddenDirective(node.children)
     if (nested !== undefined) return nested
     if (node.children.some((child) => 'name' in child && child.name === 'include')) return 'include'
   }

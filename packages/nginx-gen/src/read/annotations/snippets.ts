@@ -2,11 +2,11 @@
 // nginx configuration. They are off by default: the ConfigMap must allow snippets and the risk level `Critical`. If
 // they are allowed, a snippet that does not parse or has a forbidden directive causes its Ingress to be rejected.
 
-import { snippetNode } from '../../language/syntax/set-misc.ts'
+import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { snippet } from '../../language/values/values.ts'
 import { type Annotation, at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { checkSnippet, snippetDifference } from './snippet-check.ts'
+import { snippetDifference, whySnippetRejected } from './snippet-check.ts'
 
 /** The accepted snippets of an Ingress, by nginx context. */
 export interface Snippets {
@@ -65,18 +65,18 @@ export const snippets: BuiltInFamily<Snippets> = {
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => ({
-    location: allowedSnippet(configurationSnippet, read(configurationSnippet), context),
-    server: allowedSnippet(serverSnippet, read(serverSnippet), context),
-    stream: allowedSnippet(streamSnippet, read(streamSnippet), context),
+    location: validateSnippet(configurationSnippet, read(configurationSnippet), context),
+    server: validateSnippet(serverSnippet, read(serverSnippet), context),
+    stream: validateSnippet(streamSnippet, read(streamSnippet), context),
   }),
-  render: ({ location }) => (location === undefined ? [] : [at('snippet', snippetNode(location))]),
+  render: ({ location }) => (location === undefined ? [] : [at('snippet', renderUserSnippet(location))]),
 }
 
 /**
  * Returns a snippet's text if it may be used. Otherwise returns `undefined`, after warning that snippets are disabled
  * or rejecting the Ingress for an unsafe snippet.
  */
-export function allowedSnippet(
+export function validateSnippet(
   annotation: Annotation<unknown>,
   text: string | undefined,
   context: ResolveContext,
@@ -90,7 +90,7 @@ export function allowedSnippet(
     )
     return undefined
   }
-  const reason = checkSnippet(text, context.options.allowsUnsafeSnippets ?? false)
+  const reason = whySnippetRejected(text, context.options.allowsUnsafeSnippets ?? false)
   if (reason === undefined) return text
   context.refuse(annotation, reason)
   return undefined

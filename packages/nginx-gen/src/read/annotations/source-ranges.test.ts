@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 /** Returns the access directives of the location, in order. */
-function rules(options: Parameters<typeof shop>[0]): readonly string[] {
-  return locationLines(shop(options)).filter((line) => /^(?:allow|deny|return 503)/.test(line))
+function rules(options: Parameters<typeof renderShop>[0]): readonly string[] {
+  return locationLines(renderShop(options)).filter((line) => /^(?:allow|deny|return 503)/.test(line))
 }
 
 describe('source ranges', () => {
@@ -51,7 +51,7 @@ describe('source ranges', () => {
   })
 
   it('the lists of the ConfigMap do not apply to the catch-all server', () => {
-    const built = shop({
+    const built = renderShop({
       configMap: { 'whitelist-source-range': '203.0.113.0/24', 'denylist-source-range': '192.0.2.1' },
     })
     expect(locationLines(built, 'location /', '_').join()).not.toMatch(/allow|deny/)
@@ -65,7 +65,7 @@ describe('source ranges', () => {
   )
 
   it('an invalid satisfy is ignored, so every check must pass', () => {
-    const built = shop({ annotations: { satisfy: 'some' } })
+    const built = renderShop({ annotations: { satisfy: 'some' } })
     expect([built.translation.accepted.length, built.text.includes('satisfy')]).toEqual([1, false])
   })
 })

@@ -5,7 +5,7 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidrList, oneOf } from '../../language/values/values.ts'
-import { at, defineAnnotation, type Placed, type RenderContext } from '../model/annotation.ts'
+import { at, defineAnnotation, type PlacedOutput, type RenderContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import type { RouteData } from '../model/route-data.ts'
 import { canUseRouteData } from './as-data.ts'
@@ -85,19 +85,19 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
     // `isBuiltIn` marks the `/` location of the catch-all server that no Ingress defines. The ConfigMap's lists do not
     // apply to it.
     return {
-      allowed: sorted(read(allowlistSourceRange) ?? (isBuiltIn ? [] : settings['whitelist-source-range'])),
-      denied: sorted(read(denylistSourceRange) ?? (isBuiltIn ? [] : settings['denylist-source-range'])),
+      allowed: sortedUnique(read(allowlistSourceRange) ?? (isBuiltIn ? [] : settings['whitelist-source-range'])),
+      denied: sortedUnique(read(denylistSourceRange) ?? (isBuiltIn ? [] : settings['denylist-source-range'])),
       satisfy: read(satisfyAnnotation),
     }
   },
-  routeData: rangesAsData,
+  routeData: rangesAsRouteData,
   render: (value, context) => {
     const { settings } = context
     // The directives, each assigned by `at` to a named section of the location block.
-    const placed: Placed[] = []
+    const placed: PlacedOutput[] = []
     if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
     if (value.allowed.length === 0 && value.denied.length === 0) return placed
-    if (rangesAsData(value, context) !== undefined) return placed
+    if (rangesAsRouteData(value, context) !== undefined) return placed
     // The ConfigMap's `block-cidrs` are `deny` directives in `http`. A location with its own access rules does not
     // inherit them, so they are repeated here. ingress-nginx does not repeat them.
     const deniedRanges = [...settings['block-cidrs'], ...value.denied]
@@ -121,7 +121,7 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
  * - if the client address comes from both the PROXY protocol and a header, because nginx determines it after Lua runs;
  * - without a Lua routing table, or if a snippet has a directive that could interfere.
  */
-function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
+function rangesAsRouteData({ allowed, denied, satisfy }: SourceRanges, context: RenderContext): RouteData | undefined {
   const { settings } = context
   const isAddressSetAfterLua = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
   if (allowed.length + denied.length === 0 || satisfy === 'any' || isAddressSetAfterLua) return undefined
@@ -131,6 +131,6 @@ function rangesAsData({ allowed, denied, satisfy }: SourceRanges, context: Rende
     : undefined
 }
 
-function sorted(ranges: readonly string[]): readonly string[] {
+function sortedUnique(ranges: readonly string[]): readonly string[] {
   return [...new Set(ranges)].sort()
 }

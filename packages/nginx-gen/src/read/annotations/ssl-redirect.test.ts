@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 describe('redirects to https', () => {
-  const rows: readonly (readonly [string, Parameters<typeof shop>[0], string])[] = [
+  const rows: readonly (readonly [string, Parameters<typeof renderShop>[0], string])[] = [
     ['by default depend on whether the host has a certificate', {}, 'set $ssl_redirect tls'],
     [
       'are disabled by the annotation ssl-redirect: "false"',
@@ -36,22 +36,22 @@ describe('redirects to https', () => {
     ],
   ]
   it.each(rows)('%s', (_, options, line) => {
-    expect(locationLines(shop(options))).toContain(line)
+    expect(locationLines(renderShop(options))).toContain(line)
   })
 
   it('do not happen on the catch-all server, even if the ConfigMap forces them', () => {
-    const built = shop({ configMap: { 'force-ssl-redirect': 'true' } })
+    const built = renderShop({ configMap: { 'force-ssl-redirect': 'true' } })
     expect(locationLines(built, 'location /', '_')).toContain('set $ssl_redirect off')
   })
 
   it('include no port on the catch-all server, even with use-port-in-redirects in the ConfigMap', () => {
-    const built = shop({ configMap: { 'use-port-in-redirects': 'true' } })
+    const built = renderShop({ configMap: { 'use-port-in-redirects': 'true' } })
     expect(locationLines(built, 'location /', '_').join()).not.toContain('redirect_port')
     expect(locationLines(built)).toContain('set $redirect_port 443')
   })
 
   it('do not happen for ACME challenge paths', () => {
-    const built = shop({ path: '/.well-known/acme-challenge/x', pathType: 'Exact' })
+    const built = renderShop({ path: '/.well-known/acme-challenge/x', pathType: 'Exact' })
     expect(locationLines(built, 'location = /.well-known/acme-challenge/x')).toContain('set $ssl_redirect off')
   })
 })

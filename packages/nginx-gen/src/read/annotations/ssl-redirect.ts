@@ -97,7 +97,7 @@ export const sslRedirect: BuiltInFamily<SslRedirect> = {
     writesPort: read(usePortInRedirects) ?? (!isBuiltIn && settings['use-port-in-redirects']),
   }),
   render: (value, { location, settings, options }) => {
-    const mode = redirectMode(value, location.route.path, settings)
+    const mode = sslRedirectMode(value, location.route.path, settings)
     const port = at('response', directive('port_in_redirect', value.writesPort ? 'on' : 'off'))
     // Without Lua, generate/nginx-conf/static-balancing.ts renders the redirect as an `if` block.
     if (!hasLua(options)) return [port]
@@ -119,7 +119,7 @@ export function withoutSslRedirect(value: SslRedirect): SslRedirect {
 }
 
 /** Returns whether a location redirects `always`, only if its host has a certificate (`tls`), or never (`off`). */
-export function redirectMode(value: SslRedirect, path: string, settings: Settings): 'always' | 'tls' | 'off' {
+export function sslRedirectMode(value: SslRedirect, path: string, settings: Settings): 'always' | 'tls' | 'off' {
   // COMPAT: as in ingress-nginx's template function isLocationInLocationList, the prefixes are compared with the
   // location's path, not the request's.
   if (settings['no-tls-redirect-locations'].some((prefix) => path.startsWith(prefix))) return 'off'

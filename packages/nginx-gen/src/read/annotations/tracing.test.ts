@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { locationLines, shop } from '../../testing/shop.ts'
+import { locationLines, renderShop } from '../../testing/shop.ts'
 
 const on = { 'enable-opentelemetry': 'true' }
 const distrust = { 'opentelemetry-trust-incoming-span': 'false' }
@@ -19,7 +19,7 @@ it.each([
   ],
   [{ ...on, 'otel-sampler': 'AlwaysOff' }, {}, '$location_path 0 true true'],
 ])('settings %j and annotations %j trace as "%s"', (settings, annotations, wanted) => {
-  const built = shop({ configMap: settings, annotations })
+  const built = renderShop({ configMap: settings, annotations })
   const lines = locationLines(built).filter((line) => line.includes('$opentelemetry_'))
   expect(built.problems).toEqual([])
   expect(lines.map((line) => line.replace(/^\S+ \S+ (?:".*\)" )?/, '').replaceAll(/[";{}]/g, '')).join(' ')).toBe(
@@ -28,6 +28,6 @@ it.each([
 })
 
 it('reports a retired annotation such as influxdb-host', () => {
-  const built = shop({ annotations: { 'influxdb-host': 'x' } })
+  const built = renderShop({ annotations: { 'influxdb-host': 'x' } })
   expect(built.problems.map(({ code }) => code)).toEqual(['NGX_ANNOTATION_UNAVAILABLE'])
 })

@@ -2,7 +2,7 @@
 // ConfigMap's sampling settings. lua/kubewire/tracing.lua creates the spans.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { flag, textOf } from '../../language/values/values.ts'
+import { flag, textMatching } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation, inServer } from '../model/annotation.ts'
@@ -41,7 +41,7 @@ const operationName = defineAnnotation({
   names: ['opentelemetry-operation-name'],
   access: 'harmless',
   risk: 'Medium',
-  value: textOf(/^[A-Za-z0-9_-]*$/, 'letters, digits, - and _'),
+  value: textMatching(/^[A-Za-z0-9_-]*$/, 'letters, digits, - and _'),
   invalid: 'refuse',
   summary: 'name of the span; needs the annotation enable-opentelemetry',
   tier: 3,
@@ -92,18 +92,20 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
     if (!hasLua(options) || !(enableAnnotation ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
     // annotations/opentelemetry). As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
-    const ownName = enableAnnotation ? name : undefined
+    const annotatedName = enableAnnotation ? name : undefined
     const trustAnnotationApplies = enableAnnotation || trustAnnotation === false
-    const ownTrust = trustAnnotationApplies ? trustAnnotation : undefined
+    const annotatedTrust = trustAnnotationApplies ? trustAnnotation : undefined
     return {
-      name: ownName || settings['opentelemetry-operation-name'] || '$location_path',
-      trustsParent: ownTrust ?? settings['opentelemetry-trust-incoming-span'],
+      name: annotatedName || settings['opentelemetry-operation-name'] || '$location_path',
+      trustsParent: annotatedTrust ?? settings['opentelemetry-trust-incoming-span'],
     }
   },
   render: (value, { settings }) => {
     if (value === undefined) return []
     // `set_by_lua` passes these on as `ngx.arg[1]` to `ngx.arg[3]`. The code returns the span's traceparent header.
-    const samplerArguments = [ratioOf(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(String)
+    const samplerArguments = [samplingRatio(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(
+      String,
+    )
     const startSpanCode = literal('return kubewire.trace(ngx.arg[1], ngx.arg[2], ngx.arg[3])')
     return [
       inServer(declareTraceVariables()),
@@ -117,7 +119,7 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
 }
 
 /** Returns the fraction of traces to sample: the configured ratio, or 1 for `AlwaysOn` and 0 for `AlwaysOff`. */
-function ratioOf(settings: Settings): number {
+function samplingRatio(settings: Settings): number {
   const sampler = settings['otel-sampler']
   if (sampler === 'TraceIdRatioBased') return Number(settings['otel-sampler-ratio'])
   return sampler === 'AlwaysOn' ? 1 : 0

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
-import { unknownVariable } from './variables.ts'
+import { renderShop } from '../../testing/shop.ts'
+import { findUnknownVariable } from './variables.ts'
 
 it.each([
   ['$host$request_uri', undefined],
@@ -8,14 +8,14 @@ it.each([
   ['/$nope', '$nope'],
   ['a$', '$'],
   ['$(', '$'],
-])('the first unknown variable of %s is %s', (text, unknown) => expect(unknownVariable(text)).toBe(unknown))
+])('the first unknown variable of %s is %s', (text, unknown) => expect(findUnknownVariable(text)).toBe(unknown))
 
 it.each([
   ['map $host $tenant { default a; }', 1],
   ['map $host $other { ~^(?<tenant>\\w+) a; }', 1],
   ['map $host $other { default a; }', 0],
 ])('with the http-snippet %s, %d Ingresses that read $tenant are served', (text, count) => {
-  const { translation } = shop({
+  const { translation } = renderShop({
     configMap: { 'http-snippet': text },
     annotations: { 'upstream-vhost': '$tenant.example' },
   })

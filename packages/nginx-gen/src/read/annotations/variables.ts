@@ -4,11 +4,11 @@
 
 import type { Ingress } from '@kubewire/kube-model'
 import { definedVariables } from '../../language/syntax/snippet.ts'
-import { geoip2Variables } from '../config-map/geoip2.ts'
+import { geoip2VariableNames } from '../config-map/geoip2.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { Annotation, ResolveContext } from '../model/annotation.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
-import { captureNames, captureVariable } from './captures.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
+import { generatedGroupName, listCaptureGroups } from './captures.ts'
 import { traceVariables } from './tracing.ts'
 
 /** The variables that nginx, its modules or the generated configuration define. */
@@ -42,9 +42,12 @@ const prefixedVariables =
  * Returns the first variable in `text` that is not a numbered capture, not built in, and not accepted by `isDefined`.
  * Returns `undefined` if there is none.
  */
-export function unknownVariable(text: string, isDefined: (name: string) => boolean = () => false): string | undefined {
-  for (const [reference, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
-    const name = (braced ?? plain ?? '').toLowerCase()
+export function findUnknownVariable(
+  text: string,
+  isDefined: (name: string) => boolean = () => false,
+): string | undefined {
+  for (const [reference, braced, unbraced] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
+    const name = (braced ?? unbraced ?? '').toLowerCase()
     // nginx reads only one digit after `$`, so `$1abc` is the capture `$1` followed by text.
     const isCapture = braced === undefined && /^[1-9]/.test(name)
     const isBuiltIn = builtInVariables.has(name) || prefixedVariables.test(name)
@@ -55,13 +58,13 @@ export function unknownVariable(text: string, isDefined: (name: string) => boole
 }
 
 /** Returns `text` if all its variables are known. Otherwise rejects the Ingress and returns `undefined`. */
-export function withKnownVariables(
+export function requireKnownVariables(
   annotation: Annotation<string>,
   text: string | undefined,
   context: ResolveContext,
 ): string | undefined {
   if (text === undefined) return undefined
-  const unknown = unknownVariable(text, (name) => isUserVariable(name, context))
+  const unknown = findUnknownVariable(text, (name) => mayBeUserDefinedVariable(name, context))
   if (unknown === undefined) return text
   context.refuse(
     annotation,
@@ -80,10 +83,10 @@ export function isDefinedVariable(
   ingresses: readonly Ingress[] = [],
 ): boolean {
   if (settings['enable-opentelemetry'] && traceVariables.includes(name)) return true
-  if (geoip2Variables(settings, options)?.has(name) || globalVariables(settings).has(name)) return true
+  if (geoip2VariableNames(settings, options)?.has(name) || configMapVariables(settings).has(name)) return true
   return ingresses.some(
     (ingress) =>
-      isRuleVariable(name, ingress, options.annotationsPrefix) ||
+      isDefinedByIngressRule(name, ingress, options.annotationsPrefix) ||
       (settings['allow-snippet-annotations'] && snippetVariables(ingress).has(name)),
   )
 }
@@ -96,7 +99,7 @@ export function isDefinedVariable(
  * `nginx -t` decides. Other Ingresses are not searched: the controller tests Ingresses on their own to find an invalid
  * one, and the result must be the same then.
  */
-export function isUserVariable(name: string, context: ResolveContext): boolean {
+export function mayBeUserDefinedVariable(name: string, context: ResolveContext): boolean {
   const { settings } = context
   if (settings['allow-snippet-annotations'] && settings['annotations-risk-level'] === 'Critical')
     return /^[a-z_]/.test(name)
@@ -104,7 +107,7 @@ export function isUserVariable(name: string, context: ResolveContext): boolean {
 }
 
 /** Returns the variables that the ConfigMap defines, in its snippets or through `compute-full-forwarded-for`. */
-const globalVariables = oncePerObject(
+const configMapVariables = memoizeByIdentity(
   (settings: Settings) =>
     new Set([
       ...[
@@ -118,15 +121,17 @@ const globalVariables = oncePerObject(
 )
 
 /** Reports whether the Ingress defines a variable through a wildcard host (`$subdomain`) or a named capture group. */
-function isRuleVariable(name: string, ingress: Ingress, prefix: string): boolean {
+function isDefinedByIngressRule(name: string, ingress: Ingress, prefix: string): boolean {
   if (name === 'subdomain') return ingress.spec?.rules?.some(({ host }) => host?.startsWith('*')) ?? false
   // A named group in a path regex gets the nginx variable `capture_<hash>`, and references in annotations have already
   // been rewritten to that name (captures.ts). `prefix` is the annotation prefix.
-  return name.startsWith('capture_') && Array.from(captureNames(ingress, prefix), captureVariable).includes(name)
+  return (
+    name.startsWith('capture_') && Array.from(listCaptureGroups(ingress, prefix), generatedGroupName).includes(name)
+  )
 }
 
 /** Returns the names of the variables that the snippets of an Ingress define. */
-export const snippetVariables: (ingress: Ingress) => ReadonlySet<string> = oncePerObject(
+export const snippetVariables: (ingress: Ingress) => ReadonlySet<string> = memoizeByIdentity(
   ({ metadata }: Ingress) =>
     new Set(
       Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>

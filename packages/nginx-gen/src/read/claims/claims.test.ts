@@ -1,7 +1,7 @@
 import { ingress } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
-import { site } from '../../testing/sync-objects.ts'
-import { claimsOf } from './claims.ts'
+import { simpleIngress } from '../../testing/sync-objects.ts'
+import { listHostClaims } from './claims.ts'
 import {
   aliasPatterns,
   createOverlapTest,
@@ -9,7 +9,7 @@ import {
   ingressHostPattern,
   matchesHost,
   mayOverlap,
-  patternRegex,
+  toServerNameRegex,
 } from './name-pattern.ts'
 
 const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
@@ -19,21 +19,21 @@ const redirect = { 'from-to-www-redirect': ' true ' }
 it.each([
   [
     'hosts',
-    site('a', {}, { host: ['Shop.example', '*.shop.example', ''] }),
+    simpleIngress('a', {}, { host: ['Shop.example', '*.shop.example', ''] }),
     ['rule exact shop.example', 'rule one-label *.shop.example', 'rule unclaimed _'],
   ],
   ['only a default backend', ingress('shop/a', { defaultBackend }), ['rule unclaimed _']],
-  ['a default backend of its hosts', withDefault(site('a')), ['rule exact a.example.org']],
+  ['a default backend of its hosts', withDefault(simpleIngress('a')), ['rule exact a.example.org']],
   ['no spec', {}, []],
   [
     'a canary',
-    withDefault(site('a', { canary: 'true', 'server-alias': 'b.example', ...redirect })),
+    withDefault(simpleIngress('a', { canary: 'true', 'server-alias': 'b.example', ...redirect })),
     ['canary exact a.example.org', 'canary unclaimed _'],
   ],
-  ['canary: "false"', site('a', { canary: 'false' }), ['rule exact a.example.org']],
+  ['canary: "false"', simpleIngress('a', { canary: 'false' }), ['rule exact a.example.org']],
   [
     'redirects',
-    site('a', redirect, { host: ['www.a.example', 'b.example', '*.c.example'] }),
+    simpleIngress('a', redirect, { host: ['www.a.example', 'b.example', '*.c.example'] }),
     [
       'rule exact www.a.example',
       'rule exact b.example',
@@ -44,7 +44,7 @@ it.each([
   ],
   [
     'aliases',
-    site('a', { 'server-alias': 'B.example, .c.example,*.d.example,e.*,~^F$' }, { host: [] }),
+    simpleIngress('a', { 'server-alias': 'B.example, .c.example,*.d.example,e.*,~^F$' }, { host: [] }),
     [
       'alias exact b.example',
       'alias exact c.example',
@@ -60,7 +60,7 @@ it.each([
     ['tls one-label *.a.example'],
   ],
 ])('lists the claimed names of an Ingress with %s', (_, one, claims) => {
-  expect(claimsOf(one).map(({ source, match, name }) => `${source} ${match} ${name}`)).toEqual(claims)
+  expect(listHostClaims(one).map(({ source, match, name }) => `${source} ${match} ${name}`)).toEqual(claims)
 })
 
 it('each claim names its field, using the configured annotation prefix', () => {
@@ -69,7 +69,11 @@ it('each claim names its field, using the configured annotation prefix', () => {
     'example.org/from-to-www-redirect': 'true',
     'server-alias': 'c.example',
   }
-  expect(claimsOf(site('a', annotations, { tls: 'cert' }), 'example.org').map(({ path }) => path)).toEqual([
+  expect(
+    listHostClaims(simpleIngress('a', annotations, { tlsSecretName: 'cert' }), 'example.org').map(
+      ({ fieldPath }) => fieldPath,
+    ),
+  ).toEqual([
     'spec.rules[0].host',
     'metadata.annotations["example.org/from-to-www-redirect"]',
     'metadata.annotations["example.org/server-alias"]',
@@ -100,12 +104,14 @@ describe('a pattern', () => {
     const one = pattern(text)
     expect([...hosts, ...others].filter((host) => matchesHost(one, host))).toEqual(hosts)
     if (/^(?:one-label|subdomains|prefix)$/.test(one.match))
-      expect([...hosts, ...others].filter((host) => new RegExp(patternRegex(one).slice(1)).test(host))).toEqual(hosts)
+      expect([...hosts, ...others].filter((host) => new RegExp(toServerNameRegex(one).slice(1)).test(host))).toEqual(
+        hosts,
+      )
   })
 
   it('as a server_name regex keeps a regex alias, and captures a wildcard label as $subdomain', () => {
-    expect(patternRegex(pattern('alias ~^a$'))).toBe('~^a$')
-    expect(new RegExp(patternRegex(pattern('rule *.example')).slice(1)).exec('a-b.example').groups.subdomain).toBe(
+    expect(toServerNameRegex(pattern('alias ~^a$'))).toBe('~^a$')
+    expect(new RegExp(toServerNameRegex(pattern('rule *.example')).slice(1)).exec('a-b.example').groups.subdomain).toBe(
       'a-b',
     )
   })

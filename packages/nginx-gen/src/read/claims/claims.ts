@@ -7,50 +7,50 @@
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { flag, splitList } from '../../language/values/values.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { aliasPatterns, ingressHostPattern, type NamePattern } from './name-pattern.ts'
+import { aliasPatterns, ingressHostPattern, type ServerNamePattern } from './name-pattern.ts'
 
 /**
  * A host name or pattern (`name`) that an object claims. `match` is `exact` for a plain host name, and `source` says
  * what the object uses the name for.
  */
-export interface NameClaim extends NamePattern {
+export interface HostClaim extends ServerNamePattern {
   readonly source: 'rule' | 'canary' | 'alias' | 'redirect' | 'tls' | 'route' | 'listener'
   /** The path of the field that contains the name, such as `spec.rules[0].host`. */
-  readonly path: string
+  readonly fieldPath: string
   /** Whether the claiming object serves only ACME HTTP-01 challenges. */
-  readonly isChallenge?: boolean
+  readonly isAcmeSolver?: boolean
   /** For the claim of a Gateway listener, the ID of that listener. */
-  readonly listener?: string
+  readonly listenerId?: string
 }
 
 /** An object that claims host names: an Ingress, route, Gateway or ListenerSet. */
-export interface Claimant {
+export interface HostClaimant {
   readonly ref: ObjectRef
   readonly createdMs: number
-  readonly claims: readonly NameClaim[]
+  readonly claims: readonly HostClaim[]
   /** The other namespaces that may use the names that this object owns. `*` means all namespaces. */
-  readonly sharesWith: readonly string[]
+  readonly guestNamespaces: readonly string[]
   /** For a route, the namespaces of its parent Gateways and ListenerSets, which already receive its traffic. */
-  readonly parents?: readonly string[]
+  readonly parentNamespaces?: readonly string[]
 }
 
 /** Matches the path of an ACME HTTP-01 challenge (RFC 8555, section 8.3). */
-export const challengePath: RegExp = /^\/\.well-known\/acme-challenge\/[\w-]+$/
+export const acmeChallengePath: RegExp = /^\/\.well-known\/acme-challenge\/[\w-]+$/
 
 /** The annotation with which the owner of a host lets other namespaces use it. */
-export const shareAnnotation = 'kubewire/share-hosts-with'
+export const shareHostsAnnotation = 'kubewire/share-hosts-with'
 
 /** Returns the names that an Ingress serves, redirects from, attaches a canary to, or lists in `spec.tls`. */
-export function claimsOf(
+export function listHostClaims(
   { metadata, spec }: Ingress,
   prefix: string = defaultControllerOptions.annotationsPrefix,
-): readonly NameClaim[] {
+): readonly HostClaim[] {
   const annotationText = (name: string): string => metadata?.annotations?.[`${prefix}/${name}`]?.trim() ?? ''
   const annotationField = (name: string): string => `metadata.annotations["${prefix}/${name}"]`
   const isCanary = flag.parse(annotationText('canary')) === true
   const source = isCanary ? 'canary' : 'rule'
   const claims = (spec?.rules ?? []).map(
-    ({ host }, index): NameClaim => ({ ...ingressHostPattern(host), source, path: `spec.rules[${index}].host` }),
+    ({ host }, index): HostClaim => ({ ...ingressHostPattern(host), source, fieldPath: `spec.rules[${index}].host` }),
   )
   const redirectsWww = !isCanary && flag.parse(annotationText('from-to-www-redirect'))
   if (redirectsWww)
@@ -58,18 +58,18 @@ export function claimsOf(
       claims.push({
         ...ingressHostPattern(otherWwwForm(name)),
         source: 'redirect',
-        path: annotationField('from-to-www-redirect'),
+        fieldPath: annotationField('from-to-www-redirect'),
       })
   // If the Ingress has no rules or is a canary, its default backend claims the catch-all host, as a rule without a host
   // does.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
-    claims.push({ ...ingressHostPattern(undefined), source, path: 'spec.defaultBackend' })
+    claims.push({ ...ingressHostPattern(undefined), source, fieldPath: 'spec.defaultBackend' })
   const aliases = isCanary ? [] : splitList(annotationText('server-alias'))
   for (const pattern of aliases.flatMap(aliasPatterns))
-    claims.push({ ...pattern, source: 'alias', path: annotationField('server-alias') })
+    claims.push({ ...pattern, source: 'alias', fieldPath: annotationField('server-alias') })
   for (const [index, { hosts }] of (spec?.tls ?? []).entries())
     for (const host of hosts ?? [])
-      if (host) claims.push({ ...ingressHostPattern(host), source: 'tls', path: `spec.tls[${index}].hosts` })
+      if (host) claims.push({ ...ingressHostPattern(host), source: 'tls', fieldPath: `spec.tls[${index}].hosts` })
   return claims
 }
 
@@ -82,17 +82,18 @@ export function otherWwwForm(host: string): string {
  * Returns an Ingress with its claims. If nginx still serves an earlier version of it, pass that as `served`, so that
  * its names stay claimed too.
  */
-export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): Claimant {
+export function buildIngressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): HostClaimant {
   const versions = served === latest ? [latest] : [latest, served]
   const claims = versions.flatMap((version) => ownershipClaims(version, prefix))
-  return claimantOf(refOf(latest, 'Ingress'), latest, claims)
+  return buildClaimant(refOf(latest, 'Ingress'), latest, claims)
 }
 
 /** Returns the claims of one version of an Ingress in the form in which ownership.ts compares them. */
-function ownershipClaims(ingress: Ingress, prefix: string): readonly NameClaim[] {
-  const claims = claimsOf(ingress, prefix)
+function ownershipClaims(ingress: Ingress, prefix: string): readonly HostClaim[] {
+  const claims = listHostClaims(ingress, prefix)
   // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
-  if (isSolver(ingress, prefix)) return claims.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
+  if (isAcmeSolverIngress(ingress, prefix))
+    return claims.map((claim) => ({ ...claim, isAcmeSolver: claim.match === 'exact' }))
   // Otherwise drop the wildcards of `spec.tls`, which only select the certificate for the Ingress's own hosts.
   return claims.filter(({ source, match }) => source !== 'tls' || match === 'exact')
 }
@@ -101,20 +102,20 @@ function ownershipClaims(ingress: Ingress, prefix: string): readonly NameClaim[]
  * Reports whether an Ingress is an ACME solver like those of cert-manager: only challenge paths, and no annotations
  * under `prefix` except source ranges. Other annotations could affect the whole host.
  */
-function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
+function isAcmeSolverIngress({ metadata, spec }: Ingress, prefix: string): boolean {
   for (const key of Object.keys(metadata?.annotations ?? {})) {
     if (key.startsWith(`${prefix}/`) && !key.endsWith('-source-range')) return false
   }
   if (spec?.defaultBackend !== undefined) return false
   for (const { http } of spec?.rules ?? []) {
     const paths = http?.paths ?? []
-    if (paths.length === 0 || paths.some(({ path = '' }) => !challengePath.test(path))) return false
+    if (paths.length === 0 || paths.some(({ path = '' }) => !acmeChallengePath.test(path))) return false
   }
   return true
 }
 
-/** Builds a `Claimant` from an object's metadata. An object without a creation time counts as the newest. */
-export function claimantOf(ref: ObjectRef, object: KubeObject, claims: readonly NameClaim[]): Claimant {
-  const sharesWith = splitList(object.metadata?.annotations?.[shareAnnotation] ?? '')
-  return { ref, claims, sharesWith, createdMs: creationTimeMs(object) ?? Number.MAX_VALUE }
+/** Builds a `HostClaimant` from an object's metadata. An object without a creation time counts as the newest. */
+export function buildClaimant(ref: ObjectRef, object: KubeObject, claims: readonly HostClaim[]): HostClaimant {
+  const guestNamespaces = splitList(object.metadata?.annotations?.[shareHostsAnnotation] ?? '')
+  return { ref, claims, guestNamespaces, createdMs: creationTimeMs(object) ?? Number.MAX_VALUE }
 }

@@ -2,7 +2,7 @@
 // Ingresses. claims.ts does the same for Ingresses, and ownership.ts decides who may use a name that several objects
 // claim. A "claimant" is an object together with its claims.
 //
-// A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does (`servesOthers`).
+// A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does (`isMultiTenant`).
 
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -13,26 +13,26 @@ import {
   type ResolvedRule,
   servedHostnames,
 } from '@kubewire/kube-model/gateway'
-import { listenerId, type ParentListener, withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
-import { type Claimant, challengePath, claimantOf, type NameClaim } from './claims.ts'
+import { type AttachableListener, listenerId, listenersIncludingWaiting } from '@kubewire/kube-model/internal/gateway'
+import { acmeChallengePath, buildClaimant, type HostClaim, type HostClaimant } from './claims.ts'
 import { gatewayHostnamePattern } from './name-pattern.ts'
 
 /** A listener that a route is attached to. */
-export interface ClaimedListener extends Pick<ParentListener, 'ref' | 'gateway' | 'hostname'> {
+export interface AttachedListener extends Pick<AttachableListener, 'ref' | 'gateway' | 'hostname'> {
   /** Whether the listener's Gateway is multi-tenant. */
-  readonly servesOthers: boolean
+  readonly isMultiTenant: boolean
 }
 
 /** Reports whether a Gateway is multi-tenant: it accepts routes or ListenerSets from other namespaces. */
-export function servesOthers({ spec }: Gateway): boolean {
+export function isMultiTenant({ spec }: Gateway): boolean {
   const rules = [spec?.allowedListeners, ...(spec?.listeners ?? []).map(({ allowedRoutes }) => allowedRoutes)]
   return rules.some((rule) => ['All', 'Selector'].includes(rule?.namespaces?.from ?? ''))
 }
 
 /** Reports whether a route matches only ACME challenge paths, as the solver routes of cert-manager do. */
-export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean {
+export function isAcmeSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean {
   const isSolver = ({ matches }: ResolvedRule): boolean =>
-    matches.length > 0 && matches.every(({ pathType, path }) => pathType === 'Exact' && challengePath.test(path))
+    matches.length > 0 && matches.every(({ pathType, path }) => pathType === 'Exact' && acmeChallengePath.test(path))
   return rules.length > 0 && rules.every(isSolver)
 }
 
@@ -40,31 +40,31 @@ export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean 
  * Returns a route with the host names that it claims. A route that only redirects to HTTPS claims nothing on a
  * multi-tenant Gateway in its own namespace, so that the platform team's redirect does not take the tenants' hosts.
  */
-export function routeClaimant(
+export function buildRouteClaimant(
   { ref, object, hostnames, rules }: ResolvedRoute,
-  listeners: readonly ClaimedListener[],
-): Claimant {
+  listeners: readonly AttachedListener[],
+): HostClaimant {
   const isRedirect = rules.length > 0 && rules.every(redirectsToHttps)
-  const isSolver = isSolverRoute({ rules })
-  const isOnOwnMultiTenantGateway = (listener: ClaimedListener): boolean =>
-    listener.servesOthers && listener.gateway.namespace === ref.namespace
+  const isSolver = isAcmeSolverRoute({ rules })
+  const isOnOwnMultiTenantGateway = (listener: AttachedListener): boolean =>
+    listener.isMultiTenant && listener.gateway.namespace === ref.namespace
   const claimingListeners = isRedirect
     ? listeners.filter((listener) => !isOnOwnMultiTenantGateway(listener))
     : listeners
   const names = claimingListeners.flatMap(({ hostname }) => servedHostnames(hostnames, hostname))
   const claims = [...new Set(names)].map(
-    (name): NameClaim => ({
+    (name): HostClaim => ({
       ...gatewayHostnamePattern(name),
       source: 'route',
-      path: 'spec.hostnames',
-      ...(isSolver && { isChallenge: true }),
+      fieldPath: 'spec.hostnames',
+      ...(isSolver && { isAcmeSolver: true }),
     }),
   )
   // The namespaces of the route's Gateways and ListenerSets, which already receive its traffic.
   const parents = new Set(
     listeners.flatMap((listener) => [listener.ref.namespace ?? '', listener.gateway.namespace ?? '']),
   )
-  return { ...claimantOf(ref, object, claims), parents: [...parents] }
+  return { ...buildClaimant(ref, object, claims), parentNamespaces: [...parents] }
 }
 
 /**
@@ -72,27 +72,27 @@ export function routeClaimant(
  * ListenerSet that is still waiting for the Gateway to be accepted. Two kinds of listener claim nothing: those without
  * a hostname, and those from a multi-tenant Gateway's own namespace, which are provided for other namespaces.
  */
-export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
+export function buildListenerClaimants(gateway: ResolvedGateway): readonly HostClaimant[] {
   // A listener's `ref` is the Gateway or ListenerSet that defines it.
   const listenersByOwner = groupBy(
-    withWaitingListeners(gateway).filter(({ hostname }) => hostname !== anyHostname),
+    listenersIncludingWaiting(gateway).filter(({ hostname }) => hostname !== anyHostname),
     ({ ref }) => ref,
   )
-  const isMultiTenant = servesOthers(gateway.object)
+  const isMultiTenantGateway = isMultiTenant(gateway.object)
   const isProvidedForOthers = (namespace: string | undefined): boolean =>
-    isMultiTenant && namespace === gateway.ref.namespace
+    isMultiTenantGateway && namespace === gateway.ref.namespace
   return [gateway, ...gateway.listenerSets]
     .filter(({ ref }) => listenersByOwner.has(ref) && !isProvidedForOthers(ref.namespace))
     .map(({ ref, object }) => {
       const claims = (listenersByOwner.get(ref) ?? []).map(
-        (listener): NameClaim => ({
+        (listener): HostClaim => ({
           ...gatewayHostnamePattern(listener.hostname),
           source: 'listener',
-          path: 'spec.listeners',
-          listener: listenerId(listener),
+          fieldPath: 'spec.listeners',
+          listenerId: listenerId(listener),
         }),
       )
-      return claimantOf(ref, object, claims)
+      return buildClaimant(ref, object, claims)
     })
 }
 

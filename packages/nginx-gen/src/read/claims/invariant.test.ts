@@ -10,39 +10,39 @@ import { renderRouted } from '../../generate/routing/render-routed.ts'
 import { lookupIn } from '../../generate/routing/table.ts'
 import { dynamicData } from '../../generate/shared-memory/backends.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
-import { namedGroups } from '../../language/syntax/snippet.ts'
+import { captureGroupNames } from '../../language/syntax/snippet.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
 import { dynamicRoutingLua, modelLua } from '../../simulate/model-lua.ts'
 import { simulateSource } from '../../simulate/run.ts'
-import { httpLevel, sourceTree } from '../../simulate/source-tree.ts'
+import { httpDirectives, sourceTree } from '../../simulate/source-tree.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
 import {
   backend,
   gateway,
-  gatewayBasics,
+  gatewayBaseObjects,
   gatewayObject,
   httpRoute,
-  settings,
-  site,
+  settingsConfigMap,
+  simpleIngress,
 } from '../../testing/sync-objects.ts'
 import { annotations } from '../annotations/registry.ts'
 
 const pair = { 'tls.crt': pem.certificate, 'tls.key': pem.key, 'ca.crt': pem.certificate }
 const auth = { 'auth-url': 'http://auth.example.org/', 'auth-cache-key': '$cookie_session$http_x_token' }
 const victim = [
-  ...gatewayBasics,
+  ...gatewayBaseObjects,
   secret('shop/pair', pair),
   ...backend('shop/sticky', '10.20.3.5'),
-  site('tls', { 'from-to-www-redirect': 'true' }, { host: 'tea.example', tls: 'pair' }),
-  site('plain', { 'server-alias': 'other.example.org' }, { host: 'plain.tea.example' }),
-  site('wild', {}, { host: '*.apps.example.org' }),
-  site('clients', { 'auth-tls-secret': 'shop/pair' }, { host: '*.clients.example.org' }),
-  site('secure', { 'backend-protocol': 'HTTPS' }),
-  site('cached', auth),
-  site('sticky', { affinity: 'cookie', 'session-cookie-name': 'route' }, { to: 'sticky' }),
-  site('rewritten', { 'rewrite-target': '/v2/$rest' }, { path: '/(?<rest>.*)' }),
+  simpleIngress('tls', { 'from-to-www-redirect': 'true' }, { host: 'tea.example', tlsSecretName: 'pair' }),
+  simpleIngress('plain', { 'server-alias': 'other.example.org' }, { host: 'plain.tea.example' }),
+  simpleIngress('wild', {}, { host: '*.apps.example.org' }),
+  simpleIngress('clients', { 'auth-tls-secret': 'shop/pair' }, { host: '*.clients.example.org' }),
+  simpleIngress('secure', { 'backend-protocol': 'HTTPS' }),
+  simpleIngress('cached', auth),
+  simpleIngress('sticky', { affinity: 'cookie', 'session-cookie-name': 'route' }, { serviceName: 'sticky' }),
+  simpleIngress('rewritten', { 'rewrite-target': '/v2/$rest' }, { path: '/(?<rest>.*)' }),
   httpRoute('menu', { hostnames: ['menu.tea.example', '*.routes.example'] }),
 ]
 const exactHosts = [
@@ -187,7 +187,7 @@ function aTenant(hostOwnership) {
       fc.constantFrom('/', '/x', '/.well-known/acme-challenge/x'),
       group.map((one) => `/${one}`),
     ),
-    tls: fc.constantFrom(undefined, 'pair'),
+    tlsSecretName: fc.constantFrom(undefined, 'pair'),
   })
   return fc
     .tuple(fc.array(ingress, { minLength: 1, maxLength: 4 }), gatewayObjects([...new Set(names.filter(Boolean))]))
@@ -196,7 +196,7 @@ function aTenant(hostOwnership) {
       ...backend('tenant/tea', '10.20.9.9'),
       ...routed,
       ...ingresses.map(({ annotations, ...options }, at) =>
-        site(`tenant/i${at}`, annotations, { ...options, minute: 1 }),
+        simpleIngress(`tenant/i${at}`, annotations, { ...options, creationMinute: 1 }),
       ),
     ])
 }
@@ -212,13 +212,13 @@ const identifying =
 function groupsIn(nodes) {
   return nodes.flatMap(({ name, args, children }) => {
     const isText = name === 'set' || (name === 'location' && !args[0].startsWith('~'))
-    return [...(isText ? [] : [name, ...args].flatMap(namedGroups)), ...groupsIn(children)]
+    return [...(isText ? [] : [name, ...args].flatMap(captureGroupNames)), ...groupsIn(children)]
   })
 }
 
 /** Returns what the client and the backend can observe of one request. */
 function observe(nodes, trace) {
-  const http = httpLevel(nodes)
+  const http = httpDirectives(nodes)
   const isDefault = ({ children }) =>
     children.some(({ name, args }) => name === 'listen' && args.includes('default_server'))
   const ownsContext = named(trace.server.children, /^ssl_certificate$/).length > 0
@@ -277,7 +277,7 @@ const situations = [false, true].flatMap((hostOwnership) =>
 )
 
 it.each(situations)('a random tenant does not change how the victim is served, with %o', (options) => {
-  const configMaps = [{}, { 'use-forwarded-headers': 'true', 'custom-http-errors': '404' }].map(settings)
+  const configMaps = [{}, { 'use-forwarded-headers': 'true', 'custom-http-errors': '404' }].map(settingsConfigMap)
   const alone = configMaps.map((configMap) => served([...victim, configMap], options))
   expect(alone[0].answers.flat().filter((one) => one.outcome?.kind === 'proxy').length).toBeGreaterThan(20)
   const property = fc.property(aTenant(options.hostOwnership), fc.nat(1), (tenant, at) => {

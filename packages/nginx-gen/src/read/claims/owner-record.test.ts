@@ -3,16 +3,16 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { wholeData } from '../../control/sync/pending.ts'
+import { allDynamicData } from '../../control/sync/pending.ts'
 import { matchGateway } from '../../generate/routing/gateway-match.ts'
 import { configMap } from '../../testing/objects.ts'
-import { withFullTranslation } from '../../testing/sync-checks.ts'
+import { incrementalAndFullOutputs } from '../../testing/sync-checks.ts'
 import { SimulatedCluster } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBasics, gatewayObject, httpRoute, site } from '../../testing/sync-objects.ts'
-import { planOwnerRecord, recordedOwners } from './owner-record.ts'
+import { gateway, gatewayBaseObjects, gatewayObject, httpRoute, simpleIngress } from '../../testing/sync-objects.ts'
+import { planOwnerRecord, readRecordedOwners } from './owner-record.ts'
 
-const at = (key, host, minute = 0, guests = '', path = `/${key}`) =>
-  site(key, { 'kubewire/share-hosts-with': guests }, { host, minute, path })
+const at = (key, host, creationMinute = 0, guests = '', path = `/${key}`) =>
+  simpleIngress(key, { 'kubewire/share-hosts-with': guests }, { host, creationMinute, path })
 const routeAt = (key, hostnames, spec = {}) => httpRoute(key, { hostnames, ...spec }, 5)
 const gone = (object) => ({ gone: object })
 const edge = gateway('shop/edge', [{}, { hostname: '*.apps.test' }])
@@ -34,8 +34,8 @@ const step = (cluster, one) => (one.gone ? cluster.remove(one.gone) : cluster.pu
 
 function after(history) {
   const hasGateways = history.some((one) => (one.gone ?? one).kind !== 'Ingress')
-  const cluster = new SimulatedCluster(hasGateways ? [...gatewayBasics, edge] : [], { hostOwnership: true })
-  for (const one of history) step(cluster, one).recordOwners()
+  const cluster = new SimulatedCluster(hasGateways ? [...gatewayBaseObjects, edge] : [], { hostOwnership: true })
+  for (const one of history) step(cluster, one).recordHostOwners()
   return cluster
 }
 
@@ -81,7 +81,7 @@ it.each([
     [
       routeAt('a/a', ['x.test']),
       routeAt('shop/site', ['x.test']),
-      site('shop/root', { 'app-root': '/a' }, { host: 'x.test', path: token }),
+      simpleIngress('shop/root', { 'app-root': '/a' }, { host: 'x.test', path: token }),
     ],
     ['shop/root', 'shop/site'],
   ],
@@ -159,7 +159,7 @@ it.each([
   const cluster = after([routeAt('a/a', ['x.test'], { rules: [{ matches: [{ path: { value: '/own' } }] }] }), object])
   const [host, path] = url.split('/')
   const request = { host, uri: `/${path}`, args: '', method: 'GET', headers: new Map() }
-  const [incremental, whole] = withFullTranslation(cluster)
+  const [incremental, whole] = incrementalAndFullOutputs(cluster)
   expect(incremental.data).toEqual(whole.data)
   expect(matchGateway(whole.data.routes, 'http', request).matches[0]?.source[1]).toBe(namespace)
 })
@@ -185,25 +185,25 @@ it('after random changes, a new controller agrees with the running one, and the 
   const property = fc.property(fc.array(fc.tuple(change, fc.boolean()), { minLength: 4, maxLength: 14 }), (history) => {
     const cluster = after([edge])
     for (const [one, hasLeader] of history) {
-      step(cluster, one).updated()
-      if (hasLeader) cluster.recordOwners()
+      step(cluster, one).updatePipeline()
+      if (hasLeader) cluster.recordHostOwners()
     }
     const [running, started] = [cluster.pipeline, cluster.newPipeline()]
     expect(rejectedBy(started)).toEqual(rejectedBy(running))
-    expect(wholeData(started.outputs)).toEqual(wholeData(running.outputs))
-    expect(cluster.recordOwners().recordOwners().updated().outputs.ownerRecord.values()).toEqual([])
+    expect(allDynamicData(started.outputs)).toEqual(allDynamicData(running.outputs))
+    expect(cluster.recordHostOwners().recordHostOwners().updatePipeline().outputs.hostOwnersWrite.values()).toEqual([])
   })
   fc.assert(property, { numRuns: process.env.KUBEWIRE_THOROUGH ? 12 : 1 })
 })
 
 describe('the ConfigMap of host owners', () => {
   const options = { hostOwnersConfigMap: 'edge/leader-host-owners' }
-  const line = (name, namespace, guests = []) => ({ name, kind: 'exact', namespace, guests })
+  const line = (name, namespace, guestNamespaces = []) => ({ name, kind: 'exact', namespace, guestNamespaces })
   const stored = (owners) => snapshotOf([planOwnerRecord(owners, snapshotOf([]), options).object])
 
   it('is found by offline tools only in the namespace of the main ConfigMap', () => {
     const owners = [line('x.test', 'a', ['b', 'c'])]
-    expect(['edge/main', 'other/main'].map((name) => recordedOwners(stored(owners), { configMap: name }))).toEqual([
+    expect(['edge/main', 'other/main'].map((name) => readRecordedOwners(stored(owners), { configMap: name }))).toEqual([
       owners,
       [],
     ])
@@ -213,19 +213,19 @@ describe('the ConfigMap of host owners', () => {
     const snapshot = snapshotOf([
       configMap(options.hostOwnersConfigMap, { owners: 'x.test a\ny.test exact\n z.test  exact c' }),
     ])
-    expect(recordedOwners(snapshot, options)).toEqual([line('z.test', 'c')])
+    expect(readRecordedOwners(snapshot, options)).toEqual([line('z.test', 'c')])
   })
 
   it('cannot be injected into through a line break in a name or guest', () => {
     const text = 'a\nx.test exact b\n'
-    expect(recordedOwners(stored([line(text, 'b'), line('b.test', 'b', [text])]), options)).toEqual([
+    expect(readRecordedOwners(stored([line(text, 'b'), line('b.test', 'b', [text])]), options)).toEqual([
       line('b.test', 'b'),
     ])
   })
 
   it('keeps the entries of other namespaces if one namespace exceeds the size limit', () => {
     const many = Array.from({ length: 5000 }, (_, number) => line(`${'x'.repeat(240)}.${number}`, 'b'))
-    const owners = recordedOwners(stored([...many, line('x.test', 'a')]), options)
+    const owners = readRecordedOwners(stored([...many, line('x.test', 'a')]), options)
     expect(owners.length).toBeLessThan(4100)
     expect(owners.at(-1)).toEqual(line('x.test', 'a'))
   })

@@ -5,7 +5,7 @@
 import type { ClusterSnapshot, ConfigMap } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import type { NamePattern } from './name-pattern.ts'
+import type { ServerNamePattern } from './name-pattern.ts'
 
 /**
  * One line of the record: `NAME KIND NAMESPACE [GUEST,…]`. Guests are the namespaces with which the owner shares the
@@ -13,9 +13,9 @@ import type { NamePattern } from './name-pattern.ts'
  */
 export interface RecordedOwner {
   readonly name: string
-  readonly kind: NamePattern['match'] | 'listener'
+  readonly kind: ServerNamePattern['match'] | 'listener'
   readonly namespace: string
-  readonly guests: readonly string[]
+  readonly guestNamespaces: readonly string[]
 }
 
 type RecordOptions = Pick<Partial<ControllerOptions>, 'configMap' | 'hostOwnersConfigMap'>
@@ -31,13 +31,13 @@ const kinds = ['exact', 'one-label', 'subdomains', 'prefix', 'regex', 'unclaimed
 const maxBytes = 1_000_000
 
 /** Parses the record in the cluster, skipping malformed lines. Returns an empty list if there is no record. */
-export function recordedOwners(snapshot: ClusterSnapshot, options: RecordOptions): readonly RecordedOwner[] {
-  const text = recordOf(snapshot, options)?.data?.['owners'] ?? ''
+export function readRecordedOwners(snapshot: ClusterSnapshot, options: RecordOptions): readonly RecordedOwner[] {
+  const text = findOwnerConfigMap(snapshot, options)?.data?.['owners'] ?? ''
   return text.split('\n').flatMap((line) => {
     const [name = '', kindText, namespace, guests] = line.trim().split(/\s+/)
     const kind = kinds.find((candidate) => candidate === kindText)
     if (kind === undefined || namespace === undefined) return []
-    return { name, kind, namespace, guests: guests?.split(',') ?? [] }
+    return { name, kind, namespace, guestNamespaces: guests?.split(',') ?? [] }
   })
 }
 
@@ -51,7 +51,7 @@ export function planOwnerRecord(
   options: RecordOptions,
 ): { readonly verb: 'create' | 'update'; readonly object: ConfigMap } | undefined {
   const [namespace = '', name = ''] = (options.hostOwnersConfigMap ?? '').split('/')
-  const existing = recordOf(snapshot, options)
+  const existing = findOwnerConfigMap(snapshot, options)
   const text = printOwners(owners)
   if (name === '' || text === (existing?.data?.['owners'] ?? '')) return undefined
   const object = {
@@ -68,7 +68,7 @@ export function planOwnerRecord(
  * Finds the record's ConfigMap. Tools that run outside the controller may not know its name. They get the one named
  * `*-host-owners` in the namespace of the controller's main ConfigMap (`configMap`), if there is exactly one.
  */
-function recordOf(
+function findOwnerConfigMap(
   { configMaps }: ClusterSnapshot,
   { hostOwnersConfigMap, configMap }: RecordOptions,
 ): ConfigMap | undefined {
@@ -87,8 +87,8 @@ function printOwners(owners: readonly RecordedOwner[]): string {
   const hasNoWhitespace = (text: string): boolean => !/\s/.test(text)
   const lines = owners
     .filter(({ name }) => hasNoWhitespace(name))
-    .map(({ name, kind, namespace, guests }) => {
-      const fields = [name, kind, namespace, guests.filter(hasNoWhitespace).join(',')]
+    .map(({ name, kind, namespace, guestNamespaces }) => {
+      const fields = [name, kind, namespace, guestNamespaces.filter(hasNoWhitespace).join(',')]
       const text = `${fields.join(' ').trim()}\n`
       return { namespace, text, bytes: byteLength(text) }
     })

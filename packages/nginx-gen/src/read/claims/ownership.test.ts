@@ -2,13 +2,13 @@ import { printProblem, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
 import { admitIngress } from '../../control/admission/admit-ingress.ts'
 import { admitRoute } from '../../control/admission/admit-route.ts'
-import { claimantsOf, translateCluster } from '../../generate/translate-cluster.ts'
+import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gateway, gatewayBasics, httpRoute, site } from '../../testing/sync-objects.ts'
-import { decideOwnership, whyNotAdmitted } from './ownership.ts'
+import { gateway, gatewayBaseObjects, httpRoute, simpleIngress } from '../../testing/sync-objects.ts'
+import { decideHostOwnership, whyHostClaimsRejected } from './ownership.ts'
 
 const options = { ...simulatedOptions, hostOwnership: true }
-const at = (key, host, annotations = {}, more = {}) => site(key, annotations, { host, ...more })
+const at = (key, host, annotations = {}, more = {}) => simpleIngress(key, annotations, { host, ...more })
 const routeAt = (key, ...hostnames) => httpRoute(key, { hostnames })
 const share = (others) => ({ 'kubewire/share-hosts-with': others })
 const byAge = (objects) =>
@@ -16,7 +16,7 @@ const byAge = (objects) =>
     ...one,
     metadata: { ...one.metadata, creationTimestamp: `2026-01-01T00:0${minute}:00Z` },
   }))
-const snapshot = (objects) => snapshotOf([...gatewayBasics, ...byAge(objects)])
+const snapshot = (objects) => snapshotOf([...gatewayBaseObjects, ...byAge(objects)])
 const translated = (objects, flags = options) => translateCluster(snapshot(objects), flags)
 const defaultBackend = { service: { name: 'tea', port: { number: 80 } } }
 const withDefault = (one, rules = one.spec.rules) => ({ ...one, spec: { rules, defaultBackend } })
@@ -50,7 +50,7 @@ describe('with --host-ownership, given objects from oldest to newest,', () => {
     ],
     [
       'catch-all Ingresses and routes after the first namespace',
-      [at('a/a', ''), withDefault(site('b/b'), []), routeAt('c/r'), at('d/d', 'x.example')],
+      [at('a/a', ''), withDefault(simpleIngress('b/b'), []), routeAt('c/r'), at('d/d', 'x.example')],
       ['b/b _', 'c/r _'],
     ],
     [
@@ -83,7 +83,7 @@ describe('with --host-ownership, given objects from oldest to newest,', () => {
     ],
     [
       'a spec.tls entry for a host of another namespace, even if the entry is older',
-      [{ ...site('b/b'), spec: { tls: [{ hosts: ['x.example'] }] } }, at('a/a', 'x.example')],
+      [{ ...simpleIngress('b/b'), spec: { tls: [{ hosts: ['x.example'] }] } }, at('a/a', 'x.example')],
       ['b/b x.example'],
     ],
     [
@@ -123,7 +123,7 @@ describe('with --host-ownership, given objects from oldest to newest,', () => {
       [],
     ],
   ])('rejects %s', (_, objects, rejected) => {
-    const found = [...decideOwnership(claimantsOf(snapshot(objects), options)).rejected]
+    const found = [...decideHostOwnership(readHostClaimants(snapshot(objects), options)).rejectedClaims]
     expect(found.flatMap(([object, claims]) => claims.map(({ name }) => `${object.split(' ')[1]} ${name}`))).toEqual(
       rejected,
     )
@@ -136,7 +136,7 @@ describe('with --host-ownership, given objects from oldest to newest,', () => {
       [a, b, c],
       [c, b, a],
     ])
-      expect([...decideOwnership(claimantsOf(snapshotOf(objects), options)).rejected.keys()]).toEqual([
+      expect([...decideHostOwnership(readHostClaimants(snapshotOf(objects), options)).rejectedClaims.keys()]).toEqual([
         'Ingress a/a',
         'Ingress c/c',
       ])
@@ -166,7 +166,7 @@ describe('a rejected claim has no effect', () => {
     ['an alias', at('b/b', 'b.test', { 'server-alias': '*.example,c.test' }), ['b.test', 'c.test']],
     ['the only alias', at('b/b', 'b.test', { 'server-alias': '*.example' }), ['b.test']],
     ['the only rule, along with the default backend', withDefault(at('b/b', 'x.example')), []],
-    ['a default backend', withDefault(site('b/b'), []), []],
+    ['a default backend', withDefault(simpleIngress('b/b'), []), []],
   ])('for %s', (_, object, names) => {
     const { value, problems, accepted } = translated([owner, object])
     expect([servedBy(value), accepted.length]).toEqual([names, names.length === 0 ? 1 : 2])
@@ -183,7 +183,7 @@ describe('a rejected claim has no effect', () => {
 
   it('for a canary, by its rule or by its default backend', () => {
     const canary = withDefault(at('b/b', ['x.example', 'b.example'], { canary: 'true' }))
-    const { backends } = translated([owner, canary, at('b/main', 'b.example', {}, { to: 'main' })]).value
+    const { backends } = translated([owner, canary, at('b/main', 'b.example', {}, { serviceName: 'main' })]).value
     expect(backends.filter(({ alternatives }) => alternatives.length > 0).map(({ name }) => name)).toEqual([
       'b-main-80',
     ])
@@ -220,9 +220,9 @@ describe('a rejected claim has no effect', () => {
 
 it('a recorded owner keeps its name, even if it recreates its Ingress after a guest', () => {
   const [guest, ...owned] = [at('b/b', 'x.example'), at('a/a', 'x.example', share('b')), at('a/c', 'x.example')]
-  const { owners } = decideOwnership(claimantsOf(snapshot([owned[0], guest, owned[1]]), options))
-  const later = claimantsOf(snapshot([guest, at('a/a', 'x.example')]), options)
-  expect([...decideOwnership(later, owners).rejected.keys()]).toEqual(['Ingress b/b'])
+  const { owners } = decideHostOwnership(readHostClaimants(snapshot([owned[0], guest, owned[1]]), options))
+  const later = readHostClaimants(snapshot([guest, at('a/a', 'x.example')]), options)
+  expect([...decideHostOwnership(later, owners).rejectedClaims.keys()]).toEqual(['Ingress b/b'])
 })
 
 describe('without --host-ownership', () => {
@@ -241,7 +241,7 @@ describe('without --host-ownership', () => {
     ['loses to an older route of another namespace', [routeAt('a/r', 'x.example'), aliased('b/b', 'b.test')], []],
     [
       'does not lose to an older spec.tls entry',
-      [{ ...site('a/a'), spec: { tls: [{ hosts: ['x.example'] }] } }, aliased('b/b', 'b.test')],
+      [{ ...simpleIngress('a/a'), spec: { tls: [{ hosts: ['x.example'] }] } }, aliased('b/b', 'b.test')],
       ['x.example of b.test'],
     ],
     ['loses to a host, even a newer one', [aliased('b/b', 'b.test'), at('a/a', 'x.example')], []],
@@ -292,7 +292,7 @@ describe('the webhook', () => {
   })
 
   it('rejects a route for an owned host, and admits one for a free host', () => {
-    const whyForeign = (claimant) => whyNotAdmitted(claimant, claimantsOf(cluster, options))
+    const whyForeign = (claimant) => whyHostClaimsRejected(claimant, readHostClaimants(cluster, options))
     const answers = ['x.example', 'free.example'].map((name) =>
       admitRoute(cluster, routeAt('c/r', name), options, whyForeign),
     )

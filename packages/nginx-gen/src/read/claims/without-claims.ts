@@ -5,17 +5,17 @@
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
-import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
-import type { Challenge } from '../model/gateway.ts'
-import { claimsOf } from './claims.ts'
+import type { ListenerRejection } from '@kubewire/kube-model/internal/gateway'
+import type { AcmeChallenge } from '../model/gateway.ts'
+import { listHostClaims } from './claims.ts'
 import { gatewayHostnamePattern, ingressHostPattern } from './name-pattern.ts'
-import type { Ownership, RejectedClaim } from './ownership.ts'
+import type { HostOwnershipDecision, RejectedClaim } from './ownership.ts'
 
 /**
  * Returns a copy of the Ingress without the rules, aliases and redirects of the rejected claims, or `undefined` if
  * that removes its last rule, or the default backend of an Ingress without rules. `prefix` is the annotation prefix.
  */
-export function ingressWithout(
+export function ingressWithoutRejectedHosts(
   ingress: Ingress,
   rejected: readonly RejectedClaim[],
   prefix: string,
@@ -27,10 +27,11 @@ export function ingressWithout(
     return isRejected('rule', name) || isRejected('canary', name)
   }
   const { defaultBackend, rules = [], ...spec } = ingress.spec ?? {}
-  const claims = claimsOf(ingress, prefix)
+  const claims = listHostClaims(ingress, prefix)
   const keptRules = rules.filter(({ host }) => !isHostRejected(host))
   // A default backend can claim the catch-all host, which is the host `undefined`.
-  const losesDefaultBackend = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
+  const losesDefaultBackend =
+    claims.some(({ fieldPath }) => fieldPath === 'spec.defaultBackend') && isHostRejected(undefined)
   const losesEverything = rules.length > 0 ? keptRules.length === 0 : losesDefaultBackend
   if (losesEverything) return undefined
 
@@ -51,22 +52,29 @@ export function ingressWithout(
 }
 
 /** Returns the warning for a rejected claim of an Ingress. */
-export function claimProblem(object: ObjectRef, { path, message }: RejectedClaim): Problem {
-  return { code: 'NGX_HOST_OWNED', severity: 'warning', object, path, message, fallback: 'this name is ignored' }
+export function rejectedClaimWarning(object: ObjectRef, { fieldPath, message }: RejectedClaim): Problem {
+  return {
+    code: 'NGX_HOST_OWNED',
+    severity: 'warning',
+    object,
+    path: fieldPath,
+    message,
+    fallback: 'this name is ignored',
+  }
 }
 
 /**
  * Returns the route without its rejected hostnames. If some hostnames remain, its status gets the condition
  * `kubewire/HostnameOwned`. Otherwise it gets `Accepted: False`.
  */
-export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedClaim[]): ResolvedRoute {
+export function routeWithoutRejectedHosts(route: ResolvedRoute, rejected: readonly RejectedClaim[]): ResolvedRoute {
   const [first] = rejected
   if (first === undefined) return route
   // A wildcard hostname is removed entirely if it covers a rejected name.
   const isRejected = (hostname: string): boolean =>
     rejected.some(({ name }) => name === gatewayHostnamePattern(hostname).name || coversHostname(hostname, name))
   const hostnames = route.hostnames.filter((hostname) => !isRejected(hostname))
-  const rejection = { reason: 'HostnameOwned', path: first.path, message: first.message }
+  const rejection = { reason: 'HostnameOwned', path: first.fieldPath, message: first.message }
   const withRejection = (conditions: readonly Condition[]): readonly Condition[] => {
     if (hostnames.length > 0) return [...conditions, { ...rejection, type: 'kubewire/HostnameOwned', status: 'True' }]
     return conditions.map((condition) =>
@@ -82,7 +90,7 @@ export interface RestrictedRoute extends ResolvedRoute {
   /** For a route without hostnames: the hosts of other namespaces, whose requests it must not receive. */
   readonly foreignHosts?: readonly string[]
   /** The ACME challenges that the route answers on hosts that Ingresses serve. */
-  readonly challenges?: readonly Challenge[]
+  readonly challenges?: readonly AcmeChallenge[]
 }
 
 /**
@@ -99,6 +107,8 @@ export function withForeignHosts(
 }
 
 /** Returns the ID of each Gateway listener whose claim was rejected, with the message that explains why. */
-export function rejectedListeners(rejected: Ownership['rejected']): readonly TakenListener[] {
-  return [...rejected.values()].flat().flatMap(({ listener: id, message }) => (id === undefined ? [] : { id, message }))
+export function rejectedListeners(rejected: HostOwnershipDecision['rejectedClaims']): readonly ListenerRejection[] {
+  return [...rejected.values()]
+    .flat()
+    .flatMap(({ listenerId, message }) => (listenerId === undefined ? [] : { listenerId, message }))
 }

@@ -2,9 +2,16 @@
 // have no `auth-url` and do not opt out. registry.ts merges them with the other keys, and
 // read/annotations/external-auth.ts applies them.
 
-import { flag, headerList, hostOfUrl, textOf, urlWithVariables, variables } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
-import { anyLines, anyText, plain, protective } from './values.ts'
+import {
+  flag,
+  headerList,
+  hostOfUrl,
+  textMatching,
+  textWithVariables,
+  urlWithVariables,
+} from '../../language/values/values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import { anyText, defineSetting, multilineText, protective } from './values.ts'
 
 /** The parsed value of each key. */
 export interface AuthSettings {
@@ -22,15 +29,15 @@ export interface AuthSettings {
 
 /**
  * The definition of each key: `plain(parser, default, description)`, wrapped in these markers:
- * - `harmless`: changing the key cannot affect which requests are allowed.
- * - `simulated`: it can affect that, and the command `kubewire diff` shows the effect by simulating requests.
- * - `notSimulated`: it can affect that, but `kubewire diff` cannot show the effect.
+ * - `accessNeutral`: changing the key cannot affect which requests are allowed.
+ * - `simulatedByDiff`: it can affect that, and the command `kubewire diff` shows the effect by simulating requests.
+ * - `notSimulatedByDiff`: it can affect that, but `kubewire diff` cannot show the effect.
  * - `protective`: it restricts access, so an invalid value does not fall back to the default.
  */
 export const authSettings: SettingTable<AuthSettings> = {
-  'global-auth-url': simulated(
+  'global-auth-url': simulatedByDiff(
     protective(
-      plain(
+      defineSetting(
         {
           expected: 'an http or https URL',
           parse: (text) => (hostOfUrl(text) === undefined ? undefined : anyText.parse(text)),
@@ -40,35 +47,41 @@ export const authSettings: SettingTable<AuthSettings> = {
       ),
     ),
   ),
-  'global-auth-method': notSimulated(
-    plain(
-      textOf(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
+  'global-auth-method': notSimulatedByDiff(
+    defineSetting(
+      textMatching(/^(?:GET|HEAD|POST|PUT|PATCH|DELETE|CONNECT|OPTIONS|TRACE)$/, 'an HTTP method'),
       '',
       'HTTP method of the global auth subrequest',
     ),
   ),
-  'global-auth-signin': harmless(
-    plain(urlWithVariables, '', 'sign-in URL that clients are redirected to when global authentication returns 401'),
+  'global-auth-signin': accessNeutral(
+    defineSetting(
+      urlWithVariables,
+      '',
+      'sign-in URL that clients are redirected to when global authentication returns 401',
+    ),
   ),
-  'global-auth-signin-redirect-param': harmless(
-    plain(
-      textOf(/^[A-Za-z0-9_.~-]+$/, 'a parameter name'),
+  'global-auth-signin-redirect-param': accessNeutral(
+    defineSetting(
+      textMatching(/^[A-Za-z0-9_.~-]+$/, 'a parameter name'),
       'rd',
       'query parameter of the sign-in URL that carries the requested URL',
     ),
   ),
-  'global-auth-response-headers': simulated(
-    protective(plain(headerList, [], 'headers copied from the auth response to the backend request')),
+  'global-auth-response-headers': simulatedByDiff(
+    protective(defineSetting(headerList, [], 'headers copied from the auth response to the backend request')),
   ),
-  'global-auth-request-redirect': notSimulated(plain(anyText, '', 'value of X-Auth-Request-Redirect')),
-  'global-auth-snippet': notSimulated(
-    protective(plain(anyLines, '', 'raw nginx configuration for the global auth subrequest')),
+  'global-auth-request-redirect': notSimulatedByDiff(defineSetting(anyText, '', 'value of X-Auth-Request-Redirect')),
+  'global-auth-snippet': notSimulatedByDiff(
+    protective(defineSetting(multilineText, '', 'raw nginx configuration for the global auth subrequest')),
   ),
-  'global-auth-cache-key': notSimulated(plain(variables, '', 'caches global auth responses under this key')),
-  'global-auth-cache-duration': notSimulated(
-    plain(anyText, '200 202 401 5m', 'how long global auth responses are cached, by status code'),
+  'global-auth-cache-key': notSimulatedByDiff(
+    defineSetting(textWithVariables, '', 'caches global auth responses under this key'),
   ),
-  'global-auth-always-set-cookie': harmless(
-    plain(flag, false, 'forwards Set-Cookie from the auth response whatever the status'),
+  'global-auth-cache-duration': notSimulatedByDiff(
+    defineSetting(anyText, '200 202 401 5m', 'how long global auth responses are cached, by status code'),
+  ),
+  'global-auth-always-set-cookie': accessNeutral(
+    defineSetting(flag, false, 'forwards Set-Cookie from the auth response whatever the status'),
   ),
 }

@@ -4,8 +4,8 @@
 import { type Directive, directive, literal } from '../../language/syntax/node.ts'
 import { flag, integerFrom } from '../../language/values/values.ts'
 import type { InstalledModules } from '../flags/optional-modules.ts'
-import { harmless, type SettingTable } from './define.ts'
-import { expression, needs, plain, spaceSeparated } from './values.ts'
+import { accessNeutral, type SettingTable } from './define.ts'
+import { defineModuleSetting, defineSetting, regexOrEmpty, spaceSeparated } from './values.ts'
 
 export interface CompressionSettings {
   readonly 'use-gzip': boolean
@@ -19,13 +19,13 @@ export interface CompressionSettings {
   readonly 'brotli-types': string
 }
 
-const textTypes = [
+const compressibleMimeTypes = [
   'application/atom+xml application/javascript application/x-javascript application/json application/rss+xml',
   'application/vnd.ms-fontobject application/x-font-ttf application/x-web-app-manifest+json application/xhtml+xml',
   'application/xml font/opentype image/svg+xml image/x-icon text/css text/javascript text/plain text/x-component',
 ].join(' ')
 
-const gzipOn = [
+const gzipOnDirectives = [
   directive('gzip', 'on'),
   directive('gzip_http_version', '1.1'),
   directive('gzip_proxied', 'any'),
@@ -36,8 +36,8 @@ const gzipOn = [
  * The definition of each key:
  * - `plain(parser, default, description)` defines a key that renders no directive itself.
  * - `needs(module, parser, default, description)` does the same for a key that needs an optional nginx module.
- * - `harmless` marks a key that cannot affect access control, so the command `kubewire diff` need not compare it.
- * - `use-gzip` is written out in full, because it renders `gzipOn` in the `http` block. `fallback` is its default.
+ * - `accessNeutral` marks a key that cannot affect access control, so the command `kubewire diff` need not compare it.
+ * - `use-gzip` is written out in full, because it renders `gzipOnDirectives` in the `http` block. `fallback` is its default.
  */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
@@ -46,24 +46,40 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
     fallback: false,
     summary: 'compresses responses with gzip',
     place: 'http',
-    render: (on) => (on ? gzipOn : []),
+    render: (on) => (on ? gzipOnDirectives : []),
   },
-  'gzip-level': harmless(plain(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9')),
-  'gzip-min-length': harmless(plain(integerFrom(0), 256, 'shortest response that is compressed, bytes')),
-  'gzip-types': harmless(plain(spaceSeparated, textTypes, 'content types that are compressed')),
-  'gzip-disable': harmless(plain(expression, '', 'regex of user agents that get no gzip')),
-  'enable-brotli': harmless(
-    needs('brotli', flag, false, 'compresses responses with Brotli; needs libnginx-mod-http-brotli-filter'),
+  'gzip-level': accessNeutral(defineSetting(integerFrom(1, 9), 1, 'gzip compression level, 1 to 9')),
+  'gzip-min-length': accessNeutral(defineSetting(integerFrom(0), 256, 'shortest response that is compressed, bytes')),
+  'gzip-types': accessNeutral(
+    defineSetting(spaceSeparated, compressibleMimeTypes, 'content types that are compressed'),
   ),
-  'brotli-level': harmless(needs('brotli', integerFrom(0, 11), 4, 'Brotli compression level, 0 to 11')),
-  'brotli-min-length': harmless(needs('brotli', integerFrom(0), 20, 'shortest response that is compressed, bytes')),
-  'brotli-types': harmless(
-    needs('brotli', spaceSeparated, `application/xml+rss ${textTypes}`, 'content types that are compressed'),
+  'gzip-disable': accessNeutral(defineSetting(regexOrEmpty, '', 'regex of user agents that get no gzip')),
+  'enable-brotli': accessNeutral(
+    defineModuleSetting(
+      'brotli',
+      flag,
+      false,
+      'compresses responses with Brotli; needs libnginx-mod-http-brotli-filter',
+    ),
+  ),
+  'brotli-level': accessNeutral(
+    defineModuleSetting('brotli', integerFrom(0, 11), 4, 'Brotli compression level, 0 to 11'),
+  ),
+  'brotli-min-length': accessNeutral(
+    defineModuleSetting('brotli', integerFrom(0), 20, 'shortest response that is compressed, bytes'),
+  ),
+  'brotli-types': accessNeutral(
+    defineModuleSetting(
+      'brotli',
+      spaceSeparated,
+      `application/xml+rss ${compressibleMimeTypes}`,
+      'content types that are compressed',
+    ),
   ),
 }
 
 /**
- * Renders the directives of the enabled compression methods, except those in `gzipOn`, which the definition of
+ * Renders the directives of the enabled compression methods, except those in `gzipOnDirectives`, which the definition of
  * `use-gzip` renders.
  */
 export function renderCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
@@ -71,9 +87,9 @@ export function renderCompression(settings: CompressionSettings, modules: Instal
 }
 
 /** Renders all compression directives for a location that overrides the settings of the `http` block. */
-export function renderOwnCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
+export function renderCompressionOverride(settings: CompressionSettings, modules: InstalledModules): Directive[] {
   return [
-    ...(settings['use-gzip'] ? gzipOn : [directive('gzip', 'off')]),
+    ...(settings['use-gzip'] ? gzipOnDirectives : [directive('gzip', 'off')]),
     // Brotli has no directive of its own for `Vary: Accept-Encoding`, and relies on `gzip_vary`.
     ...(settings['enable-brotli'] && !settings['use-gzip'] ? [directive('gzip_vary', 'on')] : []),
     ...(modules.brotli && !settings['enable-brotli'] ? [directive('brotli', 'off')] : []),
@@ -93,10 +109,10 @@ function renderBrotli(settings: CompressionSettings): Directive[] {
 
 function renderGzip(settings: CompressionSettings): Directive[] {
   if (!settings['use-gzip']) return []
-  const disabled = settings['gzip-disable']
+  const disabledUserAgents = settings['gzip-disable']
   return [
     directive('gzip_comp_level', settings['gzip-level']),
-    ...(disabled === '' ? [] : [directive('gzip_disable', literal(disabled))]),
+    ...(disabledUserAgents === '' ? [] : [directive('gzip_disable', literal(disabledUserAgents))]),
     directive('gzip_min_length', settings['gzip-min-length']),
     directive('gzip_types', ...settings['gzip-types'].split(/ +/).map(literal)),
   ]

@@ -10,7 +10,7 @@ import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { AccessEffect } from './access-effect.ts'
 
 /** The nginx context in which a setting's directives are written. */
-export type SettingPlace = 'main' | 'events' | 'http' | 'stream'
+export type DirectiveContext = 'main' | 'events' | 'http' | 'stream'
 
 /**
  * The definition of one ConfigMap key. `fallback` is its default. A key without `render` is read by other code, for
@@ -41,7 +41,7 @@ export interface Setting<T> {
    */
   readonly difference?: string
   /** The nginx context in which the result of `render` is written. */
-  readonly place?: SettingPlace
+  readonly place?: DirectiveContext
   /** The optional nginx module that the key needs in order to have any effect. */
   readonly module?: OptionalModule
   render?(value: T): readonly ConfigNode[]
@@ -51,16 +51,16 @@ export interface Setting<T> {
 export type SettingTable<S> = { readonly [K in keyof S]: Setting<S[K]> }
 
 /** Marks a key that cannot affect access. */
-export function harmless<T>(setting: Setting<T>): Setting<T> {
+export function accessNeutral<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, access: 'harmless' }
 }
 
 /** Marks a key that can affect access, in a way that the simulated requests of `kubewire diff` show. */
-export function simulated<T>(setting: Setting<T>): Setting<T> {
+export function simulatedByDiff<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, access: 'simulated' }
 }
 
 /** Marks a key that can affect access in a way that no simulated request shows. */
-export function notSimulated<T>(setting: Setting<T>): Setting<T> {
+export function notSimulatedByDiff<T>(setting: Setting<T>): Setting<T> {
   return { ...setting, access: 'not-simulated' }
 }

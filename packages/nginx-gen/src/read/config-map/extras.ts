@@ -10,11 +10,11 @@ import {
   integerFrom,
   nginxTime,
   oneOf,
-  textOf,
+  textMatching,
   type ValueParser,
 } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
-import { anyLines, anyText, needs, plain, protective } from './values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import { anyText, defineModuleSetting, defineSetting, multilineText, protective } from './values.ts'
 
 export interface ExtraSettings {
   readonly 'proxy-stream-timeout': string
@@ -56,82 +56,107 @@ const modsecurityRules: ValueParser<string> = {
   parse: (text) => (readAsSingleQuoted(text) === null ? undefined : text),
 }
 
-const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
+const decimal = textMatching(/^[0-9]*\.?[0-9]+$/, 'a number')
 
 /**
  * Defines each key as `plain(parser, default, description)`, or as `needs(module, parser, default, description)` if it
  * has no effect without an optional nginx module. The wrappers around a definition mean:
  *
- * - `harmless`: a change cannot affect which requests are allowed.
- * - `simulated`: it can, and the command `kubewire diff` shows the effect.
- * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `accessNeutral`: a change cannot affect which requests are allowed.
+ * - `simulatedByDiff`: it can, and the command `kubewire diff` shows the effect.
+ * - `notSimulatedByDiff`: it can, but `kubewire diff` cannot show the effect.
  * - `protective`: the key restricts access, so if its value becomes invalid, a running controller keeps the last valid
  *   one instead of using the default.
  */
 export const extraSettings: SettingTable<ExtraSettings> = {
-  'proxy-stream-timeout': harmless(plain(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
-  'proxy-stream-next-upstream': harmless(plain(flag, true, 'tries another endpoint when a connection fails')),
-  'proxy-stream-next-upstream-timeout': harmless(plain(nginxTime, '600s', 'time limit for trying further endpoints')),
-  'proxy-stream-next-upstream-tries': harmless(plain(integerFrom(0), 3, 'maximum number of endpoints to try')),
-  'proxy-stream-responses': harmless(plain(integerFrom(0), 1, 'UDP responses expected per datagram')),
-  'main-snippet': notSimulated(plain(anyLines, '', 'raw configuration at the top of the file')),
-  'http-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in http'))),
-  'server-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in every server'))),
-  'location-snippet': notSimulated(protective(plain(anyLines, '', 'raw configuration in every location'))),
-  'stream-snippet': notSimulated(plain(anyLines, '', 'raw configuration in stream')),
-  'nginx-status-ipv4-whitelist': notSimulated(
-    plain(cidrList, ['127.0.0.1'], 'client CIDRs that may read /nginx_status'),
+  'proxy-stream-timeout': accessNeutral(defineSetting(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
+  'proxy-stream-next-upstream': accessNeutral(
+    defineSetting(flag, true, 'tries another endpoint when a connection fails'),
   ),
-  'nginx-status-ipv6-whitelist': notSimulated(plain(cidrList, ['::1'], 'client CIDRs that may read /nginx_status')),
-  'enable-modsecurity': simulated(
-    protective(needs('modsecurity', flag, false, 'inspects requests; needs libnginx-mod-http-modsecurity')),
+  'proxy-stream-next-upstream-timeout': accessNeutral(
+    defineSetting(nginxTime, '600s', 'time limit for trying further endpoints'),
   ),
-  'enable-owasp-modsecurity-crs': notSimulated(
+  'proxy-stream-next-upstream-tries': accessNeutral(
+    defineSetting(integerFrom(0), 3, 'maximum number of endpoints to try'),
+  ),
+  'proxy-stream-responses': accessNeutral(defineSetting(integerFrom(0), 1, 'UDP responses expected per datagram')),
+  'main-snippet': notSimulatedByDiff(defineSetting(multilineText, '', 'raw configuration at the top of the file')),
+  'http-snippet': notSimulatedByDiff(protective(defineSetting(multilineText, '', 'raw configuration in http'))),
+  'server-snippet': notSimulatedByDiff(
+    protective(defineSetting(multilineText, '', 'raw configuration in every server')),
+  ),
+  'location-snippet': notSimulatedByDiff(
+    protective(defineSetting(multilineText, '', 'raw configuration in every location')),
+  ),
+  'stream-snippet': notSimulatedByDiff(defineSetting(multilineText, '', 'raw configuration in stream')),
+  'nginx-status-ipv4-whitelist': notSimulatedByDiff(
+    defineSetting(cidrList, ['127.0.0.1'], 'client CIDRs that may read /nginx_status'),
+  ),
+  'nginx-status-ipv6-whitelist': notSimulatedByDiff(
+    defineSetting(cidrList, ['::1'], 'client CIDRs that may read /nginx_status'),
+  ),
+  'enable-modsecurity': simulatedByDiff(
+    protective(
+      defineModuleSetting('modsecurity', flag, false, 'inspects requests; needs libnginx-mod-http-modsecurity'),
+    ),
+  ),
+  'enable-owasp-modsecurity-crs': notSimulatedByDiff(
     protective({
-      ...needs('modsecurity', flag, false, 'adds the core rules; needs modsecurity-crs'),
+      ...defineModuleSetting('modsecurity', flag, false, 'adds the core rules; needs modsecurity-crs'),
       // The text with which `kubewire audit` reports how this key differs from ingress-nginx.
       difference: coreRulesDifference,
     }),
   ),
-  'modsecurity-snippet': notSimulated(
-    protective(needs('modsecurity', modsecurityRules, '', 'rules instead of those that are installed')),
+  'modsecurity-snippet': notSimulatedByDiff(
+    protective(defineModuleSetting('modsecurity', modsecurityRules, '', 'rules instead of those that are installed')),
   ),
-  'use-geoip2': notSimulated(
-    needs('geoip2', flag, false, 'enables GeoIP2 variables; needs libnginx-mod-http-geoip2 and the databases'),
+  'use-geoip2': notSimulatedByDiff(
+    defineModuleSetting(
+      'geoip2',
+      flag,
+      false,
+      'enables GeoIP2 variables; needs libnginx-mod-http-geoip2 and the databases',
+    ),
   ),
-  'geoip2-autoreload-in-minutes': harmless(
-    needs('geoip2', integer, 0, 'minutes after which changed databases are read again, 0 never'),
+  'geoip2-autoreload-in-minutes': accessNeutral(
+    defineModuleSetting('geoip2', integer, 0, 'minutes after which changed databases are read again, 0 never'),
   ),
-  'enable-opentelemetry': harmless(plain(flag, false, 'creates an OpenTelemetry span for each request; needs Lua')),
-  'opentelemetry-config': harmless(
-    needs(
+  'enable-opentelemetry': accessNeutral(
+    defineSetting(flag, false, 'creates an OpenTelemetry span for each request; needs Lua'),
+  ),
+  'opentelemetry-config': accessNeutral(
+    defineModuleSetting(
       'opentelemetry',
       anyText,
       '/etc/ingress-controller/telemetry/opentelemetry.toml',
       'not available: no such file is read',
     ),
   ),
-  'opentelemetry-operation-name': harmless(
-    plain(anyText, '', 'name of the spans, with nginx variables; empty for the path'),
+  'opentelemetry-operation-name': accessNeutral(
+    defineSetting(anyText, '', 'name of the spans, with nginx variables; empty for the path'),
   ),
-  'opentelemetry-trust-incoming-span': harmless(
-    plain(flag, true, 'continues the trace of a request’s traceparent header'),
+  'opentelemetry-trust-incoming-span': accessNeutral(
+    defineSetting(flag, true, 'continues the trace of a request’s traceparent header'),
   ),
-  'otlp-collector-host': harmless(
-    plain(anyText, '', 'host of the OTLP gRPC collector; empty for OTEL_EXPORTER_OTLP_ENDPOINT'),
+  'otlp-collector-host': accessNeutral(
+    defineSetting(anyText, '', 'host of the OTLP gRPC collector; empty for OTEL_EXPORTER_OTLP_ENDPOINT'),
   ),
-  'otlp-collector-port': harmless(plain(textOf(/^[0-9]{1,5}$/, 'a port'), '4317', 'port of the collector')),
-  'otel-service-name': harmless(plain(anyText, 'nginx', 'service.name of the spans')),
-  'otel-sampler': harmless(
-    plain(oneOf(['AlwaysOn', 'AlwaysOff', 'TraceIdRatioBased']), 'AlwaysOn', 'which traces are sampled'),
+  'otlp-collector-port': accessNeutral(
+    defineSetting(textMatching(/^[0-9]{1,5}$/, 'a port'), '4317', 'port of the collector'),
   ),
-  'otel-sampler-ratio': harmless(plain(decimal, '0.01', 'the share that TraceIdRatioBased samples')),
-  'otel-sampler-parent-based': harmless(
-    plain(flag, true, 'follows the sampling decision of a trusted traceparent header'),
+  'otel-service-name': accessNeutral(defineSetting(anyText, 'nginx', 'service.name of the spans')),
+  'otel-sampler': accessNeutral(
+    defineSetting(oneOf(['AlwaysOn', 'AlwaysOff', 'TraceIdRatioBased']), 'AlwaysOn', 'which traces are sampled'),
   ),
-  'otel-max-queuesize': harmless(
-    plain(integerFrom(1), 2048, 'spans that may wait for the collector; more are dropped'),
+  'otel-sampler-ratio': accessNeutral(defineSetting(decimal, '0.01', 'the share that TraceIdRatioBased samples')),
+  'otel-sampler-parent-based': accessNeutral(
+    defineSetting(flag, true, 'follows the sampling decision of a trusted traceparent header'),
   ),
-  'otel-schedule-delay-millis': harmless(plain(integerFrom(0), 5000, 'longest wait before spans are exported')),
-  'otel-max-export-batch-size': harmless(plain(integerFrom(1), 512, 'most spans in one export')),
+  'otel-max-queuesize': accessNeutral(
+    defineSetting(integerFrom(1), 2048, 'spans that may wait for the collector; more are dropped'),
+  ),
+  'otel-schedule-delay-millis': accessNeutral(
+    defineSetting(integerFrom(0), 5000, 'longest wait before spans are exported'),
+  ),
+  'otel-max-export-batch-size': accessNeutral(defineSetting(integerFrom(1), 512, 'most spans in one export')),
 }

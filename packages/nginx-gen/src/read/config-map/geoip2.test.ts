@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { configMap } from '../../testing/objects.ts'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 
 const modules = {
   brotli: false,
@@ -10,7 +10,7 @@ const modules = {
 
 describe('use-geoip2', () => {
   it('renders the variables of each known database', () => {
-    const { text } = shop({ configMap: { 'use-geoip2': 'true' }, options: { modules } })
+    const { text } = renderShop({ configMap: { 'use-geoip2': 'true' }, options: { modules } })
     expect(text).toContain('load_module /usr/lib/nginx/modules/ngx_http_geoip2_module.so;')
     expect(text).toMatch(
       /geoip2 \/geo\/GeoLite2-City\.mmdb \{\s+\$geoip2_city_country_code source=\$remote_addr country iso_code;/,
@@ -22,15 +22,15 @@ describe('use-geoip2', () => {
 
   it('renders auto_reload for geoip2-autoreload-in-minutes', () => {
     const data = { 'use-geoip2': 'true', 'geoip2-autoreload-in-minutes': '5' }
-    expect(shop({ configMap: data, options: { modules } }).text).toContain('auto_reload 5m;')
+    expect(renderShop({ configMap: data, options: { modules } }).text).toContain('auto_reload 5m;')
   })
 
   it('does not load the module by default', () => {
-    expect(shop({ options: { modules } }).text).not.toContain('geoip2')
+    expect(renderShop({ options: { modules } }).text).not.toContain('geoip2')
   })
 
   it('is reported and has no effect without the module', () => {
-    const { text, problems } = shop({ configMap: { 'use-geoip2': 'true' } })
+    const { text, problems } = renderShop({ configMap: { 'use-geoip2': 'true' } })
     expect(text).not.toContain('geoip2')
     expect(problems.map(({ code, path }) => [code, path])).toEqual([['NGX_SETTING_UNAVAILABLE', 'data["use-geoip2"]']])
   })
@@ -38,9 +38,9 @@ describe('use-geoip2', () => {
   it('allows its variables in proxy-set-headers only while it is enabled', () => {
     const headers = configMap('ingress/headers', { 'X-Country': '$geoip2_city_country_code' })
     const data = { 'proxy-set-headers': 'ingress/headers' }
-    const on = shop({ configMap: { ...data, 'use-geoip2': 'true' }, objects: [headers], options: { modules } })
+    const on = renderShop({ configMap: { ...data, 'use-geoip2': 'true' }, objects: [headers], options: { modules } })
     expect(on.text).toContain('X-Country $geoip2_city_country_code')
-    const off = shop({ configMap: data, objects: [headers], options: { modules } })
+    const off = renderShop({ configMap: data, objects: [headers], options: { modules } })
     expect(off.text).not.toContain('X-Country')
   })
 })

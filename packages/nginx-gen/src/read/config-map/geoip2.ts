@@ -8,9 +8,9 @@ import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { Settings } from './registry.ts'
 
 /** An nginx variable, the path of its value in a database record, and its default if no record is found. */
-type Lookup = readonly [variable: string, path: string, fallback?: string]
+type GeoipVariable = readonly [variable: string, path: string, fallback?: string]
 
-const country: readonly Lookup[] = [
+const countryVariables: readonly GeoipVariable[] = [
   ['geoip2_country_code', 'country iso_code'],
   ['geoip2_country_name', 'country names en'],
   ['geoip2_country_geoname_id', 'country geoname_id'],
@@ -19,7 +19,7 @@ const country: readonly Lookup[] = [
   ['geoip2_continent_geoname_id', 'continent geoname_id'],
 ]
 
-const city: readonly Lookup[] = [
+const cityVariables: readonly GeoipVariable[] = [
   ['geoip2_city_country_code', 'country iso_code'],
   ['geoip2_city_country_name', 'country names en'],
   ['geoip2_city_country_geoname_id', 'country geoname_id'],
@@ -40,19 +40,19 @@ const city: readonly Lookup[] = [
   ['geoip2_city_continent_name', 'continent names en'],
 ]
 
-const network: readonly Lookup[] = [
+const asnVariables: readonly GeoipVariable[] = [
   ['geoip2_asn', 'autonomous_system_number'],
   ['geoip2_org', 'autonomous_system_organization'],
 ]
 
 /** The variables that each MaxMind edition provides. A database's file name gives its edition. */
-const editions: { readonly [edition: string]: readonly Lookup[] } = {
-  'GeoLite2-Country': country,
-  'GeoIP2-Country': country,
-  'GeoLite2-City': city,
-  'GeoIP2-City': city,
-  'GeoLite2-ASN': network,
-  'GeoIP2-ASN': network,
+const variablesByEdition: { readonly [edition: string]: readonly GeoipVariable[] } = {
+  'GeoLite2-Country': countryVariables,
+  'GeoIP2-Country': countryVariables,
+  'GeoLite2-City': cityVariables,
+  'GeoIP2-City': cityVariables,
+  'GeoLite2-ASN': asnVariables,
+  'GeoIP2-ASN': asnVariables,
   'GeoIP2-ISP': [
     ['geoip2_isp', 'isp'],
     ['geoip2_isp_org', 'organization'],
@@ -78,13 +78,13 @@ export function usesGeoip2(settings: Settings, options: Pick<ControllerOptions, 
  * Returns the names, without `$`, of the variables that the installed databases provide, or `undefined` if GeoIP2 is
  * off.
  */
-export function geoip2Variables(
+export function geoip2VariableNames(
   settings: Settings,
   options: Pick<ControllerOptions, 'modules'>,
 ): ReadonlySet<string> | undefined {
   if (!usesGeoip2(settings, options)) return undefined
   const databases = options.modules.geoip2 ?? []
-  return new Set(databases.flatMap((path) => lookupsOf(path).map(([variable]) => variable)))
+  return new Set(databases.flatMap((path) => variablesOfDatabase(path).map(([variable]) => variable)))
 }
 
 /** Renders one `geoip2` block for each installed database of a known edition. */
@@ -93,7 +93,7 @@ export function renderGeoip2(settings: Settings, options: Pick<ControllerOptions
   const minutes = settings['geoip2-autoreload-in-minutes']
   const reload = minutes > 0 ? [directive('auto_reload', `${minutes}m`)] : []
   return (options.modules.geoip2 ?? []).flatMap((path) => {
-    const lines = lookupsOf(path).map(([variable, recordPath, fallback]) =>
+    const lines = variablesOfDatabase(path).map(([variable, recordPath, fallback]) =>
       directive(
         `$${variable}`,
         'source=$remote_addr',
@@ -105,8 +105,8 @@ export function renderGeoip2(settings: Settings, options: Pick<ControllerOptions
   })
 }
 
-function lookupsOf(path: string): readonly Lookup[] {
+function variablesOfDatabase(path: string): readonly GeoipVariable[] {
   const edition = /([^/]+)\.mmdb$/.exec(path)?.[1] ?? ''
-  if (!Object.hasOwn(editions, edition)) return []
-  return editions[edition] ?? []
+  if (!Object.hasOwn(variablesByEdition, edition)) return []
+  return variablesByEdition[edition] ?? []
 }

@@ -3,8 +3,16 @@
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable } from './define.ts'
-import { allowList, flagAs, headerName, lenientList, plain, protective, reference } from './values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable } from './define.ts'
+import {
+  allowListSetting,
+  defineSetting,
+  flagDirectiveSetting,
+  headerName,
+  lenientListSetting,
+  namespacedName,
+  protective,
+} from './values.ts'
 
 export interface HeaderSettings {
   readonly 'add-headers': string
@@ -29,20 +37,20 @@ export interface HeaderSettings {
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. Other code applies such a key. A key
- * with `render` produces its own directives, in the nginx context `place`; `flagAs` does so for an on/off directive.
+ * with `render` produces its own directives, in the nginx context `place`; `flagDirectiveSetting` does so for an on/off directive.
  *
- * - `harmless` marks a key that cannot affect which requests are allowed.
- * - `notSimulated` marks one that can, but whose effect the request simulator of `kubewire diff` cannot show.
+ * - `accessNeutral` marks a key that cannot affect which requests are allowed.
+ * - `notSimulatedByDiff` marks one that can, but whose effect the request simulator of `kubewire diff` cannot show.
  * - `protective` marks one that restricts access. If it gets an invalid value, a running controller keeps the last good
  *   one instead of using the default.
- * - `lenientList` drops the invalid items of a comma-separated list. `allowList` does too, and is protective.
+ * - `lenientListSetting` drops the invalid items of a comma-separated list. `allowListSetting` does too, and is protective.
  */
 export const headerSettings: SettingTable<HeaderSettings> = {
-  'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),
-  'proxy-set-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every backend')),
+  'add-headers': notSimulatedByDiff(defineSetting(namespacedName, '', 'ConfigMap of headers for every response')),
+  'proxy-set-headers': notSimulatedByDiff(defineSetting(namespacedName, '', 'ConfigMap of headers for every backend')),
   'hide-headers': {
     access: 'not-simulated',
-    ...lenientList(headerName, [], 'headers of backends that clients do not see'),
+    ...lenientListSetting(headerName, [], 'headers of backends that clients do not see'),
     place: 'http',
     render: (names) => names.map((name) => directive('proxy_hide_header', literal(name))),
   },
@@ -65,34 +73,47 @@ export const headerSettings: SettingTable<HeaderSettings> = {
         ? [directive('server_tokens', 'on')]
         : [directive('server_tokens', 'off'), directive('more_clear_headers', 'Server')],
   },
-  'use-forwarded-headers': notSimulated(plain(flag, false, 'trusts X-Forwarded-* of clients')),
-  'compute-full-forwarded-for': notSimulated(plain(flag, false, 'appends to X-Forwarded-For instead of replacing it')),
-  'forwarded-for-header': notSimulated(
-    protective(plain(headerName, 'X-Forwarded-For', 'header that holds the client address')),
+  'use-forwarded-headers': notSimulatedByDiff(defineSetting(flag, false, 'trusts X-Forwarded-* of clients')),
+  'compute-full-forwarded-for': notSimulatedByDiff(
+    defineSetting(flag, false, 'appends to X-Forwarded-For instead of replacing it'),
   ),
-  'forwarded-for-proxy-protocol-header': notSimulated(
-    plain(
+  'forwarded-for-header': notSimulatedByDiff(
+    protective(defineSetting(headerName, 'X-Forwarded-For', 'header that holds the client address')),
+  ),
+  'forwarded-for-proxy-protocol-header': notSimulatedByDiff(
+    defineSetting(
       headerName,
       'X-Forwarded-For-Proxy-Protocol',
       'internal header when PROXY protocol and forwarded headers are both on',
     ),
   ),
-  'forwarded-host-header': notSimulated(plain(headerName, 'X-Forwarded-Host', 'header that holds the original host')),
-  'enable-real-ip': notSimulated(
-    plain(flag, false, 'takes the client address from a header without trusting the rest'),
+  'forwarded-host-header': notSimulatedByDiff(
+    defineSetting(headerName, 'X-Forwarded-Host', 'header that holds the original host'),
   ),
-  'proxy-real-ip-cidr': notSimulated(
+  'enable-real-ip': notSimulatedByDiff(
+    defineSetting(flag, false, 'takes the client address from a header without trusting the rest'),
+  ),
+  'proxy-real-ip-cidr': notSimulatedByDiff(
     // If every item is invalid, the list becomes `0.0.0.0/32`, which trusts no proxy.
-    allowList(cidr, ['0.0.0.0/0'], '0.0.0.0/32', 'CIDRs of proxies that are trusted to report the client address'),
+    allowListSetting(
+      cidr,
+      ['0.0.0.0/0'],
+      '0.0.0.0/32',
+      'CIDRs of proxies that are trusted to report the client address',
+    ),
   ),
-  'use-proxy-protocol': notSimulated(plain(flag, false, 'expects PROXY protocol on the http and https ports')),
-  'proxy-protocol-header-timeout': harmless(
-    plain(nginxTime, '5s', 'how long TCP, TLS and passthrough ports wait for a PROXY header'),
+  'use-proxy-protocol': notSimulatedByDiff(
+    defineSetting(flag, false, 'expects PROXY protocol on the http and https ports'),
   ),
-  'generate-request-id': harmless(plain(flag, true, 'makes an X-Request-ID where the client sent none')),
-  'proxy-add-original-uri-header': harmless(plain(flag, false, 'sends X-Original-URI to backends')),
-  'enable-underscores-in-headers': notSimulated(
-    flagAs('underscores_in_headers', false, 'accepts header names with underscores'),
+  'proxy-protocol-header-timeout': accessNeutral(
+    defineSetting(nginxTime, '5s', 'how long TCP, TLS and passthrough ports wait for a PROXY header'),
   ),
-  'ignore-invalid-headers': notSimulated(flagAs('ignore_invalid_headers', true, 'drops headers with invalid names')),
+  'generate-request-id': accessNeutral(defineSetting(flag, true, 'makes an X-Request-ID where the client sent none')),
+  'proxy-add-original-uri-header': accessNeutral(defineSetting(flag, false, 'sends X-Original-URI to backends')),
+  'enable-underscores-in-headers': notSimulatedByDiff(
+    flagDirectiveSetting('underscores_in_headers', false, 'accepts header names with underscores'),
+  ),
+  'ignore-invalid-headers': notSimulatedByDiff(
+    flagDirectiveSetting('ignore_invalid_headers', true, 'drops headers with invalid names'),
+  ),
 }

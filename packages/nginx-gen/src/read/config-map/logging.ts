@@ -1,8 +1,8 @@
 // Defines the keys of the ingress controller's ConfigMap for the access log, the error log and syslog.
 
-import { cidrList, flag, integerFrom, oneOf, textOf } from '../../language/values/values.ts'
-import { harmless, type SettingTable } from './define.ts'
-import { anyList, logFormat, plain } from './values.ts'
+import { cidrList, flag, integerFrom, oneOf, textMatching } from '../../language/values/values.ts'
+import { accessNeutral, type SettingTable } from './define.ts'
+import { commaSeparatedList, defineSetting, logFormat } from './values.ts'
 
 export interface LoggingSettings {
   readonly 'disable-access-log': boolean
@@ -27,11 +27,11 @@ export interface LoggingSettings {
   readonly 'debug-connections': readonly string[]
 }
 
-const logPath = textOf(/^(?:\/[A-Za-z0-9_./-]*|stderr|stdout|syslog:[A-Za-z0-9_.:=,/[\]-]+)$/, 'an absolute path')
-const hostText = textOf(/^[A-Za-z0-9_.:[\]-]*$/, 'a host')
+const logPath = textMatching(/^(?:\/[A-Za-z0-9_./-]*|stderr|stdout|syslog:[A-Za-z0-9_.:=,/[\]-]+)$/, 'an absolute path')
+const hostText = textMatching(/^[A-Za-z0-9_.:[\]-]*$/, 'a host')
 
 /** The default of `log-format-upstream`, which despite its name is the format of the whole HTTP access log. */
-const upstreamFormat = [
+const defaultHttpLogFormat = [
   '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"',
   '$request_length $request_time [$proxy_upstream_name] [$proxy_alternative_upstream_name] $upstream_addr',
   '$upstream_response_length $upstream_response_time $upstream_status $req_id',
@@ -39,46 +39,48 @@ const upstreamFormat = [
 
 /**
  * The definition of each key, as `plain(parser, default, description)`. The parser `flag` reads a boolean, and
- * `textOf(regex, expected)` reads text that matches the regex. `harmless` records that changing the key cannot affect
+ * `textOf(regex, expected)` reads text that matches the regex. `accessNeutral` records that changing the key cannot affect
  * which requests are allowed or denied.
  */
 export const loggingSettings: SettingTable<LoggingSettings> = {
-  'disable-access-log': harmless(plain(flag, false, 'logs no requests at all')),
-  'disable-http-access-log': harmless(plain(flag, false, 'logs no http requests')),
-  'disable-stream-access-log': harmless(plain(flag, false, 'logs no TCP and UDP sessions')),
-  'access-log-path': harmless(plain(logPath, '/var/log/nginx/access.log', 'where requests are logged')),
-  'http-access-log-path': harmless(plain(logPath, '', 'access log path for HTTP requests')),
-  'stream-access-log-path': harmless(plain(logPath, '', 'access log path for TCP and UDP sessions')),
-  'access-log-params': harmless(
-    plain(
-      textOf(/^(?:(?:buffer|flush|gzip)(?:=[0-9]+[a-zA-Z]*)? ?)*$/, 'buffer=, flush= or gzip='),
+  'disable-access-log': accessNeutral(defineSetting(flag, false, 'logs no requests at all')),
+  'disable-http-access-log': accessNeutral(defineSetting(flag, false, 'logs no http requests')),
+  'disable-stream-access-log': accessNeutral(defineSetting(flag, false, 'logs no TCP and UDP sessions')),
+  'access-log-path': accessNeutral(defineSetting(logPath, '/var/log/nginx/access.log', 'where requests are logged')),
+  'http-access-log-path': accessNeutral(defineSetting(logPath, '', 'access log path for HTTP requests')),
+  'stream-access-log-path': accessNeutral(defineSetting(logPath, '', 'access log path for TCP and UDP sessions')),
+  'access-log-params': accessNeutral(
+    defineSetting(
+      textMatching(/^(?:(?:buffer|flush|gzip)(?:=[0-9]+[a-zA-Z]*)? ?)*$/, 'buffer=, flush= or gzip='),
       '',
       'further parameters of access_log',
     ),
   ),
-  'enable-access-log-for-default-backend': harmless(plain(flag, false, 'logs requests to the default backend')),
-  'enable-auth-access-log': harmless(plain(flag, false, 'logs auth subrequests')),
-  'error-log-path': harmless(plain(logPath, '/var/log/nginx/error.log', 'where errors are logged')),
-  'error-log-level': harmless(
-    plain(
+  'enable-access-log-for-default-backend': accessNeutral(
+    defineSetting(flag, false, 'logs requests to the default backend'),
+  ),
+  'enable-auth-access-log': accessNeutral(defineSetting(flag, false, 'logs auth subrequests')),
+  'error-log-path': accessNeutral(defineSetting(logPath, '/var/log/nginx/error.log', 'where errors are logged')),
+  'error-log-level': accessNeutral(
+    defineSetting(
       oneOf(['debug', 'info', 'notice', 'warn', 'error', 'crit', 'alert', 'emerg']),
       'notice',
       'minimum severity in the error log',
     ),
   ),
-  'log-format-upstream': harmless(plain(logFormat, upstreamFormat, 'format of the access log')),
-  'log-format-stream': harmless(
-    plain(
+  'log-format-upstream': accessNeutral(defineSetting(logFormat, defaultHttpLogFormat, 'format of the access log')),
+  'log-format-stream': accessNeutral(
+    defineSetting(
       logFormat,
       '[$remote_addr] [$time_local] $protocol $status $bytes_sent $bytes_received $session_time',
       'format of the log of TCP and UDP sessions',
     ),
   ),
-  'log-format-escape-json': harmless(plain(flag, false, 'escapes access log values for JSON')),
-  'log-format-escape-none': harmless(plain(flag, false, 'turns off escaping in the access log')),
-  'skip-access-log-urls': harmless(plain(anyList, [], 'request URIs that are not logged')),
-  'enable-syslog': harmless(plain(flag, false, 'logs to a syslog server')),
-  'syslog-host': harmless(plain(hostText, '', 'host of the syslog server')),
-  'syslog-port': harmless(plain(integerFrom(1, 65535), 514, 'port of the syslog server')),
-  'debug-connections': harmless(plain(cidrList, [], 'clients whose connections are logged in detail')),
+  'log-format-escape-json': accessNeutral(defineSetting(flag, false, 'escapes access log values for JSON')),
+  'log-format-escape-none': accessNeutral(defineSetting(flag, false, 'turns off escaping in the access log')),
+  'skip-access-log-urls': accessNeutral(defineSetting(commaSeparatedList, [], 'request URIs that are not logged')),
+  'enable-syslog': accessNeutral(defineSetting(flag, false, 'logs to a syslog server')),
+  'syslog-host': accessNeutral(defineSetting(hostText, '', 'host of the syslog server')),
+  'syslog-port': accessNeutral(defineSetting(integerFrom(1, 65535), 514, 'port of the syslog server')),
+  'debug-connections': accessNeutral(defineSetting(cidrList, [], 'clients whose connections are logged in detail')),
 }

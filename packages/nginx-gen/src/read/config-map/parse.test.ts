@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { renderSettingsOf } from '../../generate/nginx-conf/settings.ts'
+import { renderContextSettings } from '../../generate/nginx-conf/settings.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { defaultSettings, parseSettings } from './parse.ts'
 import { settings } from './registry.ts'
@@ -86,6 +86,6 @@ describe('settings of the main ConfigMap', () => {
     ['grpc-buffer-size-kb', '8', 'http', 'grpc_buffer_size 8k;'],
     ['server-tokens', 'true', 'http', 'server_tokens on;'],
   ] as const)('%s = %s becomes a directive of %s', (key, value, place, text) => {
-    expect(printConfig(renderSettingsOf(place, parseSettings({ [key]: value }).value))).toContain(text)
+    expect(printConfig(renderContextSettings(place, parseSettings({ [key]: value }).value))).toContain(text)
   })
 })

@@ -17,12 +17,12 @@ import {
 import {
   ignoredVariablesFallback,
   includesCoreRules,
-  missingCoreRules,
-  outdatedFallback,
-  whyOutdated,
-  whyVariablesIgnored,
+  missingCoreRulesMessage,
+  outdatedCoreRulesFallback,
+  whyCoreRulesOutdated,
+  whyCrsVariablesIgnored,
 } from '../../language/values/core-rules.ts'
-import { enforcesRules } from '../../language/values/modsecurity-rules.ts'
+import { enablesBlockingMode } from '../../language/values/modsecurity-rules.ts'
 import { flag, parseValue } from '../../language/values/values.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import {
@@ -54,9 +54,9 @@ export function parseSettings(
 ): WithProblems<Settings> {
   const values: Record<string, unknown> = { ...defaultSettings }
   const problems: Problem[] = []
-  const hasBlockingRules = enforcesRules(String(data?.['modsecurity-snippet'] ?? ''))
+  const hasBlockingRules = enablesBlockingMode(String(data?.['modsecurity-snippet'] ?? ''))
   for (const [key, text] of sortedEntries(data)) {
-    const setting = settingOf(key)
+    const setting = findSettingDefinition(key)
     if (setting === undefined) {
       problems.push(unknownKeyProblem(object, key))
       continue
@@ -65,7 +65,8 @@ export function parseSettings(
     if (value === undefined) {
       // The value that replaces the invalid one, such as the valid items of a list.
       const replacement = setting.invalid?.(String(text))
-      const losesProtection = setting.protective === true && isInUse(key, data) && !isUsable(replacement)
+      const losesProtection =
+        setting.protective === true && isFeatureEnabled(key, data) && !isUsableReplacement(replacement)
       const problem = invalidValueProblem(object, key, setting, text, replacement)
       problems.push(losesProtection ? failClosed(problem) : problem)
       if (replacement !== undefined) values[key] = replacement
@@ -101,17 +102,17 @@ function coreRulesProblems(
   // If ModSecurity itself is missing, `parseSettings` reports that instead.
   const lacksCoreRules = modsecurity !== undefined && modsecurity.coreRules === undefined
   if (enablesCoreRules && lacksCoreRules) {
-    const problem = unavailableProblem(object, 'enable-owasp-modsecurity-crs', missingCoreRules)
+    const problem = unavailableProblem(object, 'enable-owasp-modsecurity-crs', missingCoreRulesMessage)
     problems.push(parsed['enable-modsecurity'] && hasBlockingRules ? failClosed(problem) : problem)
   }
-  const versionMismatch = whyVariablesIgnored(snippet, modsecurity?.coreRulesVersion)
+  const versionMismatch = whyCrsVariablesIgnored(snippet, modsecurity?.coreRulesVersion)
   if (versionMismatch !== undefined)
     problems.push(unavailableProblem(object, 'modsecurity-snippet', versionMismatch, ignoredVariablesFallback))
-  const outdated = whyOutdated(modsecurity?.coreRulesVersion)
+  const outdatedMessage = whyCoreRulesOutdated(modsecurity?.coreRulesVersion)
   const usesCoreRules = enablesCoreRules || includesCoreRules(snippet)
-  if (outdated !== undefined && usesCoreRules) {
+  if (outdatedMessage !== undefined && usesCoreRules) {
     const key = enablesCoreRules ? 'enable-owasp-modsecurity-crs' : 'modsecurity-snippet'
-    problems.push(unavailableProblem(object, key, outdated, outdatedFallback))
+    problems.push(unavailableProblem(object, key, outdatedMessage, outdatedCoreRulesFallback))
   }
   return problems
 }
@@ -127,27 +128,27 @@ function failClosed(problem: Problem): Problem {
  * A marker that the controller passes in place of the value of an access-restricting key after nginx rejected that
  * value. It is invalid for every key, so the rejection is handled like any other invalid value.
  */
-export const rejectedValue = '\0'
+export const nginxRejectedMarker = '\0'
 
 /** Returns the access-restricting keys that could not be applied, given the problems from `parseSettings`. */
-export function unappliedKeys(problems: readonly Problem[]): readonly string[] {
+export function unappliedAccessKeys(problems: readonly Problem[]): readonly string[] {
   // Only `failClosed` makes errors. The key is taken from the problem's path, `data["KEY"]`.
   const errors = problems.filter(({ severity }) => severity === 'error')
   return errors.map(({ path }) => path.slice('data["'.length, -'"]'.length))
 }
 
 /** Returns the definition of a key, or `undefined` if the key is unknown. */
-export function settingOf(key: string): Setting<unknown> | undefined {
+export function findSettingDefinition(key: string): Setting<unknown> | undefined {
   return Object.hasOwn(settings, key) ? (settings[key as keyof Settings] as Setting<unknown>) : undefined
 }
 
 /** Reports whether the replacement of an invalid value exists and is not an empty list. */
-function isUsable(replacement: unknown): boolean {
+function isUsableReplacement(replacement: unknown): boolean {
   return Array.isArray(replacement) ? replacement.length > 0 : replacement !== undefined
 }
 
 /** Returns false if the key only configures a feature that is turned off. */
-function isInUse(key: string, data: { readonly [key: string]: string } = {}): boolean {
+function isFeatureEnabled(key: string, data: { readonly [key: string]: string } = {}): boolean {
   const isOn = (other: string): boolean => flag.parse(String(data[other]).trim()) === true
   if (key.startsWith('global-auth-')) return Boolean(data['global-auth-url'])
   if (key === 'forwarded-for-header') return isOn('use-forwarded-headers') || isOn('enable-real-ip')
@@ -157,7 +158,7 @@ function isInUse(key: string, data: { readonly [key: string]: string } = {}): bo
 
 /** Parses the value of one key. Returns `undefined` if it is invalid. */
 export function parseSetting(setting: Setting<unknown>, text: string): unknown {
-  if (text.includes(rejectedValue)) return undefined
+  if (text.includes(nginxRejectedMarker)) return undefined
   if (setting.value.multiline) return setting.value.parse(text)
   const trimmed = text.trim()
   if (trimmed === '') {
@@ -176,17 +177,18 @@ function invalidValueProblem(
   text: string,
   replacement: unknown,
 ): Problem {
-  const used = replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
+  const usedValueText =
+    replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
   return {
     code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
     severity: 'warning',
     object,
     path: `data["${key}"]`,
     message:
-      text === rejectedValue
+      text === nginxRejectedMarker
         ? 'nginx rejected the value'
         : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
-    fallback: `${used} is used`,
+    fallback: `${usedValueText} is used`,
     effect: 'ignored',
   }
 }

@@ -11,12 +11,21 @@ import {
   memorySize,
   nginxTime,
   oneOf,
-  textOf,
+  textMatching,
   url,
   type ValueParser,
 } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
-import { anyList, anyText, lenientList, numberAs, plain, redirectCode, statusCode, textAs } from './values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import {
+  anyText,
+  commaSeparatedList,
+  defineSetting,
+  lenientListSetting,
+  numberDirectiveSetting,
+  redirectCode,
+  statusCode,
+  textDirectiveSetting,
+} from './values.ts'
 
 export interface ProxySettings {
   readonly 'http-redirect-code': number
@@ -72,7 +81,7 @@ export interface ProxySettings {
  * Parses a status code for `custom-http-errors`. 499 (client closed the connection) is excluded, because nginx rejects
  * an `error_page` for it.
  */
-const pageCode: ValueParser<number> = {
+const errorPageStatusCode: ValueParser<number> = {
   expected: 'a status code from 300 to 599 but 499',
   parse: (text) => (text === '499' ? undefined : statusCode(300, 599).parse(text)),
 }
@@ -89,89 +98,109 @@ const onOffIgnoringCase = oneOf(['on', 'off'], { ignoreCase: true })
  * - `plain(parser, default, description)` defines a key that other code reads.
  * - `numberAs(directive, default, unit, description)` and `textAs(directive, parser, default, description)` also render
  *   the value as that nginx directive.
- * - `lenientList` is like `plain` for a comma-separated list, whose valid items apply even if others are invalid.
+ * - `lenientListSetting` is like `defineSetting` for a comma-separated list, whose valid items apply even if others are invalid.
  *
  * A wrapper sets the key's `access` field for `kubewire diff`, which reports how a change affects who is admitted:
  *
- * - `harmless`: the key cannot affect access.
- * - `simulated`: it can, and the requests that `kubewire diff` simulates show the effect.
- * - `notSimulated`: it can, but no simulated request shows the effect.
+ * - `accessNeutral`: the key cannot affect access.
+ * - `simulatedByDiff`: it can, and the requests that `kubewire diff` simulates show the effect.
+ * - `notSimulatedByDiff`: it can, but no simulated request shows the effect.
  */
 export const proxySettings: SettingTable<ProxySettings> = {
-  'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),
-  'ssl-redirect': simulated(
-    plain(flag, true, 'redirects to https where the host has TLS; the annotation overrides it'),
+  'http-redirect-code': accessNeutral(
+    defineSetting(redirectCode, 308, 'status of redirects to https and to or from www'),
   ),
-  'force-ssl-redirect': simulated(plain(flag, false, 'redirects to https always; the annotation overrides it')),
-  'preserve-trailing-slash': harmless(
-    plain(flag, false, 'keeps a trailing slash in the redirect to HTTPS; the annotation overrides it'),
+  'ssl-redirect': simulatedByDiff(
+    defineSetting(flag, true, 'redirects to https where the host has TLS; the annotation overrides it'),
   ),
-  'use-port-in-redirects': harmless(plain(flag, false, 'writes the port in redirects; the annotation overrides it')),
-  'relative-redirects': harmless(
-    plain(flag, false, 'writes redirects of nginx without scheme and host; the annotation overrides it'),
+  'force-ssl-redirect': simulatedByDiff(
+    defineSetting(flag, false, 'redirects to https always; the annotation overrides it'),
   ),
-  'no-tls-redirect-locations': simulated(
-    plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes that are never redirected to https'),
+  'preserve-trailing-slash': accessNeutral(
+    defineSetting(flag, false, 'keeps a trailing slash in the redirect to HTTPS; the annotation overrides it'),
   ),
-  'no-auth-locations': simulated(
-    plain(anyList, ['/.well-known/acme-challenge'], 'path prefixes without authentication'),
+  'use-port-in-redirects': accessNeutral(
+    defineSetting(flag, false, 'writes the port in redirects; the annotation overrides it'),
   ),
-  'custom-http-errors': notSimulated(lenientList(pageCode, [], 'status codes that the default backend answers')),
-  'disable-proxy-intercept-errors': harmless(
-    plain(flag, false, 'passes backend error responses through despite custom-http-errors'),
+  'relative-redirects': accessNeutral(
+    defineSetting(flag, false, 'writes redirects of nginx without scheme and host; the annotation overrides it'),
   ),
-  'app-root': simulated(plain(anyText, '', 'accepted and ignored')),
-  'default-type': harmless(textAs('default_type', anyText, 'text/html', 'content type of files without a known one')),
-  'proxy-body-size': harmless(
-    plain(bodySize, '1m', 'largest request body; 0 is no limit; the annotation overrides it'),
+  'no-tls-redirect-locations': simulatedByDiff(
+    defineSetting(
+      commaSeparatedList,
+      ['/.well-known/acme-challenge'],
+      'path prefixes that are never redirected to https',
+    ),
   ),
-  'proxy-connect-timeout': harmless(
-    plain(integer, 5, 'seconds to connect to the backend; the annotation overrides it'),
+  'no-auth-locations': simulatedByDiff(
+    defineSetting(commaSeparatedList, ['/.well-known/acme-challenge'], 'path prefixes without authentication'),
   ),
-  'proxy-send-timeout': harmless(
-    plain(integer, 60, 'seconds between two writes to the backend; the annotation overrides it'),
+  'custom-http-errors': notSimulatedByDiff(
+    lenientListSetting(errorPageStatusCode, [], 'status codes that the default backend answers'),
   ),
-  'proxy-read-timeout': harmless(
-    plain(integer, 60, 'seconds between two reads from the backend; the annotation overrides it'),
+  'disable-proxy-intercept-errors': accessNeutral(
+    defineSetting(flag, false, 'passes backend error responses through despite custom-http-errors'),
   ),
-  'proxy-buffers-number': harmless(
-    plain(integerFrom(2), 4, 'number of buffers for a response; the annotation overrides it'),
+  'app-root': simulatedByDiff(defineSetting(anyText, '', 'accepted and ignored')),
+  'default-type': accessNeutral(
+    textDirectiveSetting('default_type', anyText, 'text/html', 'content type of files without a known one'),
   ),
-  'proxy-buffer-size': harmless(
-    plain(
+  'proxy-body-size': accessNeutral(
+    defineSetting(bodySize, '1m', 'largest request body; 0 is no limit; the annotation overrides it'),
+  ),
+  'proxy-connect-timeout': accessNeutral(
+    defineSetting(integer, 5, 'seconds to connect to the backend; the annotation overrides it'),
+  ),
+  'proxy-send-timeout': accessNeutral(
+    defineSetting(integer, 60, 'seconds between two writes to the backend; the annotation overrides it'),
+  ),
+  'proxy-read-timeout': accessNeutral(
+    defineSetting(integer, 60, 'seconds between two reads from the backend; the annotation overrides it'),
+  ),
+  'proxy-buffers-number': accessNeutral(
+    defineSetting(integerFrom(2), 4, 'number of buffers for a response; the annotation overrides it'),
+  ),
+  'proxy-buffer-size': accessNeutral(
+    defineSetting(
       memorySize,
       '4k',
       'size of one response buffer, which must hold the response headers; the annotation overrides it',
     ),
   ),
-  'proxy-busy-buffers-size': harmless(
-    plain(memorySize, '', 'part of the buffers that may be busy; the annotation overrides it'),
+  'proxy-busy-buffers-size': accessNeutral(
+    defineSetting(memorySize, '', 'part of the buffers that may be busy; the annotation overrides it'),
   ),
-  'proxy-buffering': harmless(
-    plain(onOffIgnoringCase, 'off', 'buffers backend responses; the annotation overrides it'),
+  'proxy-buffering': accessNeutral(
+    defineSetting(onOffIgnoringCase, 'off', 'buffers backend responses; the annotation overrides it'),
   ),
-  'proxy-request-buffering': harmless(
-    plain(onOffIgnoringCase, 'on', 'reads a request body before sending it; the annotation overrides it'),
+  'proxy-request-buffering': accessNeutral(
+    defineSetting(onOffIgnoringCase, 'on', 'reads a request body before sending it; the annotation overrides it'),
   ),
-  'proxy-http-version': harmless(
-    plain(oneOf(['1.0', '1.1']), '1.1', 'HTTP version to the backend; the annotation overrides it'),
+  'proxy-http-version': accessNeutral(
+    defineSetting(oneOf(['1.0', '1.1']), '1.1', 'HTTP version to the backend; the annotation overrides it'),
   ),
-  'proxy-max-temp-file-size': harmless(
-    plain(memorySize, '1024m', 'largest temporary file of a response; the annotation overrides it'),
+  'proxy-max-temp-file-size': accessNeutral(
+    defineSetting(memorySize, '1024m', 'largest temporary file of a response; the annotation overrides it'),
   ),
-  'proxy-cookie-domain': harmless(
-    plain(argumentPair, 'off', 'rewrites Domain of cookies: off, or from and to; the annotation overrides it'),
+  'proxy-cookie-domain': accessNeutral(
+    defineSetting(argumentPair, 'off', 'rewrites Domain of cookies: off, or from and to; the annotation overrides it'),
   ),
-  'proxy-cookie-path': harmless(
-    plain(argumentPair, 'off', 'rewrites Path of cookies: off, or from and to; the annotation overrides it'),
+  'proxy-cookie-path': accessNeutral(
+    defineSetting(argumentPair, 'off', 'rewrites Path of cookies: off, or from and to; the annotation overrides it'),
   ),
-  'proxy-redirect-from': harmless(
-    plain(url, 'off', 'text to replace in Location and Refresh headers of the backend; the annotation overrides it'),
+  'proxy-redirect-from': accessNeutral(
+    defineSetting(
+      url,
+      'off',
+      'text to replace in Location and Refresh headers of the backend; the annotation overrides it',
+    ),
   ),
-  'proxy-redirect-to': harmless(plain(url, 'off', 'replacement for proxy-redirect-from; the annotation overrides it')),
-  'proxy-next-upstream': harmless(
-    plain(
-      textOf(
+  'proxy-redirect-to': accessNeutral(
+    defineSetting(url, 'off', 'replacement for proxy-redirect-from; the annotation overrides it'),
+  ),
+  'proxy-next-upstream': accessNeutral(
+    defineSetting(
+      textMatching(
         /^(?:(?:error|timeout|invalid_header|http_500|http_502|http_503|http_504|http_403|http_404|http_429|non_idempotent|off) ?)+$/,
         'conditions of proxy_next_upstream',
       ),
@@ -179,53 +208,65 @@ export const proxySettings: SettingTable<ProxySettings> = {
       'when another endpoint is tried; the annotation overrides it',
     ),
   ),
-  'proxy-next-upstream-timeout': harmless(
-    plain(integer, 0, 'time limit for trying further endpoints, in seconds; the annotation overrides it'),
+  'proxy-next-upstream-timeout': accessNeutral(
+    defineSetting(integer, 0, 'time limit for trying further endpoints, in seconds; the annotation overrides it'),
   ),
-  'proxy-next-upstream-tries': harmless(
-    plain(integer, 3, 'maximum number of endpoints to try; the annotation overrides it'),
+  'proxy-next-upstream-tries': accessNeutral(
+    defineSetting(integer, 3, 'maximum number of endpoints to try; the annotation overrides it'),
   ),
-  'retry-non-idempotent': harmless(plain(flag, false, 'retries POST and the like too')),
-  'proxy-ssl-location-only': notSimulated(plain(flag, false, 'writes proxy-ssl-* in locations only')),
-  'service-upstream': harmless(
-    plain(flag, false, 'sends requests to the cluster IP instead of the endpoints; the annotation overrides it'),
+  'retry-non-idempotent': accessNeutral(defineSetting(flag, false, 'retries POST and the like too')),
+  'proxy-ssl-location-only': notSimulatedByDiff(defineSetting(flag, false, 'writes proxy-ssl-* in locations only')),
+  'service-upstream': accessNeutral(
+    defineSetting(
+      flag,
+      false,
+      'sends requests to the cluster IP instead of the endpoints; the annotation overrides it',
+    ),
   ),
   'grpc-buffer-size-kb': {
     access: 'harmless',
-    ...numberAs('grpc_buffer_size', 0, '', 'buffer for gRPC responses, KiB'),
+    ...numberDirectiveSetting('grpc_buffer_size', 0, '', 'buffer for gRPC responses, KiB'),
     render: (kilobytes) => (kilobytes > 0 ? [directive('grpc_buffer_size', `${kilobytes}k`)] : []),
   },
-  'load-balance': harmless(plain(anyText, '', 'round_robin or ewma; the annotation overrides it')),
-  'upstream-hash-by': harmless(plain(anyText, '', 'accepted and ignored; use the annotation')),
-  'upstream-hash-by-subset': harmless(plain(flag, false, 'accepted and ignored; use the annotation')),
-  'upstream-hash-by-subset-size': harmless(plain(integer, 0, 'accepted and ignored; use the annotation')),
-  'upstream-keepalive-connections': harmless(
-    plain(integerFrom(0, 65_535), 320, 'idle connections to backends, per worker'),
+  'load-balance': accessNeutral(defineSetting(anyText, '', 'round_robin or ewma; the annotation overrides it')),
+  'upstream-hash-by': accessNeutral(defineSetting(anyText, '', 'accepted and ignored; use the annotation')),
+  'upstream-hash-by-subset': accessNeutral(defineSetting(flag, false, 'accepted and ignored; use the annotation')),
+  'upstream-hash-by-subset-size': accessNeutral(defineSetting(integer, 0, 'accepted and ignored; use the annotation')),
+  'upstream-keepalive-connections': accessNeutral(
+    defineSetting(integerFrom(0, 65_535), 320, 'idle connections to backends, per worker'),
   ),
-  'upstream-keepalive-time': harmless(plain(nginxTime, '1h', 'how long a connection to a backend may serve')),
-  'upstream-keepalive-timeout': harmless(
-    plain(integerFrom(0), 60, 'how long a connection to a backend may idle, seconds'),
+  'upstream-keepalive-time': accessNeutral(
+    defineSetting(nginxTime, '1h', 'how long a connection to a backend may serve'),
   ),
-  'upstream-keepalive-requests': harmless(plain(integerFrom(0), 10000, 'requests over one connection to a backend')),
-  'limit-rate': harmless(
-    plain(integer, 0, 'response rate limit in KiB per second; needs proxy-buffering; the annotation overrides it'),
+  'upstream-keepalive-timeout': accessNeutral(
+    defineSetting(integerFrom(0), 60, 'how long a connection to a backend may idle, seconds'),
   ),
-  'limit-rate-after': harmless(
-    plain(integer, 0, 'first part of a response that is not slowed down, KiB; the annotation overrides it'),
+  'upstream-keepalive-requests': accessNeutral(
+    defineSetting(integerFrom(0), 10000, 'requests over one connection to a backend'),
+  ),
+  'limit-rate': accessNeutral(
+    defineSetting(
+      integer,
+      0,
+      'response rate limit in KiB per second; needs proxy-buffering; the annotation overrides it',
+    ),
+  ),
+  'limit-rate-after': accessNeutral(
+    defineSetting(integer, 0, 'first part of a response that is not slowed down, KiB; the annotation overrides it'),
   ),
   'limit-req-status-code': {
     access: 'harmless',
-    ...numberAs('limit_req_status', 503, '', 'status code when limit-rps or limit-rpm is exceeded'),
+    ...numberDirectiveSetting('limit_req_status', 503, '', 'status code when limit-rps or limit-rpm is exceeded'),
     value: statusCode(400, 599),
   },
   'limit-conn-status-code': {
     access: 'harmless',
-    ...numberAs('limit_conn_status', 503, '', 'status code when limit-connections is exceeded'),
+    ...numberDirectiveSetting('limit_conn_status', 503, '', 'status code when limit-connections is exceeded'),
     value: statusCode(400, 599),
   },
-  'limit-conn-zone-variable': notSimulated(
-    plain(
-      textOf(/^(?:\$[A-Za-z]\w*[-:]?)+$/, 'nginx variables'),
+  'limit-conn-zone-variable': notSimulatedByDiff(
+    defineSetting(
+      textMatching(/^(?:\$[A-Za-z]\w*[-:]?)+$/, 'nginx variables'),
       '$binary_remote_addr',
       'variable that limits count by',
     ),

@@ -2,9 +2,16 @@
 // block clients. registry.ts merges them with the other keys.
 // Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
 
-import { argument, cidr, flag, oneOf, type ValueParser } from '../../language/values/values.ts'
-import { notSimulated, type SettingTable, simulated } from './define.ts'
-import { allowList, anyList, denyList, plain, protective, textOrExpression } from './values.ts'
+import { cidr, flag, nginxArgument, oneOf, type ValueParser } from '../../language/values/values.ts'
+import { notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import {
+  allowListSetting,
+  commaSeparatedList,
+  defineSetting,
+  denyListSetting,
+  protective,
+  textOrRegex,
+} from './values.ts'
 
 /**
  * The risk level of an annotation. An Ingress may use only annotations up to the ConfigMap's `annotations-risk-level`.
@@ -28,25 +35,27 @@ export interface SecuritySettings {
 /**
  * Parses one user agent or referer to block: literal text or `~regex`, which becomes a key of an nginx `map`.
  * COMPAT: ingress-nginx copies items into nginx.conf as they are, so users put quotes around those with spaces.
- * `argument.parse` removes these quotes.
+ * `nginxArgument.parse` removes these quotes.
  */
-const mapPattern: ValueParser<string> = {
-  ...textOrExpression,
-  parse: (text) => textOrExpression.parse(argument.parse(text) ?? text),
+const userAgentOrReferer: ValueParser<string> = {
+  ...textOrRegex,
+  parse: (text) => textOrRegex.parse(nginxArgument.parse(text) ?? text),
 }
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. Every key can affect access.
  *
- * - `simulated`: `kubewire diff`, which previews a change by simulating requests, can show the key's effect. With
- *   `notSimulated`, it cannot.
+ * - `simulatedByDiff`: `kubewire diff`, which previews a change by simulating requests, can show the key's effect. With
+ *   `notSimulatedByDiff`, it cannot.
  * - `protective`: the key restricts access, so if its value is invalid, a running controller keeps the last good one.
- * - `denyList`, `allowList`: a list whose invalid items are dropped. The lists below are empty by default.
+ * - `denyListSetting`, `allowListSetting`: a list whose invalid items are dropped. The lists below are empty by default.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
-  'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
-  'allow-cross-namespace-resources': notSimulated(
-    plain(flag, false, 'lets annotations name Secrets and ConfigMaps of other namespaces'),
+  'allow-snippet-annotations': notSimulatedByDiff(
+    defineSetting(flag, false, 'lets annotations hold raw nginx configuration'),
+  ),
+  'allow-cross-namespace-resources': notSimulatedByDiff(
+    defineSetting(flag, false, 'lets annotations name Secrets and ConfigMaps of other namespaces'),
   ),
   'annotations-risk-level': {
     access: 'not-simulated',
@@ -57,19 +66,25 @@ export const securitySettings: SettingTable<SecuritySettings> = {
     invalid: () => 'Low',
     protective: true,
   },
-  'annotation-value-word-blocklist': notSimulated(
-    protective(plain(anyList, [], 'texts that no annotation value may contain')),
+  'annotation-value-word-blocklist': notSimulatedByDiff(
+    protective(defineSetting(commaSeparatedList, [], 'texts that no annotation value may contain')),
   ),
-  'strict-validate-path-type': notSimulated(
-    plain(flag, true, 'the admission webhook rejects regex characters in Exact and Prefix paths'),
+  'strict-validate-path-type': notSimulatedByDiff(
+    defineSetting(flag, true, 'the admission webhook rejects regex characters in Exact and Prefix paths'),
   ),
-  'global-allowed-response-headers': notSimulated(plain(anyList, [], 'header names that custom-headers may set')),
-  'block-cidrs': simulated(denyList(cidr, 'client CIDRs that get 403 on every host')),
-  'block-user-agents': notSimulated(denyList(mapPattern, 'user agents that get 403; ~ begins a regex')),
-  'block-referers': notSimulated(denyList(mapPattern, 'referers that get 403; ~ begins a regex')),
-  'denylist-source-range': simulated(denyList(cidr, 'client CIDRs that get 403; the annotation overrides it')),
-  'whitelist-source-range': simulated(
-    allowList(
+  'global-allowed-response-headers': notSimulatedByDiff(
+    defineSetting(commaSeparatedList, [], 'header names that custom-headers may set'),
+  ),
+  'block-cidrs': simulatedByDiff(denyListSetting(cidr, 'client CIDRs that get 403 on every host')),
+  'block-user-agents': notSimulatedByDiff(
+    denyListSetting(userAgentOrReferer, 'user agents that get 403; ~ begins a regex'),
+  ),
+  'block-referers': notSimulatedByDiff(denyListSetting(userAgentOrReferer, 'referers that get 403; ~ begins a regex')),
+  'denylist-source-range': simulatedByDiff(
+    denyListSetting(cidr, 'client CIDRs that get 403; the annotation overrides it'),
+  ),
+  'whitelist-source-range': simulatedByDiff(
+    allowListSetting(
       cidr,
       [],
       // If every item is invalid, this range is used. It matches no client, whereas an empty list would allow all.
@@ -80,5 +95,5 @@ export const securitySettings: SettingTable<SecuritySettings> = {
 }
 
 /** Matches a snippet (raw nginx configuration) that may restrict access, as `deny`, `auth_*` or `return 403` do. */
-export const restrictsAccess: RegExp =
+export const accessRestrictionPattern: RegExp =
   /\b(?:deny|internal|include|auth_\w+|limit_(?:except|req|conn)|\w*ssl_verify\w*|modsecurity\w*|access_by_lua\w*|return\s+[45]\d\d)\b/

@@ -8,11 +8,11 @@ import {
   integer,
   memorySize,
   nginxTime,
-  textOf,
+  textMatching,
   type ValueParser,
 } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
-import { flagAs, plain, reference, textAs } from './values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable, simulatedByDiff } from './define.ts'
+import { defineSetting, flagDirectiveSetting, namespacedName, textDirectiveSetting } from './values.ts'
 
 export interface TlsSettings {
   readonly 'ssl-protocols': string
@@ -46,7 +46,7 @@ const defaultCiphers = [
 ].join(':')
 
 /** nginx requires at least eight memory pages (ngx_http_ssl_module, ssl_session_cache). */
-const cacheSize: ValueParser<string> = {
+const sessionCacheSize: ValueParser<string> = {
   expected: 'a size of at least 32k',
   parse: (text) => {
     const value = memorySize.parse(text)
@@ -56,19 +56,19 @@ const cacheSize: ValueParser<string> = {
 
 /**
  * The definition of each key. `plain(parser, default, description)` only parses the value, and leaves its use to other
- * modules. `flagAs` and `textAs` also render it as the named directive. In a definition that is written out, `value` is
+ * modules. `flagDirectiveSetting` and `textDirectiveSetting` also render it as the named directive. In a definition that is written out, `value` is
  * the parser, `fallback` the default, and `place` the nginx context for the result of `render`.
  *
  * A wrapper, or the field `access`, classifies each key for `kubewire diff`, which previews a change:
  *
- * - `harmless`: the key cannot affect which clients are admitted.
- * - `simulated`: it can, and `kubewire diff` shows the effect.
- * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `accessNeutral`: the key cannot affect which clients are admitted.
+ * - `simulatedByDiff`: it can, and `kubewire diff` shows the effect.
+ * - `notSimulatedByDiff`: it can, but `kubewire diff` cannot show the effect.
  */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
     access: 'not-simulated',
-    value: textOf(
+    value: textMatching(
       /^(?:SSLv2|SSLv3|TLSv1|TLSv1\.1|TLSv1\.2|TLSv1\.3)(?: +(?:SSLv2|SSLv3|TLSv1|TLSv1\.1|TLSv1\.2|TLSv1\.3))*$/,
       'TLS versions',
     ),
@@ -83,29 +83,42 @@ export const tlsSettings: SettingTable<TlsSettings> = {
   },
   'ssl-ciphers': {
     access: 'not-simulated',
-    value: textOf(/^[A-Za-z0-9!:+\-_@=.,; ]+$/, 'an OpenSSL cipher list'),
+    value: textMatching(/^[A-Za-z0-9!:+\-_@=.,; ]+$/, 'an OpenSSL cipher list'),
     fallback: defaultCiphers,
     summary: 'ciphers that clients may use',
     place: 'http',
     render: (text) => [directive('ssl_ciphers', literal(text)), directive('ssl_prefer_server_ciphers', 'on')],
   },
-  'ssl-ecdh-curve': notSimulated(
-    textAs('ssl_ecdh_curve', textOf(/^[A-Za-z0-9:_-]+$/, 'curve names'), 'auto', 'curves for key exchange'),
+  'ssl-ecdh-curve': notSimulatedByDiff(
+    textDirectiveSetting(
+      'ssl_ecdh_curve',
+      textMatching(/^[A-Za-z0-9:_-]+$/, 'curve names'),
+      'auto',
+      'curves for key exchange',
+    ),
   ),
-  'ssl-dh-param': notSimulated(plain(reference, '', 'Secret with dhparam.pem')),
-  'ssl-early-data': notSimulated(flagAs('ssl_early_data', false, 'accepts TLS 1.3 early data')),
-  'ssl-session-cache': harmless(plain(flag, true, 'caches TLS sessions in shared memory')),
-  'ssl-session-cache-size': harmless(plain(cacheSize, '10m', 'size of the TLS session cache')),
-  'ssl-session-timeout': harmless(plain(nginxTime, '10m', 'how long a session may be resumed')),
-  'ssl-session-tickets': notSimulated(flagAs('ssl_session_tickets', false, 'enables TLS session tickets')),
-  'ssl-session-ticket-key': notSimulated(
-    plain(textOf(/^[A-Za-z0-9+/=]+$/, 'base64 text'), '', 'key of session tickets'),
+  'ssl-dh-param': notSimulatedByDiff(defineSetting(namespacedName, '', 'Secret with dhparam.pem')),
+  'ssl-early-data': notSimulatedByDiff(flagDirectiveSetting('ssl_early_data', false, 'accepts TLS 1.3 early data')),
+  'ssl-session-cache': accessNeutral(defineSetting(flag, true, 'caches TLS sessions in shared memory')),
+  'ssl-session-cache-size': accessNeutral(defineSetting(sessionCacheSize, '10m', 'size of the TLS session cache')),
+  'ssl-session-timeout': accessNeutral(defineSetting(nginxTime, '10m', 'how long a session may be resumed')),
+  'ssl-session-tickets': notSimulatedByDiff(
+    flagDirectiveSetting('ssl_session_tickets', false, 'enables TLS session tickets'),
   ),
-  'ssl-buffer-size': harmless(textAs('ssl_buffer_size', memorySize, '4k', 'size of a TLS record')),
-  'ssl-reject-handshake': simulated(plain(flag, false, 'rejects TLS handshakes for unknown server names')),
-  hsts: notSimulated(plain(flag, true, 'sends Strict-Transport-Security over https')),
-  'hsts-max-age': notSimulated(plain(integer, 31536000, 'max-age of Strict-Transport-Security, in seconds')),
-  'hsts-include-subdomains': notSimulated(plain(flag, true, 'adds includeSubDomains to Strict-Transport-Security')),
-  'hsts-preload': notSimulated(plain(flag, false, 'adds preload to Strict-Transport-Security')),
-  'enable-ocsp': harmless(plain(flag, false, 'enables OCSP stapling; needs the Lua module')),
+  'ssl-session-ticket-key': notSimulatedByDiff(
+    defineSetting(textMatching(/^[A-Za-z0-9+/=]+$/, 'base64 text'), '', 'key of session tickets'),
+  ),
+  'ssl-buffer-size': accessNeutral(textDirectiveSetting('ssl_buffer_size', memorySize, '4k', 'size of a TLS record')),
+  'ssl-reject-handshake': simulatedByDiff(
+    defineSetting(flag, false, 'rejects TLS handshakes for unknown server names'),
+  ),
+  hsts: notSimulatedByDiff(defineSetting(flag, true, 'sends Strict-Transport-Security over https')),
+  'hsts-max-age': notSimulatedByDiff(
+    defineSetting(integer, 31536000, 'max-age of Strict-Transport-Security, in seconds'),
+  ),
+  'hsts-include-subdomains': notSimulatedByDiff(
+    defineSetting(flag, true, 'adds includeSubDomains to Strict-Transport-Security'),
+  ),
+  'hsts-preload': notSimulatedByDiff(defineSetting(flag, false, 'adds preload to Strict-Transport-Security')),
+  'enable-ocsp': accessNeutral(defineSetting(flag, false, 'enables OCSP stapling; needs the Lua module')),
 }

@@ -6,7 +6,7 @@
 import { parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../../language/syntax/lex.ts'
 import { directive, literal } from '../../language/syntax/node.ts'
-import { compiles } from '../../language/values/compiles.ts'
+import { isValidPcre } from '../../language/values/compiles.ts'
 import {
   controlCharacters,
   flag,
@@ -15,21 +15,26 @@ import {
   isHeaderName,
   listOf,
   splitList,
-  textOf,
+  textMatching,
   type ValueParser,
 } from '../../language/values/values.ts'
 import type { OptionalModule } from '../flags/optional-modules.ts'
-import type { Setting, SettingPlace } from './define.ts'
+import type { DirectiveContext, Setting } from './define.ts'
 
 /**
  * Defines a setting that renders no directive itself; other code reads its value.
  */
-export function plain<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
+export function defineSetting<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary }
 }
 
 /** Defines a setting that has no effect without an optional nginx module. */
-export function needs<T>(module: OptionalModule, value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
+export function defineModuleSetting<T>(
+  module: OptionalModule,
+  value: ValueParser<T>,
+  fallback: T,
+  summary: string,
+): Setting<T> {
   return { value, fallback, summary, module }
 }
 
@@ -37,33 +42,33 @@ export function needs<T>(module: OptionalModule, value: ValueParser<T>, fallback
  * Defines a non-negative integer that is rendered as the directive `name`, with `unit` appended: `keepalive_timeout
  * 75s`.
  */
-export function numberAs(
+export function numberDirectiveSetting(
   name: string,
   fallback: number,
   unit: '' | 's',
   summary: string,
-  place: SettingPlace = 'http',
+  place: DirectiveContext = 'http',
 ): Setting<number> {
   return { value: integerFrom(0), fallback, summary, place, render: (n) => [directive(name, `${n}${unit}`)] }
 }
 
 /** Defines a boolean that is rendered as `name on` or `name off`. */
-export function flagAs(
+export function flagDirectiveSetting(
   name: string,
   fallback: boolean,
   summary: string,
-  place: SettingPlace = 'http',
+  place: DirectiveContext = 'http',
 ): Setting<boolean> {
   return { value: flag, fallback, summary, place, render: (on) => [directive(name, on ? 'on' : 'off')] }
 }
 
 /** Defines a string that is rendered as the argument of the directive `name`. An empty string renders nothing. */
-export function textAs(
+export function textDirectiveSetting(
   name: string,
   value: ValueParser<string>,
   fallback: string,
   summary: string,
-  place: SettingPlace = 'http',
+  place: DirectiveContext = 'http',
 ): Setting<string> {
   return { value, fallback, summary, place, render: (text) => (text === '' ? [] : [directive(name, literal(text))]) }
 }
@@ -72,32 +77,36 @@ export function textAs(
  * Accepts any text of up to 3,000 characters. This is safe, because it is quoted in nginx.conf. The caller deals with
  * line breaks before it runs a parser that is not marked `multiline`.
  */
-export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
+export const anyText: ValueParser<string> = textMatching(/^.*$/s, 'text on one line')
 
 /** Accepts any text, including line breaks. */
-export const anyLines: ValueParser<string> = { expected: 'nginx configuration', multiline: true, parse: (text) => text }
+export const multilineText: ValueParser<string> = {
+  expected: 'nginx configuration',
+  multiline: true,
+  parse: (text) => text,
+}
 
 /** Accepts a space-separated list, such as MIME types, for directives with several arguments. */
-export const spaceSeparated: ValueParser<string> = textOf(
+export const spaceSeparated: ValueParser<string> = textMatching(
   /^[A-Za-z0-9_./+*-]+(?: +[A-Za-z0-9_./+*-]+)*$/,
   'a space-separated list',
 )
 
 /** Accepts a regex that nginx can compile, or the empty string. */
-export const expression: ValueParser<string> = {
+export const regexOrEmpty: ValueParser<string> = {
   expected: 'a valid regex',
-  parse: (text) => (text === '' || compiles(text) ? text : undefined),
+  parse: (text) => (text === '' || isValidPcre(text) ? text : undefined),
 }
 
 const maxItemLength = 1000
 
 /** Accepts literal text, or a regex that is prefixed with `~` or `~*`. */
-export const textOrExpression: ValueParser<string> = {
+export const textOrRegex: ValueParser<string> = {
   expected: 'a text, or ~ and a regex',
   parse: (text) => {
     const pattern = /^~\*?(.*)$/.exec(text)?.[1]
     if (text.length > maxItemLength || controlCharacters.test(text)) return undefined
-    return pattern === undefined || compiles(pattern) ? text : undefined
+    return pattern === undefined || isValidPcre(pattern) ? text : undefined
   },
 }
 
@@ -105,24 +114,24 @@ export const textOrExpression: ValueParser<string> = {
  * Parses a comma-separated list. Items longer than 1,000 characters are dropped, to stay within nginx's limit on
  * arguments.
  */
-export const anyList: ValueParser<readonly string[]> = {
+export const commaSeparatedList: ValueParser<readonly string[]> = {
   expected: 'a comma-separated list',
   parse: (text) => splitList(text).filter((item) => item.length <= maxItemLength),
 }
 
 /** Defines a comma-separated list without duplicates. If some items are invalid, the valid ones still apply. */
-export function lenientList<T>(
-  item: ValueParser<T>,
+export function lenientListSetting<T>(
+  itemParser: ValueParser<T>,
   fallback: readonly T[],
   summary: string,
 ): Setting<readonly T[]> & { invalid(text: string): readonly T[] } {
   return {
-    value: { expected: listOf(item).expected, parse: (text) => unique(listOf(item).parse(text)) },
+    value: { expected: listOf(itemParser).expected, parse: (text) => unique(listOf(itemParser).parse(text)) },
     fallback,
     summary,
     // `invalid` gives the value to use if `parse` fails.
     invalid: (text) => {
-      const parsed = splitList(text).map((part) => item.parse(part))
+      const parsed = splitList(text).map((part) => itemParser.parse(part))
       return [...new Set(parsed.filter((part) => part !== undefined))]
     },
   }
@@ -158,14 +167,14 @@ export const logFormat: ValueParser<string> = {
     // parts, as in `$host' '$status`. Such text is decoded as nginx would decode it. Text that does not form exactly
     // one statement when it is quoted this way is used unchanged.
     const statement = `'${text}';`
-    const { kind, words: parts, next } = lexStatement(statement, 0)
-    const isOneStatement = kind === 'simple' && next === statement.length
+    const { kind, tokens: parts, nextOffset } = lexStatement(statement, 0)
+    const isOneStatement = kind === 'simple' && nextOffset === statement.length
     return isOneStatement ? parts.join('') : text
   },
 }
 
 /** Accepts a reference to an object, written as `namespace/name`. */
-export const reference: ValueParser<string> = textOf(
+export const namespacedName: ValueParser<string> = textMatching(
   /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?\/[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/,
   'namespace/name',
 )
@@ -197,20 +206,20 @@ export function protective<T>(setting: Setting<T>): Setting<T> {
  * those items are dropped. An empty list would allow all, so if no item is left, the list becomes `[noMatch]`, a value
  * that admits no remote client.
  */
-export function allowList(
-  item: ValueParser<string>,
+export function allowListSetting(
+  itemParser: ValueParser<string>,
   fallback: readonly string[],
-  noMatch: string,
+  failClosedItem: string,
   summary: string,
 ): Setting<readonly string[]> {
-  const list = lenientList(item, fallback, summary)
+  const list = lenientListSetting(itemParser, fallback, summary)
   // A value that has only separators, such as `,`, is invalid rather than an empty list.
   const parse = (text: string): readonly string[] | undefined =>
     text !== '' && splitList(text).length === 0 ? undefined : list.value.parse(text)
   return protective({
     ...list,
     value: { ...list.value, parse },
-    invalid: (text) => (list.invalid(text).length > 0 ? list.invalid(text) : [noMatch]),
+    invalid: (text) => (list.invalid(text).length > 0 ? list.invalid(text) : [failClosedItem]),
   })
 }
 
@@ -218,6 +227,6 @@ export function allowList(
  * Defines a list of blocked clients. If some items are invalid and the key has no earlier valid value, those items are
  * dropped. If no item is left, the Ingresses that the list protects return 503.
  */
-export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
-  return protective(lenientList(item, [], summary))
+export function denyListSetting(itemParser: ValueParser<string>, summary: string): Setting<readonly string[]> {
+  return protective(lenientListSetting(itemParser, [], summary))
 }

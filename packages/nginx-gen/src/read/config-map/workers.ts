@@ -9,14 +9,22 @@ import {
   memorySize,
   nginxTime,
   size,
-  textOf,
+  textMatching,
   type ValueParser,
 } from '../../language/values/values.ts'
-import { harmless, notSimulated, type SettingTable } from './define.ts'
-import { allowList, flagAs, ipAddress, lenientList, numberAs, plain, textAs } from './values.ts'
+import { accessNeutral, notSimulatedByDiff, type SettingTable } from './define.ts'
+import {
+  allowListSetting,
+  defineSetting,
+  flagDirectiveSetting,
+  ipAddress,
+  lenientListSetting,
+  numberDirectiveSetting,
+  textDirectiveSetting,
+} from './values.ts'
 
 /** The default of `max-worker-connections`. */
-export const defaultConnections = 16384
+export const defaultWorkerConnections = 16384
 
 /** A Lua shared dictionary. `size` is in nginx syntax, such as `20m`. */
 export interface SharedDict {
@@ -60,7 +68,7 @@ export interface WorkerSettings {
   readonly 'lua-shared-dicts': readonly SharedDict[]
 }
 
-const positive = integerFrom(1)
+const positiveInteger = integerFrom(1)
 /** nginx stores the size of a hash bucket in 16 bits. */
 const bucketSize = integerFrom(1, 32_768)
 
@@ -80,41 +88,45 @@ const sharedDict: ValueParser<SharedDict> = {
  * with `render` becomes a directive in the nginx context `place`. These helpers build the definitions:
  *
  * - `plain(parser, default, description)` has no directive of its own. Other code reads the value, if it is used.
- * - `numberAs(directive, default, unit, description)`, `flagAs` and `textAs` render that directive, in the `http` block
+ * - `numberAs(directive, default, unit, description)`, `flagDirectiveSetting` and `textDirectiveSetting` render that directive, in the `http` block
  *   unless a last argument names another context.
- * - `lenientList` and `allowList` parse a comma-separated list, and drop its invalid items.
+ * - `lenientListSetting` and `allowListSetting` parse a comma-separated list, and drop its invalid items.
  *
- * `access` says whether a key can affect which requests are allowed. `harmless` marks one that cannot. `notSimulated`
+ * `access` says whether a key can affect which requests are allowed. `accessNeutral` marks one that cannot. `notSimulatedByDiff`
  * marks one that can, but whose effect is not shown by `kubewire diff`, the command that compares two sets of
  * manifests.
  */
 export const workerSettings: SettingTable<WorkerSettings> = {
-  'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),
-  'http2-max-field-size': harmless(plain(size, '', 'accepted and ignored: obsolete in nginx')),
-  'http2-max-header-size': harmless(plain(size, '', 'accepted and ignored: obsolete in nginx')),
-  'http2-max-requests': harmless(plain(integer, 0, 'accepted and ignored: obsolete in nginx')),
+  'use-http2': accessNeutral(defineSetting(flag, true, 'offers HTTP/2 over TLS')),
+  'http2-max-field-size': accessNeutral(defineSetting(size, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-header-size': accessNeutral(defineSetting(size, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-requests': accessNeutral(defineSetting(integer, 0, 'accepted and ignored: obsolete in nginx')),
   'http2-max-concurrent-streams': {
     access: 'harmless',
-    ...numberAs('http2_max_concurrent_streams', 128, '', 'parallel requests of one HTTP/2 connection'),
-    value: positive,
+    ...numberDirectiveSetting('http2_max_concurrent_streams', 128, '', 'parallel requests of one HTTP/2 connection'),
+    value: positiveInteger,
   },
-  'keep-alive': harmless(numberAs('keepalive_timeout', 75, 's', 'how long a connection of a client may idle, seconds')),
-  'keep-alive-requests': harmless(numberAs('keepalive_requests', 1000, '', 'requests over one connection of a client')),
-  'client-header-buffer-size': harmless(
-    textAs('client_header_buffer_size', memorySize, '1k', 'buffer for request headers'),
+  'keep-alive': accessNeutral(
+    numberDirectiveSetting('keepalive_timeout', 75, 's', 'how long a connection of a client may idle, seconds'),
   ),
-  'client-header-timeout': harmless(
-    numberAs('client_header_timeout', 60, 's', 'time to read request headers, seconds'),
+  'keep-alive-requests': accessNeutral(
+    numberDirectiveSetting('keepalive_requests', 1000, '', 'requests over one connection of a client'),
   ),
-  'client-body-buffer-size': harmless(
-    plain(memorySize, '8k', 'part of a request body that stays in memory; the annotation overrides it'),
+  'client-header-buffer-size': accessNeutral(
+    textDirectiveSetting('client_header_buffer_size', memorySize, '1k', 'buffer for request headers'),
   ),
-  'client-body-timeout': harmless(
-    numberAs('client_body_timeout', 60, 's', 'time between two reads of a body, seconds'),
+  'client-header-timeout': accessNeutral(
+    numberDirectiveSetting('client_header_timeout', 60, 's', 'time to read request headers, seconds'),
+  ),
+  'client-body-buffer-size': accessNeutral(
+    defineSetting(memorySize, '8k', 'part of a request body that stays in memory; the annotation overrides it'),
+  ),
+  'client-body-timeout': accessNeutral(
+    numberDirectiveSetting('client_body_timeout', 60, 's', 'time between two reads of a body, seconds'),
   ),
   'large-client-header-buffers': {
     access: 'harmless',
-    value: textOf(/^[1-9][0-9]{0,3} +[0-9]{1,7}[kKmM]?$/, 'a number and a size'),
+    value: textMatching(/^[1-9][0-9]{0,3} +[0-9]{1,7}[kKmM]?$/, 'a number and a size'),
     fallback: '4 8k',
     summary: 'buffers for long request headers',
     place: 'http',
@@ -122,7 +134,7 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   },
   'worker-processes': {
     access: 'harmless',
-    value: textOf(/^(?:auto|[1-9][0-9]{0,3})$/, 'a number or auto'),
+    value: textMatching(/^(?:auto|[1-9][0-9]{0,3})$/, 'a number or auto'),
     fallback: 'auto',
     summary: 'worker processes',
     place: 'main',
@@ -130,14 +142,14 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   },
   'worker-cpu-affinity': {
     access: 'harmless',
-    value: textOf(/^(?:auto(?: [01]+)?|[01]+(?: [01]+)*)$/, 'CPU masks or auto'),
+    value: textMatching(/^(?:auto(?: [01]+)?|[01]+(?: [01]+)*)$/, 'CPU masks or auto'),
     fallback: '',
     summary: 'which CPUs workers are bound to',
     place: 'main',
     render: (text) => (text === '' ? [] : [directive('worker_cpu_affinity', ...text.split(' ').map(literal))]),
   },
-  'worker-shutdown-timeout': harmless(
-    textAs(
+  'worker-shutdown-timeout': accessNeutral(
+    textDirectiveSetting(
       'worker_shutdown_timeout',
       nginxTime,
       '240s',
@@ -145,24 +157,42 @@ export const workerSettings: SettingTable<WorkerSettings> = {
       'main',
     ),
   ),
-  'end-refused-sessions': notSimulated(
-    plain(flag, true, 'ends an open session that would now be refused, after worker-shutdown-timeout or else 240 s'),
+  'end-refused-sessions': notSimulatedByDiff(
+    defineSetting(
+      flag,
+      true,
+      'ends an open session that would now be refused, after worker-shutdown-timeout or else 240 s',
+    ),
   ),
-  'enable-serial-reloads': harmless(plain(flag, false, 'waits for old workers before the next reload')),
+  'enable-serial-reloads': accessNeutral(defineSetting(flag, false, 'waits for old workers before the next reload')),
   'max-worker-connections': {
     access: 'harmless',
-    ...numberAs('worker_connections', defaultConnections, '', 'connections of one worker', 'events'),
+    ...numberDirectiveSetting(
+      'worker_connections',
+      defaultWorkerConnections,
+      '',
+      'connections of one worker',
+      'events',
+    ),
     // generate/nginx-conf/render.ts replaces 0 with a value computed from the open file limit. If that limit is
     // unknown, the default applies.
-    render: (n) => [directive('worker_connections', n === 0 ? defaultConnections : n)],
+    render: (n) => [directive('worker_connections', n === 0 ? defaultWorkerConnections : n)],
   },
   'max-worker-open-files': {
     access: 'harmless',
-    ...numberAs('worker_rlimit_nofile', 0, '', 'open files of one worker; 0 leaves the limit of the process', 'main'),
+    ...numberDirectiveSetting(
+      'worker_rlimit_nofile',
+      0,
+      '',
+      'open files of one worker; 0 leaves the limit of the process',
+      'main',
+    ),
     render: (n) => (n === 0 ? [] : [directive('worker_rlimit_nofile', n)]),
   },
-  'enable-multi-accept': harmless(flagAs('multi_accept', true, 'accepts all waiting connections at once', 'events')),
-  'reuse-port': harmless(plain(flag, true, 'gives each worker its own listening socket')),
+  'enable-multi-accept': accessNeutral(
+    flagDirectiveSetting('multi_accept', true, 'accepts all waiting connections at once', 'events'),
+  ),
+  'reuse-port': accessNeutral(defineSetting(flag, true, 'gives each worker its own listening socket')),
   'enable-aio-write': {
     access: 'harmless',
     value: flag,
@@ -172,38 +202,38 @@ export const workerSettings: SettingTable<WorkerSettings> = {
     render: (on) => (on ? [directive('aio_write', 'on')] : []),
   },
   // If every address is invalid, nginx listens on 127.0.0.1 instead of all IPv4 addresses.
-  'bind-address': notSimulated(allowList(ipAddress, [], '127.0.0.1', 'addresses to listen on')),
-  'disable-ipv6': notSimulated(plain(flag, false, 'makes no IPv6 listeners')),
-  'disable-ipv6-dns': harmless(plain(flag, false, 'disables IPv6 lookups in the nginx resolver')),
-  'map-hash-bucket-size': harmless({
-    ...numberAs('map_hash_bucket_size', 64, '', 'hash size of maps'),
+  'bind-address': notSimulatedByDiff(allowListSetting(ipAddress, [], '127.0.0.1', 'addresses to listen on')),
+  'disable-ipv6': notSimulatedByDiff(defineSetting(flag, false, 'makes no IPv6 listeners')),
+  'disable-ipv6-dns': accessNeutral(defineSetting(flag, false, 'disables IPv6 lookups in the nginx resolver')),
+  'map-hash-bucket-size': accessNeutral({
+    ...numberDirectiveSetting('map_hash_bucket_size', 64, '', 'hash size of maps'),
     value: bucketSize,
   }),
-  'server-name-hash-max-size': harmless(plain(positive, 1024, 'hash size of host names')),
-  'server-name-hash-bucket-size': harmless(
-    plain(integerFrom(0, 32_768), 0, 'hash bucket of host names; 0 is computed from the longest'),
+  'server-name-hash-max-size': accessNeutral(defineSetting(positiveInteger, 1024, 'hash size of host names')),
+  'server-name-hash-bucket-size': accessNeutral(
+    defineSetting(integerFrom(0, 32_768), 0, 'hash bucket of host names; 0 is computed from the longest'),
   ),
   'proxy-headers-hash-max-size': {
     access: 'harmless',
-    ...numberAs('proxy_headers_hash_max_size', 512, '', 'hash size of headers'),
-    value: positive,
+    ...numberDirectiveSetting('proxy_headers_hash_max_size', 512, '', 'hash size of headers'),
+    value: positiveInteger,
   },
   'proxy-headers-hash-bucket-size': {
     access: 'harmless',
-    ...numberAs('proxy_headers_hash_bucket_size', 64, '', 'hash bucket of headers'),
+    ...numberDirectiveSetting('proxy_headers_hash_bucket_size', 64, '', 'hash bucket of headers'),
     value: bucketSize,
   },
   'variables-hash-max-size': {
     access: 'harmless',
-    ...numberAs('variables_hash_max_size', 2048, '', 'hash size of variables'),
-    value: positive,
+    ...numberDirectiveSetting('variables_hash_max_size', 2048, '', 'hash size of variables'),
+    value: positiveInteger,
   },
   'variables-hash-bucket-size': {
     access: 'harmless',
-    ...numberAs('variables_hash_bucket_size', 256, '', 'hash bucket of variables'),
+    ...numberDirectiveSetting('variables_hash_bucket_size', 256, '', 'hash bucket of variables'),
     value: bucketSize,
   },
-  'lua-shared-dicts': harmless(
-    lenientList(sharedDict, [], 'minimum sizes of the Lua shared dictionaries; they grow with their data'),
+  'lua-shared-dicts': accessNeutral(
+    lenientListSetting(sharedDict, [], 'minimum sizes of the Lua shared dictionaries; they grow with their data'),
   ),
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { whyForbidden } from './policy.ts'
+import { whyDestinationForbidden } from './policy.ts'
 
 const options = {
   ...defaultControllerOptions,
@@ -38,8 +38,8 @@ it.each([
     '169.254.7.7',
     'fe80::1',
   ].map((address) => [address, 8080, 'auth', false]),
-])('%s port %d for %s is allowed: %s', (address, port, use, isAllowed) => {
-  expect(whyForbidden({ address, port, use }, options) === undefined).toBe(isAllowed)
+])('%s port %d for %s is allowed: %s', (address, port, purpose, isAllowed) => {
+  expect(whyDestinationForbidden({ address, port, purpose }, options) === undefined).toBe(isAllowed)
 })
 
 it.each([
@@ -59,6 +59,6 @@ it.each([
     true,
   ],
 ])("on the controller's address, %s", (_, port, more, isAllowed) => {
-  const reason = whyForbidden({ address: '10.1.0.5', port, use: 'endpoint' }, { ...options, ...more })
+  const reason = whyDestinationForbidden({ address: '10.1.0.5', port, purpose: 'endpoint' }, { ...options, ...more })
   expect(reason).toEqual(isAllowed ? undefined : expect.stringContaining('10.1.0.5'))
 })

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
-import { destinationName, parseDestinationName, renderDestinationResolver } from './query-name.ts'
+import { encodeDestinationName, parseDestinationName, renderDestinationResolver } from './query-name.ts'
 
 it.each(['a.example', 'a.example.', '10.0.0.1', 'x_.1.auth.other.destination.invalid'])(
   'encodes and decodes the host %s unchanged',
   (host) => {
-    const query = { host, port: 8080, use: 'mirror', namespace: 'shop' }
-    expect(parseDestinationName(destinationName(host, 8080, 'mirror', 'shop').toUpperCase())).toEqual(query)
+    const query = { host, port: 8080, purpose: 'mirror', namespace: 'shop' }
+    expect(parseDestinationName(encodeDestinationName(host, 8080, 'mirror', 'shop').toUpperCase())).toEqual(query)
   },
 )
 

@@ -5,7 +5,7 @@
 
 import { type ConfigNode, directive } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import type { DestinationUse } from './policy.ts'
+import type { DestinationPurpose } from './policy.ts'
 
 /** The parts of an encoded query name. */
 export interface DestinationQuery {
@@ -13,7 +13,7 @@ export interface DestinationQuery {
   readonly host: string
   readonly port: number
   /** What nginx connects to: a backend's `endpoint`, a `mirror` target, or an external `auth` service. */
-  readonly use: DestinationUse
+  readonly purpose: DestinationPurpose
   /** The namespace whose quota of lookups the query counts against. */
   readonly namespace: string
 }
@@ -22,15 +22,20 @@ export interface DestinationQuery {
  * Builds the encoded query name. The host, port and namespace may be nginx variables. Without the underscore, a host
  * with a trailing dot would give two dots in a row, which a DNS name cannot have.
  */
-export function destinationName(host: string, port: number | string, use: DestinationUse, namespace: string): string {
-  return `${host}_.${port}.${use}.${namespace}.destination.invalid`
+export function encodeDestinationName(
+  host: string,
+  port: number | string,
+  purpose: DestinationPurpose,
+  namespace: string,
+): string {
+  return `${host}_.${port}.${purpose}.${namespace}.destination.invalid`
 }
 
-/** Parses a name that `destinationName` built. Returns `undefined` for any other name. */
+/** Parses a name that `encodeDestinationName` built. Returns `undefined` for any other name. */
 export function parseDestinationName(name: string): DestinationQuery | undefined {
   const [, host, port, use, namespace = ''] =
     /^(.+)_\.(\d{1,5})\.(endpoint|mirror|auth)\.([^.]+)\.destination\.invalid$/.exec(name.toLowerCase()) ?? []
-  return host === undefined ? undefined : { host, port: Number(port), use: use as DestinationUse, namespace }
+  return host === undefined ? undefined : { host, port: Number(port), purpose: use as DestinationPurpose, namespace }
 }
 
 /**

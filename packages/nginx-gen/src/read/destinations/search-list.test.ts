@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseSearchList, searchNames } from './search-list.ts'
+import { expandWithSearchList, parseSearchList } from './search-list.ts'
 
 it.each([
   ['', [], 1],
@@ -14,10 +14,10 @@ it.each([
   ['api.partner.', ['api.partner']],
   ['a.b.c', ['a.b.c', 'a.b.c.shop.svc', 'a.b.c.svc']],
 ])('with ndots:2, %s is searched as %j', (host, names) => {
-  expect(searchNames(host, { domains: ['shop.svc', 'svc'], ndots: 2 })).toEqual(names)
+  expect(expandWithSearchList(host, { domains: ['shop.svc', 'svc'], ndots: 2 })).toEqual(names)
 })
 
 it('omits names longer than DNS allows', () => {
   const host = 'a'.repeat(249)
-  expect(searchNames(host, { domains: ['svc1', 'svc'], ndots: 2 })).toEqual([`${host}.svc`, host])
+  expect(expandWithSearchList(host, { domains: ['svc1', 'svc'], ndots: 2 })).toEqual([`${host}.svc`, host])
 })

@@ -24,9 +24,9 @@ export function parseSearchList(resolvConf: string): SearchList {
 const maxNameLength = 253
 
 /** Returns the fully qualified names to try for `host`, in order and without a trailing dot. */
-export function searchNames(host: string, { domains, ndots }: SearchList): readonly string[] {
+export function expandWithSearchList(host: string, { domains, ndots }: SearchList): readonly string[] {
   if (host.endsWith('.')) return [host.slice(0, -1)]
-  const searched = domains.map((domain) => `${host}.${domain}`).filter((name) => name.length <= maxNameLength)
+  const namesWithDomain = domains.map((domain) => `${host}.${domain}`).filter((name) => name.length <= maxNameLength)
   const dots = host.split('.').length - 1
-  return dots >= ndots ? [host, ...searched] : [...searched, host]
+  return dots >= ndots ? [host, ...namesWithDomain] : [...namesWithDomain, host]
 }

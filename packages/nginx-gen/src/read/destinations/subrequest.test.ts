@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { plainTree } from '../../language/syntax/plain.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { fixedAuthority, renderSubrequest, whyForbiddenUrl } from './subrequest.ts'
+import { parseFixedHostPort, renderSubrequest, whyForbiddenUrl } from './subrequest.ts'
 
 const options = { ...defaultControllerOptions, host: { addresses: ['10.1.0.5'], hasResolver: true } }
 
@@ -12,7 +12,7 @@ it.each([
   ['http://[2001:db8::1]:81/', '2001:db8::1', 81],
   ['http://sso.example$request_uri', 'sso.example', 80],
   ['http://sso.example$uri', 'sso.example', 80],
-])('%s always goes to %s port %d', (url, host, port) => expect(fixedAuthority(url)).toEqual({ host, port }))
+])('%s always goes to %s port %d', (url, host, port) => expect(parseFixedHostPort(url)).toEqual({ host, port }))
 
 it.each([
   'http://$host/',
@@ -21,7 +21,7 @@ it.each([
   'http://sso:$arg_p/',
   '$scheme://a/http://sso/',
   'ftp://a/',
-])('the destination of %s is not fixed', (url) => expect(fixedAuthority(url)).toBeUndefined())
+])('the destination of %s is not fixed', (url) => expect(parseFixedHostPort(url)).toBeUndefined())
 
 it.each([
   ['http://127.0.0.1:8080/', true],
@@ -42,7 +42,14 @@ it.each([
 
 function render(subrequest, more = {}, snippet = '') {
   const { location, http } = renderSubrequest(
-    { use: 'auth', url: 'http://sso.example/', host: 'sso.example', headers: [], isTrusted: false, ...subrequest },
+    {
+      purpose: 'auth',
+      url: 'http://sso.example/',
+      sniHost: 'sso.example',
+      headerValues: [],
+      skipsDestinationPolicy: false,
+      ...subrequest,
+    },
     { options: { ...options, ...more }, settings: { 'http-snippet': snippet } },
   )
   const directives = plainTree(location)
@@ -84,7 +91,7 @@ describe("a tenant's URL", () => {
 })
 
 it.each([
-  ["an administrator's URL", { isTrusted: true }],
+  ["an administrator's URL", { skipsDestinationPolicy: true }],
   ['an IP address, which the policy has already checked,', { url: 'http://192.0.2.1/' }],
   [
     'an upstream defined in http-snippet',
@@ -102,7 +109,7 @@ it.each([
 describe.each([true, false])('after variables are expanded (trusted: %s)', (isTrusted) => {
   it.each(['http://unix:/run/control.sock:/', 'http://a/ HTTP/1.0', 'http://a/\r\nX: y', 'http://a/\n', 'file:///a'])(
     '%j does not reach proxy_pass',
-    (url) => expect(render({ isTrusted }).passes(url)).toBe(''),
+    (url) => expect(render({ skipsDestinationPolicy: isTrusted }).passes(url)).toBe(''),
   )
 })
 
@@ -114,7 +121,7 @@ it.each([
   [['$hostname $my_host'], ['$hostname', '$my_host']],
   [['$host$request_uri', '$http_x_user', '$cookie_session', 'text'], []],
 ])('for the headers %j, returns 400 if one of %j has a line break', (headers, variables) => {
-  const checks = render({ headers }).directives.filter(({ name }) => name === 'if')
+  const checks = render({ headerValues: headers }).directives.filter(({ name }) => name === 'if')
   expect(checks.map(({ args }) => args[0])).toEqual(variables)
   for (const { args, children } of checks) {
     expect(['a\r', 'a\n', 'a b'].map((text) => args[1] === '~' && new RegExp(args[2]).test(text))).toEqual([

@@ -18,26 +18,26 @@ import {
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { RenderContext } from '../model/annotation.ts'
-import { whyForbidden } from './policy.ts'
-import { destinationName, renderDestinationResolver } from './query-name.ts'
+import { whyDestinationForbidden } from './policy.ts'
+import { encodeDestinationName, renderDestinationResolver } from './query-name.ts'
 
 /** A subrequest. The caller sets `$mirror_target` or `$auth_target` to its URL. */
 export interface Subrequest {
-  readonly use: 'mirror' | 'auth'
+  readonly purpose: 'mirror' | 'auth'
   readonly url: string
   /** The server name to send as SNI. */
-  readonly host: string | Argument
+  readonly sniHost: string | Argument
   /** The values of the subrequest's headers, which may contain variables. */
-  readonly headers: readonly string[]
+  readonly headerValues: readonly string[]
   /** Whether to skip the destination policy, because it was already applied or an administrator chose the URL. */
-  readonly isTrusted: boolean
+  readonly skipsDestinationPolicy: boolean
 }
 
 /**
  * Returns the host and port of an http or https URL, or `undefined` if they cannot be read or a variable can change
  * them. `$uri` and `$request_uri` may follow them directly, because those values start with `/`.
  */
-export function fixedAuthority(url: string): { readonly host: string; readonly port: number } | undefined {
+export function parseFixedHostPort(url: string): { readonly host: string; readonly port: number } | undefined {
   const [, scheme = '', host, port] =
     /^(https?):\/\/([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:[/?]|\$(?:request_)?uri\b|$)/i.exec(url) ?? []
   const defaultPort = scheme.toLowerCase() === 'https' ? 443 : 80
@@ -48,11 +48,15 @@ export function fixedAuthority(url: string): { readonly host: string; readonly p
  * Returns why the destination policy forbids the URL in an annotation, or `undefined`. Only IP addresses and
  * `localhost` can be checked here; other names are checked when they are resolved.
  */
-export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: ControllerOptions): string | undefined {
-  const { host = '', port = 0 } = fixedAuthority(url) ?? {}
+export function whyForbiddenUrl(
+  url: string,
+  purpose: Subrequest['purpose'],
+  options: ControllerOptions,
+): string | undefined {
+  const { host = '', port = 0 } = parseFixedHostPort(url) ?? {}
   const address = /^localhost\.?$/i.test(host) ? '127.0.0.1' : host
   const isIpAddress = /^[\d.]+$|:/.test(address)
-  return isIpAddress ? whyForbidden({ address, port, use }, options) : undefined
+  return isIpAddress ? whyDestinationForbidden({ address, port, purpose }, options) : undefined
 }
 
 /**
@@ -66,19 +70,21 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
  * - `$auth_url`: the URL is used as it is. `isDirect` in the result is then true.
  */
 export function renderSubrequest(
-  { use, url, host, headers, isTrusted }: Subrequest,
+  { purpose, url, sniHost, headerValues, skipsDestinationPolicy }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
 ): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode; readonly isDirect: boolean } {
   // `options.host.hasResolver` is true in a running controller that answers nginx's DNS queries.
-  const isDirect = isTrusted || needsNoLookup(url, settings['http-snippet']) || !options.host?.hasResolver
-  const sniName = typeof host === 'string' ? interpolated(host) : host
-  const targetVariable = `$${use}_target`
-  const passVariable = isDirect ? `$${use}_url` : `$${use}_checked_url`
-  const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, targetVariable)] : resolverUrlEntries(use)
+  const isDirect = skipsDestinationPolicy || needsNoLookup(url, settings['http-snippet']) || !options.host?.hasResolver
+  const sniName = typeof sniHost === 'string' ? interpolated(sniHost) : sniHost
+  const targetVariable = `$${purpose}_target`
+  const passVariable = isDirect ? `$${purpose}_url` : `$${purpose}_checked_url`
+  const entries = isDirect
+    ? [directive(`~*^https?://(?!unix:)${urlCharactersPattern}\\z`, targetVariable)]
+    : resolverUrlEntries(purpose)
   return {
     isDirect,
     location: [
-      ...renderHeaderCheck(headers),
+      ...renderHeaderInjectionCheck(headerValues),
       ...(isDirect ? [] : [renderDestinationResolver(options), directive('proxy_ssl_name', sniName)]),
       // With a variable, nginx resolves the name at request time, so a name that does not resolve cannot fail a reload.
       directive('proxy_pass', passVariable),
@@ -93,24 +99,24 @@ export function renderSubrequest(
 
 /** Reports whether the host of a URL is an IP address, or an `upstream` in the administrator's `http-snippet`. */
 function needsNoLookup(url: string, httpSnippet: string): boolean {
-  const host = fixedAuthority(url)?.host
+  const host = parseFixedHostPort(url)?.host
   const isUpstream = snippetDirectives(httpSnippet).some(({ name, args }) => name === 'upstream' && args[0] === host)
   return isUpstream || parseIp(host ?? '') !== undefined
 }
 
 /** A regex for any text without spaces and control characters. */
-const urlText = '[^\\x00-\\x20\\x7f]*'
+const urlCharactersPattern = '[^\\x00-\\x20\\x7f]*'
 
 /**
  * Returns `map` entries that replace the URL's host with a name under `destination.invalid`. That name encodes the
  * host, port, use and namespace for the controller, which resolves it (see query-name.ts).
  */
-function resolverUrlEntries(use: Subrequest['use']): readonly ConfigNode[] {
+function resolverUrlEntries(purpose: Subrequest['purpose']): readonly ConfigNode[] {
   // `$1` to `$4` are the scheme, host, port and path. The `portPattern` `()` keeps that numbering if there is no port.
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
     directive(
-      `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlText}|)\\z`,
-      interpolated(`$1://${destinationName('$2', port, use, '$namespace')}:${port}$4`),
+      `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlCharactersPattern}|)\\z`,
+      interpolated(`$1://${encodeDestinationName('$2', port, purpose, '$namespace')}:${port}$4`),
     )
   return [entry('http', '()', '80'), entry('https', '()', '443'), entry('https?', ':(\\d{1,5})', '$3')]
 }
@@ -119,7 +125,7 @@ function resolverUrlEntries(use: Subrequest['use']): readonly ConfigNode[] {
  * Renders checks that return 400 if a variable in a header contains a line break or NUL. nginx decodes `$uri`,
  * `$remote_user` and others, and does not escape them in a header.
  */
-function renderHeaderCheck(headers: readonly string[]): readonly ConfigNode[] {
+function renderHeaderInjectionCheck(headers: readonly string[]): readonly ConfigNode[] {
   const names = headers.flatMap((text) => [...text.matchAll(/\$\{?([a-z_]\w*)/gi)].map(([, name = '']) => name))
   return [...new Set(names)]
     .filter((name) => !singleLineVariable.test(name))

@@ -2,16 +2,16 @@
 // Ingresses and Gateway API objects are converted to nginx configuration. docs/threat-model.md documents them.
 
 /** The limits. Each is far above what publicly available configurations need. */
-export const budgets = {
+export const resourceLimits = {
   /**
    * The maximum estimated size (8 MiB) of an Ingress or Gateway API route, once its settings are repeated for each of
    * its paths, hosts and listeners.
    */
-  expandedBytes: 8_388_608,
+  maxExpandedBytes: 8_388_608,
   /** The maximum number of regexes in one `server-alias` annotation. */
-  regexAliases: 32,
+  maxRegexAliases: 32,
   /** The maximum number of backtracking steps that a regex in `server-alias` may need for a host of 64 characters. */
-  aliasSteps: 2e8,
+  maxAliasBacktrackSteps: 2e8,
   /** The maximum number of ports of the controller's Pod that the Gateways of one namespace may use. */
   gatewayPortsPerNamespace: 256,
   /**
@@ -20,21 +20,21 @@ export const budgets = {
    */
   serverBlocksPerNamespace: 1000,
   /** The highest bcrypt cost of a basic authentication password. This is the default of `--max-password-cost`. */
-  passwordCost: 12,
+  maxPasswordCost: 12,
   /**
    * The maximum number of distinct capture group names in the regexes of one Ingress. Each name becomes an nginx
    * variable, for which nginx reserves space in every request of every host.
    */
-  captureNames: 32,
+  maxCaptureNames: 32,
 } as const
 
 /**
- * Returns an error message that ends with `remedy` if `bytes` exceeds `budgets.expandedBytes`, and otherwise
+ * Returns an error message that ends with `remedy` if `bytes` exceeds `resourceLimits.maxExpandedBytes`, and otherwise
  * `undefined`.
  */
 export function whyTooLarge(bytes: number, remedy: string): string | undefined {
   const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`
-  return bytes > budgets.expandedBytes
-    ? `the object is too large: it expands to about ${mebibytes(bytes)}, above the limit of ${mebibytes(budgets.expandedBytes)}; ${remedy}`
+  return bytes > resourceLimits.maxExpandedBytes
+    ? `the object is too large: it expands to about ${mebibytes(bytes)}, above the limit of ${mebibytes(resourceLimits.maxExpandedBytes)}; ${remedy}`
     : undefined
 }

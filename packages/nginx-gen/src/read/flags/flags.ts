@@ -2,7 +2,7 @@
 // `--help` and the manual read this table. It has every flag of ingress-nginx 1.15.1 with the same default, followed by
 // Kubewire's own flags, which are all optional.
 
-import { budgets } from './budgets.ts'
+import { resourceLimits } from './budgets.ts'
 import { defaultGatewayController } from './gateway-options.ts'
 
 /** The type, default and help text of every flag, by name. The default of a `duration` is in milliseconds. */
@@ -221,12 +221,12 @@ export const ingressFlags: IngressFlagTable = {
   },
   'max-server-blocks': {
     kind: 'int',
-    default: budgets.serverBlocksPerNamespace,
+    default: resourceLimits.serverBlocksPerNamespace,
     help: 'Most hosts of one namespace that need a server block, such as those with client certificates. Each one lengthens every reload.',
   },
   'max-password-cost': {
     kind: 'int',
-    default: budgets.passwordCost,
+    default: resourceLimits.maxPasswordCost,
     help: 'Highest bcrypt cost of a basic authentication password, or the same work in another hash. Users with a costlier hash cannot sign in. 31 removes the limit.',
   },
   'temp-directory': {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { chooseForm } from './form.ts'
+import { chooseConfigForm } from './form.ts'
 
 it.each([
   ['without-lua', { balancing: 'static', routeData: true }, 'data'],
@@ -8,5 +8,5 @@ it.each([
   ['routed', { balancing: 'dynamic', routeData: true, extraFamilies: [{}] }, 'data'],
   ['route-data', { balancing: 'dynamic', routeData: true }, 'data'],
 ])('chooses the form %s for %j with %s routes', (form, options, routes) => {
-  expect(chooseForm(options, routes)).toBe(form)
+  expect(chooseConfigForm(options, routes)).toBe(form)
 })

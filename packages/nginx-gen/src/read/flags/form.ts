@@ -25,7 +25,7 @@ export type ConfigForm = 'without-lua' | 'server-blocks' | 'routed' | 'route-dat
 type FormOptions = Pick<ControllerOptions, 'balancing' | 'routeData'> & { readonly extraFamilies?: readonly unknown[] }
 
 /** Returns the form for these options. `routes` is `data` if the caller can supply nginx with a routing table. */
-export function chooseForm(
+export function chooseConfigForm(
   { balancing, routeData, extraFamilies = [] }: FormOptions,
   routes: 'static' | 'data',
 ): ConfigForm {
@@ -38,7 +38,7 @@ export function chooseForm(
 /** Reports whether the configuration uses Lua, as every form except `without-lua` does. */
 export function hasLua(options: FormOptions): boolean {
   // Either value of `routes` gives the same answer here.
-  return chooseForm(options, 'static') !== 'without-lua'
+  return chooseConfigForm(options, 'static') !== 'without-lua'
 }
 
 /** Reports whether a form keeps hosts and paths in the Lua routing table. */
@@ -58,7 +58,7 @@ export function hasStandbyBackends(options: FormOptions): boolean {
  * Reports whether the nginx workers track long-lived connections (sessions) in `sessionsDirectory`. They then close
  * those that the current access rules would deny, and enforce `limit-connections` in Lua.
  */
-export function watchesSessions(options: ControllerOptions): boolean {
+export function tracksOpenSessions(options: ControllerOptions): boolean {
   return hasLua(options) && options.host?.sessionsDirectory !== undefined
 }
 

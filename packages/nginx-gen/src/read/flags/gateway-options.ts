@@ -75,6 +75,6 @@ export function portsConfigMapOf(
 }
 
 /** Returns a key for one version of a Secret or ConfigMap: `namespace/name@resourceVersion`. */
-export function versionKey(object: KubeObject): string {
+export function objectVersionKey(object: KubeObject): string {
   return `${keyOf(object)}@${object.metadata?.resourceVersion ?? ''}`
 }

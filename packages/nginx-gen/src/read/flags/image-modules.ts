@@ -21,14 +21,14 @@ export const imageModsecurity: { readonly [key in keyof ModsecurityFiles]: strin
 export function imageModules({ configMaps, ingresses }: ClusterSnapshot): InstalledModules {
   const isOn = (text: string | undefined): boolean => flag.parse(String(text).trim()) === true
   const isEnabledInConfigMap = (key: string): boolean => [...configMaps].some(({ data }) => isOn(data?.[key]))
-  const isAnnotated = [...ingresses].some(({ metadata }) =>
+  const hasModsecurityAnnotation = [...ingresses].some(({ metadata }) =>
     Object.entries(metadata?.annotations ?? {}).some(
       ([key, text]) => key.endsWith('/enable-modsecurity') && isOn(text),
     ),
   )
   return {
     brotli: isEnabledInConfigMap('enable-brotli'),
-    modsecurity: isAnnotated || isEnabledInConfigMap('enable-modsecurity') ? imageModsecurity : undefined,
+    modsecurity: hasModsecurityAnnotation || isEnabledInConfigMap('enable-modsecurity') ? imageModsecurity : undefined,
     geoip2: undefined,
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 import { isUntestedNginx } from './nginx-version.ts'
 
 const withSnippets = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
@@ -18,14 +18,14 @@ it.each([
   ['1.26.3', false],
   ['1.27.1', true],
 ])('nginx %s sends a late GOAWAY without help from Lua: %s', (nginxVersion, isLeftToNginx) => {
-  expect(shop({ options: { nginxVersion } }).text.includes('leave_to_nginx')).toBe(isLeftToNginx)
+  expect(renderShop({ options: { nginxVersion } }).text.includes('leave_to_nginx')).toBe(isLeftToNginx)
 })
 
 it.each([
   ['1.29.1', true],
   ['1.29.2', false],
 ])('nginx %s lets the default server choose every certificate: %s', (nginxVersion, isByHello) => {
-  expect(shop({ options: { nginxVersion } }).text.includes('ssl_client_hello_by_lua')).toBe(isByHello)
+  expect(renderShop({ options: { nginxVersion } }).text.includes('ssl_client_hello_by_lua')).toBe(isByHello)
 })
 
 it.each(
@@ -38,7 +38,7 @@ it.each(
   'with %s balancing on nginx %s, a backend TLS connection is not reused for another server name',
   (balancing, nginxVersion, line) => {
     const annotations = { 'backend-protocol': 'HTTPS', 'configuration-snippet': 'proxy_ssl_name $host;' }
-    const { text } = shop({ annotations, configMap: withSnippets, options: { balancing, nginxVersion } })
+    const { text } = renderShop({ annotations, configMap: withSnippets, options: { balancing, nginxVersion } })
     const [pool] = /upstream (?:upstream_balancer_|tls~)[\s\S]*?\n {2,4}\}\n(?! {5})/.exec(
       text.replaceAll(/balancer_by_lua_block \{[^}]*\}/g, ''),
     )
@@ -48,5 +48,5 @@ it.each(
 
 it('upstream-keepalive-connections: 0 renders keepalive 0 on nginx 1.30', () => {
   const configMap = { 'upstream-keepalive-connections': '0' }
-  expect(shop({ configMap, options: { nginxVersion: '1.30.0' } }).text).toContain('keepalive 0;')
+  expect(renderShop({ configMap, options: { nginxVersion: '1.30.0' } }).text).toContain('keepalive 0;')
 })

@@ -20,7 +20,7 @@ export function hasHttp2Directive(options: Versioned): boolean {
 }
 
 /** Reports whether threaded file I/O is safe. On reload, older versions drop requests that are waiting for a thread. */
-export function hasSafeThreads(options: Versioned): boolean {
+export function hasSafeAioThreads(options: Versioned): boolean {
   return isAtLeast(options, '1.25.4')
 }
 
@@ -30,17 +30,17 @@ export function sendsLateGoaway(options: Versioned): boolean {
 }
 
 /** Reports whether nginx has already selected the server by SNI when Lua's TLS ClientHello handler runs. */
-export function choosesServerByHello(options: Versioned): boolean {
+export function selectsServerAtClientHello(options: Versioned): boolean {
   return isAtLeast(options, '1.29.2')
 }
 
 /** Reports whether upstreams use keepalive unless they set `keepalive 0`. Older versions reject that value. */
-export function keepsAliveByDefault(options: Versioned): boolean {
+export function hasDefaultUpstreamKeepalive(options: Versioned): boolean {
   return isAtLeast(options, '1.29.7')
 }
 
-function isAtLeast({ nginxVersion = '1.22.0' }: Versioned, wanted: string): boolean {
-  return versionNumber(nginxVersion) >= versionNumber(wanted)
+function isAtLeast({ nginxVersion = '1.22.0' }: Versioned, minVersion: string): boolean {
+  return versionNumber(nginxVersion) >= versionNumber(minVersion)
 }
 
 function versionNumber(version: string): number {

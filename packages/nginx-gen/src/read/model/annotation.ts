@@ -34,7 +34,7 @@ export type AnnotationGroup =
  * What happens when a value is invalid: `ignore` uses the default, `refuse` rejects the whole Ingress, and `deny` makes
  * its locations return 503. An annotation must not use `ignore` if that would weaken access control.
  */
-export type InvalidValue = 'ignore' | 'refuse' | 'deny'
+export type InvalidValueEffect = 'ignore' | 'refuse' | 'deny'
 
 /** An error in an annotation: a message, and optional fields (such as the missing object) that tools can act on. */
 export type AnnotationFault = Pick<Problem, 'message' | 'missing' | 'needsSetting' | 'reason'>
@@ -51,7 +51,7 @@ export interface Annotation<T> {
   /** The Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`. */
   readonly risk: RiskLevel
   readonly value: ValueParser<T>
-  readonly invalid: InvalidValue
+  readonly invalid: InvalidValueEffect
   /**
    * Whether the annotation restricts access. An invalid value must then deny, reject, or fall back to the strictest
    * setting.
@@ -146,7 +146,7 @@ export interface RenderContext {
  * The sections of a location, in the order in which they are printed. The order matters for `set`, `if`, `return` and
  * `rewrite`, which nginx runs in file order. `pass` holds `proxy_pass` or its equivalent.
  */
-export const slots = [
+export const locationSections = [
   'variables',
   'logs',
   'access',
@@ -165,13 +165,13 @@ export const slots = [
 ] as const
 
 /** The name of a section of a location. */
-export type Slot = (typeof slots)[number]
+export type LocationSection = (typeof locationSections)[number]
 
 /**
  * Rendered output together with the nginx context in which it belongs. Create it with `at`, `inServer` and the like.
  */
-export type Placed =
-  | { readonly kind: 'location'; readonly slot: Slot; readonly nodes: readonly ConfigNode[] }
+export type PlacedOutput =
+  | { readonly kind: 'location'; readonly slot: LocationSection; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'server'; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'http'; readonly nodes: readonly ConfigNode[] }
   | { readonly kind: 'request-header'; readonly name: string; readonly value: Argument }
@@ -185,27 +185,27 @@ export interface HostRedirect {
 }
 
 /** Places directives in a section of the location. */
-export function at(slot: Slot, ...nodes: readonly ConfigNode[]): Placed {
+export function at(slot: LocationSection, ...nodes: readonly ConfigNode[]): PlacedOutput {
   return { kind: 'location', slot, nodes }
 }
 
 /** Places directives in the enclosing `server` block. Identical ones from several locations are written once. */
-export function inServer(...nodes: readonly ConfigNode[]): Placed {
+export function inServer(...nodes: readonly ConfigNode[]): PlacedOutput {
   return { kind: 'server', nodes }
 }
 
 /** Places directives in the `http` block. Identical ones from several locations are written once. */
-export function inHttp(...nodes: readonly ConfigNode[]): Placed {
+export function inHttp(...nodes: readonly ConfigNode[]): PlacedOutput {
   return { kind: 'http', nodes }
 }
 
 /** Sets a header of the request to the backend, replacing any header of the same name. */
-export function requestHeader(name: string, value: Argument): Placed {
+export function requestHeader(name: string, value: Argument): PlacedOutput {
   return { kind: 'request-header', name, value }
 }
 
 /** Redirects one path for the whole host, before nginx selects a location. */
-export function hostRedirect(path: string, status: number, target: TextArgument): Placed {
+export function hostRedirect(path: string, status: number, target: TextArgument): PlacedOutput {
   return { kind: 'host-redirect', path, status, target }
 }
 
@@ -217,12 +217,12 @@ export function hostRedirect(path: string, status: number, target: TextArgument)
  * @param name - the nginx variable that carries the value; it must not be used for anything else
  * @param pattern - the regex whose capture groups the text may refer to
  */
-export function perRoute(name: `route_${string}`, text: TextArgument, pattern?: string): TextArgument {
+export function markPerRoute(name: `route_${string}`, text: TextArgument, pattern?: string): TextArgument {
   return { ...text, carrier: { kind: 'variable', name, pattern } }
 }
 
 /** Marks a regex that, with dynamic routing, the Lua router has already matched, so nginx need not match it again. */
-export function matchedPerRoute(pattern: TextArgument): TextArgument {
+export function markMatchedByRouter(pattern: TextArgument): TextArgument {
   return { ...pattern, carrier: { kind: 'matched' } }
 }
 
@@ -234,7 +234,7 @@ export interface Family<V> {
   readonly name: string
   readonly annotations: readonly Annotation<unknown>[]
   resolve(read: AnnotationReader, context: ResolveContext): V
-  render?(value: V, context: RenderContext): readonly Placed[]
+  render?(value: V, context: RenderContext): readonly PlacedOutput[]
 }
 
 /** Returns its argument unchanged. It exists to type-check the definition and infer the type of the value. */
@@ -255,7 +255,7 @@ export function featureOf<V>(features: FeatureValues, family: Family<V>): V {
  * Parses `name` or `namespace/name` from an annotation. A bare name is looked up in `namespace`, that of the Ingress.
  * `kind` is left empty, because the text does not give it.
  */
-export function referenceOf(name: string, namespace: string): ObjectRef & { readonly namespace: string } {
+export function parseObjectReference(name: string, namespace: string): ObjectRef & { readonly namespace: string } {
   const slash = name.indexOf('/')
   return slash < 0
     ? { kind: '', namespace, name }

@@ -29,10 +29,10 @@ export interface Protections {
 }
 
 /** The context that `protections` needs about the rule. */
-export interface ProtectedRule {
+export interface ProtectionContext {
   readonly settings: Settings
   /** Whether `no-auth-locations` exempts the rule's path from authentication. */
-  readonly isExempt: boolean
+  readonly isNoAuthLocation: boolean
   /** Returns the content of a file, such as an htpasswd file, that the family's `resolve` method added. */
   readonly readFile: (name: string) => string
 }
@@ -52,7 +52,7 @@ export interface BuiltInFamily<V> extends Family<V> {
   /**
    * Returns the protections that the value gives a rule. `kubewire diff` reports a change that removes or weakens one.
    */
-  protections(value: V, rule: ProtectedRule): Partial<Protections>
+  protections(value: V, rule: ProtectionContext): Partial<Protections>
   /**
    * Returns the settings that the family's `render` method leaves out of nginx.conf in this context, because Lua
    * applies them to each request from the routing table in nginx's shared memory.

@@ -19,7 +19,7 @@ import type {
 import { hashText } from '../../language/encoding/hash.ts'
 import type { CompressionSettings } from '../config-map/compression.ts'
 import type { FeatureValues } from './location.ts'
-import { oncePerObject } from './once-per-object.ts'
+import { memoizeByIdentity } from './once-per-object.ts'
 import type { StreamTarget } from './stream.ts'
 import type { ConfigFile } from './tls.ts'
 
@@ -32,7 +32,7 @@ export interface GatewayModel {
   /** The TLS listeners that share a port with HTTPS. They are not included in `streams`. */
   readonly passthrough?: readonly GatewayPassthrough[]
   /**
-   * The annotation values that ExtensionRef filters set, keyed by `extensionKey`. Unchanged values keep their object
+   * The annotation values that ExtensionRef filters set, keyed by `extensionRefKey`. Unchanged values keep their object
    * identity.
    */
   readonly features: { readonly [key: string]: FeatureValues }
@@ -44,11 +44,11 @@ export interface GatewayModel {
    * The ACME challenges of all routes. The controller's pipeline sets this field, because its `resolution` does not
    * list the routes.
    */
-  readonly challenges?: readonly Challenge[]
+  readonly challenges?: readonly AcmeChallenge[]
 }
 
 /** An ACME challenge that a route answers on a host that an Ingress serves. */
-export interface Challenge {
+export interface AcmeChallenge {
   readonly host: string
   readonly path: string
   /** The host as the Ingress writes it: `host` itself, or a wildcard that matches it. */
@@ -65,7 +65,7 @@ export interface GatewayPort {
   readonly localPort: number | undefined
   /**
    * Identifies the address and port on which the listeners are served, such as `shop/web:443` for the Gateway
-   * `shop/web`. It differs from `socketName`, which is the Lua router's key for the port.
+   * `shop/web`. It differs from `routerPortKey`, which is the Lua router's key for the port.
    */
   readonly socket?: string
   /** The listeners on this port that accept traffic. */
@@ -159,14 +159,14 @@ export const behindPassthroughAddress = '127.0.4.43'
  * Returns the key by which the Lua router identifies a port: its local number, or its scheme if it is shared with the
  * Ingresses.
  */
-export function socketName({ localPort, scheme }: GatewayPort): string {
+export function routerPortKey({ localPort, scheme }: GatewayPort): string {
   return String(localPort ?? scheme)
 }
 
 /**
  * Returns the key in `GatewayModel.features` for a list of ExtensionRef filters, or an empty string for an empty list.
  */
-export function extensionKey(namespace: string | undefined, references: readonly GatewayReference[]): string {
+export function extensionRefKey(namespace: string | undefined, references: readonly GatewayReference[]): string {
   return references.length === 0 ? '' : `${namespace}/${references.map(({ name }) => name).join()}`
 }
 
@@ -174,10 +174,10 @@ export function extensionKey(namespace: string | undefined, references: readonly
  * A special key in a route's `FeatureValues`. Its value lists the access-related annotations that an ExtensionRef or
  * a Gateway set explicitly.
  */
-export const explicitKeys = 'given-keys'
+export const explicitKeysFeature = 'given-keys'
 
 /**
- * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `explicitKeys` only if it
+ * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `explicitKeysFeature` only if it
  * is true.
  */
 export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
@@ -187,7 +187,7 @@ export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
  * inheriting it from the main ConfigMap.
  */
 export function isSetExplicitly(features: FeatureValues, ...names: readonly string[]): boolean {
-  return (features[explicitKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
+  return (features[explicitKeysFeature] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
 }
 
 /**
@@ -205,7 +205,7 @@ export function parseGatewayBackendName(backend: string): ObjectRef | undefined 
 }
 
 /** Returns a file that concatenates the `ca.crt` of these ConfigMaps. */
-export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = oncePerObject(
+export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = memoizeByIdentity(
   (bundles: readonly ConfigMap[]) => {
     const content = bundles.map(({ data }) => `${data?.['ca.crt']?.trim()}\n`).join('')
     return { name: `ca-${hashText(content)}.pem`, content, isSecret: false }
@@ -213,7 +213,7 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = onceP
 )
 
 /** Anchors a route's regex for PCRE, so that it must match the whole value. */
-export function wholeMatch(pattern: string): string {
+export function anchorRegex(pattern: string): string {
   // Move a leading `(?i)` (ignore case) before the anchor, once. The migration tool ingress2gateway repeats it for a
   // host with a canary.
   const body = pattern.replace(/^(?:\(\?i\))+/, '')
@@ -222,10 +222,10 @@ export function wholeMatch(pattern: string): string {
 }
 
 /** The status codes on which `proxy_next_upstream` can retry. */
-export const retryCodes: readonly number[] = [403, 404, 429, 500, 502, 503, 504]
+export const retryableStatusCodes: readonly number[] = [403, 404, 429, 500, 502, 503, 504]
 
 /** Returns the path, header and query regexes of a route's rules, anchored as nginx receives them. */
-export function regexesOf(rules: ResolvedRoute['rules']): readonly string[] {
+export function anchoredRouteRegexes(rules: ResolvedRoute['rules']): readonly string[] {
   return rules
     .flatMap(({ matches }) => matches)
     .flatMap(({ pathType, path, headers, queryParams }) => [
@@ -234,5 +234,5 @@ export function regexesOf(rules: ResolvedRoute['rules']): readonly string[] {
       ...queryParams,
     ])
     .filter(({ type }) => type === 'RegularExpression')
-    .map(({ value }) => wholeMatch(value))
+    .map(({ value }) => anchorRegex(value))
 }

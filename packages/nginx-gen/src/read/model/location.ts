@@ -27,7 +27,7 @@ export interface Route {
 }
 
 /** Returns a reference to the Service that an Ingress rule names. */
-export function serviceOf({ ingress, serviceName }: Route): ObjectRef {
+export function serviceRefOf({ ingress, serviceName }: Route): ObjectRef {
   return { kind: 'Service', namespace: ingress?.namespace ?? '', name: serviceName }
 }
 

@@ -7,7 +7,7 @@ import type { Backend } from './backend.ts'
 import type { ExtendedOptions } from './extended-options.ts'
 import type { GatewayModel } from './gateway.ts'
 import type { FeatureValues } from './location.ts'
-import type { NamePattern, Server, WwwRedirect } from './server.ts'
+import type { Server, ServerNamePattern, WwwRedirect } from './server.ts'
 import type { StreamService } from './stream.ts'
 import type { ConfigFile, TlsModel } from './tls.ts'
 
@@ -17,7 +17,7 @@ export interface Model {
   readonly options: ExtendedOptions
   /** The parsed keys of the controller's main ConfigMap. */
   readonly settings: Settings
-  readonly global: GlobalFeatures
+  readonly global: ResolvedGlobalSettings
   /**
    * The location settings (the values that annotations control) of the default server's built-in `/` location. That
    * location belongs to no Ingress, and takes the requests that match no rule.
@@ -44,17 +44,17 @@ export interface Model {
    * `server` block would otherwise capture, such as `a.example.com` when there is a block for `*.example.com`. They
    * must be added to the `server_name` of the block that reads the routing table.
    */
-  readonly tableNames?: readonly TableName[]
+  readonly tableNames?: readonly RoutingTableHost[]
 }
 
 /** A host name that is served from the Lua routing table instead of a server block. */
-export interface TableName extends NamePattern {
+export interface RoutingTableHost extends ServerNamePattern {
   /** Whether the name comes from a Gateway API route, not from an Ingress. */
   readonly isRoute?: boolean
 }
 
 /** The contents of the ConfigMaps and Secrets that the main ConfigMap refers to, and of its session ticket key. */
-export interface GlobalFeatures {
+export interface ResolvedGlobalSettings {
   /** `proxy-set-headers`: request headers for every backend. */
   readonly requestHeaders: readonly (readonly [name: string, value: string])[]
   /** `add-headers`: headers of every response. */

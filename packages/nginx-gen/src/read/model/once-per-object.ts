@@ -5,7 +5,7 @@
 import { deepEqual } from '@kubewire/kube-model'
 
 /** Memoizes `compute`, which must depend only on its argument. */
-export function oncePerObject<K extends object, V>(compute: (object: K) => V): (object: K) => V {
+export function memoizeByIdentity<K extends object, V>(compute: (object: K) => V): (object: K) => V {
   const cache = new WeakMap<K, { readonly value: V }>()
   return (object) => {
     const cached = cache.get(object)
@@ -20,7 +20,7 @@ export function oncePerObject<K extends object, V>(compute: (object: K) => V): (
  * Memoizes `compute` per object, for a function with a second input, `input`, that rarely changes. The result is
  * computed again if `input` is not deeply equal to that of the last call for the same object.
  */
-export function oncePerObjectAndInput<K extends object, T, V>(
+export function memoizeByIdentityAndInput<K extends object, T, V>(
   compute: (object: K, input: T) => V,
 ): (object: K, input: T) => V {
   const cache = new WeakMap<K, { readonly input: T; readonly value: V }>()

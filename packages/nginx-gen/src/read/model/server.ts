@@ -85,7 +85,7 @@ export interface WwwRedirect {
 }
 
 /** A host name, or a pattern that matches several. */
-export interface NamePattern {
+export interface ServerNamePattern {
   /**
    * `one-label` is the `*.example.org` of an Ingress rule. `subdomains` is that wildcard in an alias or HTTPRoute,
    * where `*` also matches several labels. `prefix` is an alias such as `shop.*`. `unclaimed` is the catch-all, for

@@ -6,13 +6,13 @@ import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
  * The fields of an HTTP session that use the same nginx variables in every location. In the full record they follow
- * three fields that depend on the location: `@` and its access rules (see `applied`), the client address, and the
+ * three fields that depend on the location: `@` and its access rules (see `appliedAccessChecks`), the client address, and the
  * subject of the client certificate.
  *
  * The first field below identifies the socket. `$kubewire_filter_login` is `external` for a Gateway API route with an
  * ExternalAuth filter. Only the last three fields can contain a tab, so a `?` marks where the query string begins.
  */
-export const requestFields: readonly string[] = [
+export const requestSessionFields: readonly string[] = [
   '$realip_remote_addr $realip_remote_port $server_addr $server_port',
   '$scheme',
   '$host',
@@ -32,7 +32,7 @@ interface CommonSession {
   /** The port on which nginx accepted the connection. */
   readonly port: number
   /** The client's address. Empty if nginx has not determined it yet. */
-  readonly client: string
+  readonly clientAddress: string
   /** The host of the request. For a stream, the TLS server name (SNI), or empty if there is none. */
   readonly host: string
   /**
@@ -60,15 +60,15 @@ export interface RequestSession extends CommonSession {
    * The access rules that the worker applied, as tokens such as `basic`, `external`, `certificate`, or `any` for
    * `satisfy any`. `undefined` for workers of version 0.3.0, which do not report them.
    */
-  readonly applied: readonly string[] | undefined
+  readonly appliedAccessChecks: readonly string[] | undefined
   /**
    * The kinds of authentication that the request passed (`basic`, `external`), plus `certificate` if its server
    * requested a client certificate.
    */
-  readonly logins: readonly string[]
+  readonly authMethods: readonly string[]
   readonly hasVerifiedCertificate: boolean
   /** The subject of the client certificate. */
-  readonly subject: string | undefined
+  readonly certificateSubject: string | undefined
   /**
    * The names of all request headers. A header's value is recorded only if routing tested it, as an HTTPRoute's header
    * match does. The whole map is `undefined` if routing tested no header.
@@ -91,12 +91,12 @@ export type Session = RequestSession | StreamSession
  * Prints the last field of a stream session: the kind, namespace and name of its route or Ingress, then the namespace
  * and name of each Service. An example is `TLSRoute shop db shop postgres`.
  */
-export function printOrigin(owner: ObjectRef, services: readonly ObjectRef[] = []): string {
+export function printOwnerAndServices(owner: ObjectRef, services: readonly ObjectRef[] = []): string {
   return [owner.kind, ...[owner, ...services].flatMap(({ namespace, name }) => [namespace, name])].join(' ')
 }
 
-/** Parses the output of `printOrigin`. */
-export function parseOrigin(text: string): Pick<Session, 'owner' | 'services'> {
+/** Parses the output of `printOwnerAndServices`. */
+export function parseOwnerAndServices(text: string): Pick<Session, 'owner' | 'services'> {
   const [kind = '', ...tokens] = text.split(' ')
   const refs: ObjectRef[] = []
   for (let index = 0; index + 1 < tokens.length; index += 2)

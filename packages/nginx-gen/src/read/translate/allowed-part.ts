@@ -4,9 +4,9 @@
 
 import type { Problem } from '@kubewire/kube-model'
 import type { RejectedClaim } from '../claims/ownership.ts'
-import { claimProblem, ingressWithout } from '../claims/without-claims.ts'
-import { blockLimit } from './block-budget.ts'
-import { denialOf } from './denial.ts'
+import { ingressWithoutRejectedHosts, rejectedClaimWarning } from '../claims/without-claims.ts'
+import { serverBlockLimit } from './block-budget.ts'
+import { buildDenialIfProtected } from './denial.ts'
 import type { ParsedIngress } from './drafts.ts'
 import type { TranslationBase } from './model-parts.ts'
 
@@ -14,9 +14,9 @@ import type { TranslationBase } from './model-parts.ts'
  * The decisions about one Ingress: its host names that another namespace owns, and whether it exceeds the server block
  * limit.
  */
-export interface Decisions {
-  readonly rejected: readonly RejectedClaim[]
-  readonly isOverBudget: boolean
+export interface IngressRestrictions {
+  readonly rejectedClaims: readonly RejectedClaim[]
+  readonly exceedsServerBlockLimit: boolean
 }
 
 /**
@@ -24,31 +24,31 @@ export interface Decisions {
  * is dropped. If it has access rules, such as authentication, and is not a canary, it is replaced with a *denial*: an
  * Ingress that answers 503 on its paths. The reasons are appended to `problems`.
  */
-export function allowedPart(
+export function restrictIngress(
   parsed: ParsedIngress,
-  { rejected, isOverBudget }: Decisions,
-  { context, reader }: TranslationBase,
+  { rejectedClaims, exceedsServerBlockLimit }: IngressRestrictions,
+  { context, ingressReader }: TranslationBase,
   problems: Problem[],
 ): ParsedIngress | undefined {
-  if (rejected.length === 0 && !isOverBudget) return parsed
-  problems.push(...rejected.map((claim) => claimProblem(parsed.ref, claim)))
-  if (isOverBudget)
+  if (rejectedClaims.length === 0 && !exceedsServerBlockLimit) return parsed
+  problems.push(...rejectedClaims.map((claim) => rejectedClaimWarning(parsed.ref, claim)))
+  if (exceedsServerBlockLimit)
     problems.push({
       code: 'NGX_BUDGET',
       severity: 'error',
       object: parsed.ref,
       path: 'spec.rules',
-      message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
+      message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${serverBlockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
   // The denial must not add a server block either. `'routed'` builds one that Lua can serve from shared memory.
-  const ingress = isOverBudget ? denialOf(parsed.ingress, context, 'routed') : parsed.ingress
+  const ingress = exceedsServerBlockLimit ? buildDenialIfProtected(parsed.ingress, context, 'routed') : parsed.ingress
   if (ingress === undefined) return undefined
-  const remainder = ingressWithout(ingress, rejected, context.options.annotationsPrefix)
+  const remainder = ingressWithoutRejectedHosts(ingress, rejectedClaims, context.options.annotationsPrefix)
   if (remainder === undefined) return undefined
-  // `reader` parses the changed Ingress again. The original has already been checked against `annotations-risk-level`
+  // `ingressReader` parses the changed Ingress again. The original has already been checked against `annotations-risk-level`
   // and `annotation-value-word-blocklist`, so those checks are skipped.
   const skipsChecks = true
-  const reparsed = reader(remainder, skipsChecks)
-  return reparsed.isRefused ? undefined : reparsed
+  const reparsed = ingressReader(remainder, skipsChecks)
+  return reparsed.isRejected ? undefined : reparsed
 }

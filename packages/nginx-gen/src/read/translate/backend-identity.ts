@@ -5,27 +5,27 @@
 
 import { defaultBackendName } from '../model/backend.ts'
 import type { ParsedIngress } from './drafts.ts'
-import { ruleParts } from './rule-parts.ts'
+import { extractRuleParts } from './rule-parts.ts'
 
 /** Returns the Ingresses with unique backend names. Returns the same array if there is no collision. */
-export function withDistinctBackends(ingresses: readonly ParsedIngress[]): readonly ParsedIngress[] {
+export function withUniqueBackendNames(ingresses: readonly ParsedIngress[]): readonly ParsedIngress[] {
   const serviceByName = new Map<string, string>()
-  const ambiguous = new Set<string>()
+  const collidingBackendNames = new Set<string>()
   for (const { namespace, backendRefs } of ingresses) {
     for (const { name, backend } of backendRefs) {
       // The default backend has one fixed name that all Ingresses share, so that is no collision.
       if (name === undefined || name === defaultBackendName) continue
       const service = `${namespace}/${backend.service?.name}`
-      const earlier = serviceByName.get(name)
-      if (earlier !== undefined && earlier !== service) ambiguous.add(name)
+      const earlierService = serviceByName.get(name)
+      if (earlierService !== undefined && earlierService !== service) collidingBackendNames.add(name)
       serviceByName.set(name, service)
     }
   }
-  if (ambiguous.size === 0) return ingresses
+  if (collidingBackendNames.size === 0) return ingresses
   return ingresses.map((parsed) => {
-    if (!parsed.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return parsed
-    // `ruleParts` reads the Ingress's rules again, and now adds the suffix to the backend names in `ambiguous`.
-    const qualified = { ...parsed, ambiguous }
-    return { ...qualified, ...ruleParts(parsed.ingress, qualified) }
+    if (!parsed.backendRefs.some(({ name = '' }) => collidingBackendNames.has(name))) return parsed
+    // `extractRuleParts` reads the Ingress's rules again, and now adds the suffix to the backend names in `collidingBackendNames`.
+    const qualified = { ...parsed, collidingBackendNames }
+    return { ...qualified, ...extractRuleParts(parsed.ingress, qualified) }
   })
 }

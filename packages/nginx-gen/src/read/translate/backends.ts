@@ -4,7 +4,7 @@
 // Several Ingresses can use one backend, but only one of them supplies its settings: the load balancing, and whether it
 // is reachable only as a canary. That Ingress is the first of these that exists:
 //
-// 1. the last Ingress that names the backend in `spec.defaultBackend` (a canary counts only if all users are canaries);
+// 1. the last Ingress that names the backend in `spec.buildDefaultBackend` (a canary counts only if all users are canaries);
 // 2. if the oldest user of the backend is a canary, a non-canary Ingress that uses it on another host or path;
 // 3. the oldest user.
 //
@@ -23,44 +23,49 @@ import { canary } from '../annotations/canary.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { addAuthBackends } from './auth-backends.ts'
 import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
-import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './endpoints.ts'
+import {
+  collectReadyEndpoints,
+  type EndpointSliceLookup,
+  findServicePort,
+  parseExternalNameTarget,
+} from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
 
 /**
  * Returns the backends by name: first `globalDefault`, for requests that match no rule, then all that `ingresses`
- * (oldest first) refer to, then the external auth services that use `auth-keepalive`. `slicesOf` looks up the
+ * (oldest first) refer to, then the external auth services that use `auth-keepalive`. `endpointSlicesOf` looks up the
  * EndpointSlices of a Service.
  */
 export function collectBackends(
   ingresses: readonly ParsedIngress[],
   globalDefault: Backend,
   context: ReadContext,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   problems: Problem[],
 ): Map<string, BackendDraft> {
   const drafts = new Map<string, BackendDraft>()
   drafts.set(defaultBackendName, { ...globalDefault, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
-  const defaultBackendUsers = lastDefaultBackendUsers(ingresses)
+  const ownerByBackendName = defaultBackendOwners(ingresses)
   for (const parsed of ingresses) {
-    for (const { backend, path: ownField, name } of parsed.backendRefs) {
+    for (const { backend, field: referenceField, name } of parsed.backendRefs) {
       if (name === undefined) {
-        problems.push(backendProblem(parsed, ownField, 'the backend is not a Service', 'the path is ignored'))
+        problems.push(backendProblem(parsed, referenceField, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
-      const defaultBackendUser = defaultBackendUsers.get(name)
+      const defaultBackendOwner = ownerByBackendName.get(name)
       let draft = drafts.get(name)
       if (draft === undefined) {
-        const settingsSource = defaultBackendUser ?? findNonCanaryUser(parsed, name, ingresses) ?? parsed
-        const field = defaultBackendUser === undefined ? ownField : defaultBackendField
-        draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
+        const settingsSource = defaultBackendOwner ?? findNonCanaryIngress(parsed, name, ingresses) ?? parsed
+        const field = defaultBackendOwner === undefined ? referenceField : defaultBackendField
+        draft = buildBackendDraft(name, backend, settingsSource, context, endpointSlicesOf, field, problems)
         drafts.set(name, draft)
       }
       // The first canary that uses the backend supplies its canary rules (header, cookie and weight), unless another
-      // Ingress defines the backend through `spec.defaultBackend`.
-      const isDefaultOfOther = defaultBackendUser !== undefined && defaultBackendUser !== parsed
+      // Ingress defines the backend through `spec.buildDefaultBackend`.
+      const isDefaultOfOther = defaultBackendOwner !== undefined && defaultBackendOwner !== parsed
       if (parsed.isCanary && !isDefaultOfOther) draft.canary ??= featureOf(parsed.features, canary)
     }
   }
@@ -69,21 +74,21 @@ export function collectBackends(
 }
 
 /**
- * Maps each backend named in a `spec.defaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
+ * Maps each backend named in a `spec.buildDefaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
  * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
  * (controller.go createUpstreams). A canary does not take over a backend that non-canary Ingresses use.
  */
-function lastDefaultBackendUsers(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
-  const defaultBackendUsers = new Map<string, ParsedIngress>()
+function defaultBackendOwners(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
+  const ownerByBackendName = new Map<string, ParsedIngress>()
   for (const parsed of ingresses) {
-    // `spec.defaultBackend` is always the first reference of an Ingress.
+    // `spec.buildDefaultBackend` is always the first reference of an Ingress.
     const first = parsed.backendRefs[0]
-    if (first?.name === undefined || first.path !== defaultBackendField) continue
+    if (first?.name === undefined || first.field !== defaultBackendField) continue
     const { name } = first
     if (parsed.isCanary && isUsedByNonCanary(name, ingresses)) continue
-    defaultBackendUsers.set(name, parsed)
+    ownerByBackendName.set(name, parsed)
   }
-  return defaultBackendUsers
+  return ownerByBackendName
 }
 
 function isUsedByNonCanary(backendName: string, ingresses: readonly ParsedIngress[]): boolean {
@@ -96,7 +101,7 @@ function isUsedByNonCanary(backendName: string, ingresses: readonly ParsedIngres
  * If `parsed` is a canary, finds a non-canary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findNonCanaryUser(
+function findNonCanaryIngress(
   parsed: ParsedIngress,
   name: string,
   ingresses: readonly ParsedIngress[],
@@ -115,15 +120,15 @@ function hasPath(parsed: ParsedIngress, host: string, path: string): boolean {
   return parsed.paths.some((own) => own.host === host && own.location.path === path)
 }
 
-const refOfService = oncePerObject((service: Service) => refOf(service, 'Service'))
+const refOfService = memoizeByIdentity((service: Service) => refOf(service, 'Service'))
 
 /** Builds a backend with the settings of `settingsSource`. Problems point to the `field` of that Ingress. */
-function newDraft(
+function buildBackendDraft(
   name: string,
   backend: IngressBackend,
   settingsSource: ParsedIngress,
   context: ReadContext,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   field: string,
   problems: Problem[],
 ): BackendDraft {
@@ -138,8 +143,8 @@ function newDraft(
       missing,
     })
   } else {
-    const clusterIp = balancingSettings.usesClusterIp ? clusterEndpoint(service, port) : undefined
-    endpoints = clusterIp ?? serviceEndpoints(service, port, slicesOf, context.options)
+    const clusterIp = balancingSettings.usesClusterIp ? clusterIpEndpoints(service, port) : undefined
+    endpoints = clusterIp ?? serviceEndpoints(service, port, endpointSlicesOf, context.options)
   }
   return {
     name,
@@ -152,7 +157,7 @@ function newDraft(
     canary: undefined,
     alternatives: [],
     isCanaryOnly: settingsSource.isCanary,
-    origin: { ingress: settingsSource.ingress, isFromDefaultBackend: field === defaultBackendField },
+    settingsOrigin: { ingress: settingsSource.ingress, isFromDefaultBackend: field === defaultBackendField },
   }
 }
 
@@ -160,7 +165,7 @@ function newDraft(
  * Returns the cluster IP as the only endpoint, for the annotation `service-upstream`. Returns `undefined` if the
  * Service has no cluster IP, or if `port` is a name that it does not define.
  */
-function clusterEndpoint(service: Service, port: string): readonly BackendEndpoint[] | undefined {
+function clusterIpEndpoints(service: Service, port: string): readonly BackendEndpoint[] | undefined {
   const address = service.spec?.clusterIP
   if (address === undefined || address === '' || address === 'None') return undefined
   if (/^[0-9]+$/.test(port)) return [{ address, port: Number(port) }]
@@ -172,16 +177,16 @@ function clusterEndpoint(service: Service, port: string): readonly BackendEndpoi
 function serviceEndpoints(
   service: Service,
   port: string,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
   const servicePort =
-    service.spec?.type === 'ExternalName' ? externalPort(service, port) : findServicePort(service, port)
-  return servicePort === undefined ? [] : portEndpoints(service, servicePort, slicesOf, options)
+    service.spec?.type === 'ExternalName' ? findExternalNamePort(service, port) : findServicePort(service, port)
+  return servicePort === undefined ? [] : portEndpoints(service, servicePort, endpointSlicesOf, options)
 }
 
 /** Finds a port of an ExternalName Service. A numeric port works even if the Service does not list it. */
-function externalPort(service: Service, port: string): ServicePort | undefined {
+function findExternalNamePort(service: Service, port: string): ServicePort | undefined {
   const number = Number(port)
   return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
 }
@@ -205,7 +210,7 @@ export function finishBackend(draft: BackendDraft): Backend {
  * Returns the target of a backend whose Service is an ExternalName, even if the controller forbids that destination.
  * Returns an empty list for other backends, or if ExternalName Services are disabled.
  */
-export function externalTargets(
+export function externalNameTargetsOf(
   backend: Backend,
   { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
 ): readonly BackendEndpoint[] {
@@ -214,58 +219,64 @@ export function externalTargets(
   if (backend.endpoints.length > 0) return backend.endpoints
   // Gateway API backends have `servicePort`, and those of Ingress rules have `port`. A default backend has neither,
   // and uses the Service's first port.
-  const port = backend.servicePort ?? externalPort(service, backend.port) ?? service.spec.ports?.[0]
-  return port === undefined ? [] : externalTarget(service, port)
+  const port = backend.servicePort ?? findExternalNamePort(service, backend.port) ?? service.spec.ports?.[0]
+  return port === undefined ? [] : parseExternalNameTarget(service, port)
 }
 
 /** Returns the backend with the current endpoints of its Service. */
-export function withEndpoints(
+export function withCurrentEndpoints(
   backend: Backend,
   { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
 ): Backend {
   const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
   if (service === undefined) return backend
   // The backend of a Gateway API route has an already resolved port.
   if (backend.servicePort !== undefined)
-    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, options) }
+    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, endpointSlicesOf, options) }
   // With `service-upstream`, the only endpoint is the cluster IP, regardless of the EndpointSlices.
   const [first] = backend.endpoints
   if (first !== undefined && first.address === service.spec?.clusterIP) return backend
-  return { ...backend, endpoints: serviceEndpoints(service, backend.port, slicesOf, options) }
+  return { ...backend, endpoints: serviceEndpoints(service, backend.port, endpointSlicesOf, options) }
 }
 
 /** Returns the endpoints of an already resolved Service port. */
 function portEndpoints(
   service: Service,
   port: ServicePort,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
   return service.spec?.type === 'ExternalName' && options.disableExternalName
     ? []
-    : endpointsOf(service, port, 'TCP', slicesOf, options)
+    : collectReadyEndpoints(service, port, 'TCP', endpointSlicesOf, options)
 }
 
 /** Returns the endpoints of a Service's first port, or an empty list if there is no such Service or port. */
 export function firstPortEndpoints(
   service: Service | undefined,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
   const port = service?.spec?.ports?.[0]
-  return service === undefined || port === undefined ? [] : endpointsOf(service, port, 'TCP', slicesOf, options)
+  return service === undefined || port === undefined
+    ? []
+    : collectReadyEndpoints(service, port, 'TCP', endpointSlicesOf, options)
 }
 
 /**
  * Builds the backend for requests that match no rule: `--default-backend-service` if it has endpoints, otherwise the
  * built-in 404 server.
  */
-export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problems: Problem[]): Backend {
+export function buildDefaultBackend(
+  context: ReadContext,
+  endpointSlicesOf: EndpointSliceLookup,
+  problems: Problem[],
+): Backend {
   const { options, snapshot } = context
   const [namespace = '', name = ''] = (options.defaultBackendService ?? '').split('/')
   const service = name === '' ? undefined : snapshot.services.get(name, namespace)
-  const endpoints = firstPortEndpoints(service, slicesOf, options)
+  const endpoints = firstPortEndpoints(service, endpointSlicesOf, options)
   if (name !== '' && endpoints.length === 0) {
     const object: ObjectRef = { kind: 'Service', namespace, name }
     problems.push({

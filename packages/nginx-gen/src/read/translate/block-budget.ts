@@ -2,11 +2,11 @@
 // entries in the Lua routing table. Some features need a real `server` block, and each block makes every reload slower.
 // allowed-part.ts applies the result.
 
-import { captureNames } from '../annotations/captures.ts'
+import { listCaptureGroups } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { serverAnnotations } from '../annotations/server.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
-import { budgets } from '../flags/budgets.ts'
+import { resourceLimits } from '../flags/budgets.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { ParsedIngress } from './drafts.ts'
@@ -27,7 +27,7 @@ export function needsServerBlocks({ features, ingress, isCanary }: ParsedIngress
   if (ciphers !== undefined || prefersServerCiphers !== undefined) return true
   // A `server-alias` with a wildcard or regex needs a block, and so does a named capture group, such as `(?<id>…)`.
   if (aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return true
-  if (captureNames(ingress, prefix).size > 0) return true
+  if (listCaptureGroups(ingress, prefix).size > 0) return true
   return Object.entries(ingress.metadata?.annotations ?? {}).some(
     ([key, text]) => key.startsWith(`${prefix}/`) && annotationNeedsBlock(key.slice(prefix.length + 1), text),
   )
@@ -42,7 +42,9 @@ function annotationNeedsBlock(name: string, text: string): boolean {
 }
 
 /** Returns the maximum number of server blocks per namespace. */
-export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace }: ControllerOptions): number {
+export function serverBlockLimit({
+  maxServerBlocks = resourceLimits.serverBlocksPerNamespace,
+}: ControllerOptions): number {
   return maxServerBlocks
 }
 
@@ -50,14 +52,17 @@ export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace 
  * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Each distinct host
  * counts as one block. Older Ingresses have priority, and one that does not fit uses none of the limit.
  */
-export function overBlockBudget(needingBlocks: readonly ParsedIngress[], limit: number): readonly ParsedIngress[] {
-  const hosts = new Set<string>()
-  return needingBlocks
+export function findIngressesOverBlockLimit(
+  ingressesNeedingBlocks: readonly ParsedIngress[],
+  limit: number,
+): readonly ParsedIngress[] {
+  const admittedHosts = new Set<string>()
+  return ingressesNeedingBlocks
     .toSorted((a, b) => compareIngresses(a.ingress, b.ingress))
     .filter((parsed) => {
-      const newHosts = new Set(parsed.hosts.filter((host) => !hosts.has(host)))
-      if (hosts.size + newHosts.size > limit) return true
-      for (const host of newHosts) hosts.add(host)
+      const newHosts = new Set(parsed.hosts.filter((host) => !admittedHosts.has(host)))
+      if (admittedHosts.size + newHosts.size > limit) return true
+      for (const host of newHosts) admittedHosts.add(host)
       return false
     })
 }

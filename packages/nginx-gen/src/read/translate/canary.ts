@@ -9,9 +9,9 @@ import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
-import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
+import { hostOf, ingressBackendName, type LocationDraft, normalizePath } from './rule-parts.ts'
 
-const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
+const noMainPathMessage = 'expected an ordinary Ingress with the same host, path and path type, found none'
 
 /**
  * Attaches every canary Ingress in `ingresses`, which must be sorted oldest first, and removes the canary backends
@@ -28,11 +28,11 @@ export function attachCanaries(
   problems: Problem[],
 ): void {
   if (!ingresses.some((parsed) => parsed.isCanary)) return
-  const attached = new Set<string>()
+  const attachedBackendNames = new Set<string>()
   for (const parsed of ingresses) {
     if (!parsed.isCanary) continue
-    for (const { name, field, mainLocations } of canaryPaths(parsed, servers)) {
-      const canaryBackend = backends.get(name)
+    for (const { canaryBackendName, field, mainLocations } of canaryPaths(parsed, servers)) {
+      const canaryBackend = backends.get(canaryBackendName)
       if (canaryBackend === undefined) {
         // An earlier path has removed the backend, as described under COMPAT above.
         problems.push(unattachedProblem(parsed, field, 'another path of this canary has no main Ingress'))
@@ -40,21 +40,22 @@ export function attachCanaries(
       }
       const isAttached = attachToMainBackends(canaryBackend, parsed, mainLocations ?? [], backends)
       if (isAttached) {
-        attached.add(name)
+        attachedBackendNames.add(canaryBackendName)
         continue
       }
-      problems.push(unattachedProblem(parsed, field, noEqualPath))
+      problems.push(unattachedProblem(parsed, field, noMainPathMessage))
       const hostExists = mainLocations !== undefined
-      if (hostExists && canaryBackend.isCanaryOnly) backends.delete(name)
+      if (hostExists && canaryBackend.isCanaryOnly) backends.delete(canaryBackendName)
     }
   }
-  for (const [name, backend] of backends) if (backend.isCanaryOnly && !attached.has(name)) backends.delete(name)
+  for (const [name, backend] of backends)
+    if (backend.isCanaryOnly && !attachedBackendNames.has(name)) backends.delete(name)
 }
 
 /** One path of a canary Ingress, or its default backend. */
 interface CanaryPath {
   /** The name of the canary's backend. */
-  readonly name: string
+  readonly canaryBackendName: string
   /** The Ingress field to name in a warning. */
   readonly field: string
   /** The locations with the same host, path and path type. `undefined` if no other Ingress has the host. */
@@ -64,18 +65,19 @@ interface CanaryPath {
 function* canaryPaths(parsed: ParsedIngress, servers: ReadonlyMap<string, ServerDraft>): Iterable<CanaryPath> {
   const { spec } = parsed.ingress
   // The default backend of a canary applies to every location of the catch-all server.
-  const defaultBackend = backendName(parsed, spec?.defaultBackend)
+  const defaultBackend = ingressBackendName(parsed, spec?.defaultBackend)
   if (defaultBackend !== undefined) {
     const mainLocations = servers.get(catchAllHost)?.locations ?? []
-    yield { name: defaultBackend, field: 'spec.defaultBackend', mainLocations }
+    yield { canaryBackendName: defaultBackend, field: 'spec.defaultBackend', mainLocations }
   }
   for (const [i, rule] of (spec?.rules ?? []).entries()) {
     const server = servers.get(hostOf(rule))
     for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
-      const { path, pathType } = normalPath(rulePath)
+      const { path, pathType } = normalizePath(rulePath)
       const mainLocations = server?.locations.filter((other) => other.path === path && other.pathType === pathType)
-      const name = backendName(parsed, rulePath.backend)
-      if (name !== undefined) yield { name, field: `spec.rules[${i}].http.paths[${j}]`, mainLocations }
+      const canaryBackendName = ingressBackendName(parsed, rulePath.backend)
+      if (canaryBackendName !== undefined)
+        yield { canaryBackendName, field: `spec.rules[${i}].http.paths[${j}]`, mainLocations }
     }
   }
 }

@@ -7,13 +7,13 @@
 //
 // Source: ingress-nginx 1.15 controller.go (custom default backends).
 
-import { type ErrorHandling, errorHandling, substitutePrefix } from '../annotations/default-backend.ts'
+import { type ErrorHandling, errorHandling, substituteBackendPrefix } from '../annotations/default-backend.ts'
 import { hasStandbyBackends } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
 import { firstPortEndpoints } from './backends.ts'
 import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
-import type { SlicesOf } from './endpoints.ts'
+import type { EndpointSliceLookup } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
 /**
@@ -22,29 +22,30 @@ import type { LocationDraft } from './rule-parts.ts'
  * The `features` of an Ingress or location are its parsed annotations. Their `errorHandling` part has the `service`
  * that `default-backend` names, and the status `codes` of `custom-http-errors`.
  */
-export function attachDefaultBackends(
+export function attachCustomDefaultBackends(
   ingresses: readonly ParsedIngress[],
   servers: ReadonlyMap<string, ServerDraft>,
   backends: Map<string, BackendDraft>,
   context: ReadContext,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
 ): void {
   const hasSubstitutes = ingresses.some(({ features }) => featureOf(features, errorHandling).service !== undefined)
   if (!hasSubstitutes) return
   for (const server of servers.values()) {
     for (const [index, location] of server.locations.entries()) {
       const { service } = featureOf(location.features, errorHandling)
-      if (service !== undefined) server.locations[index] = withSubstitute(location, backends, context, slicesOf)
+      if (service !== undefined)
+        server.locations[index] = attachSubstitute(location, backends, context, endpointSlicesOf)
     }
   }
 }
 
 /** Adds the substitute of one location to `backends` if it applies, and returns the updated location. */
-function withSubstitute(
+function attachSubstitute(
   location: LocationDraft,
   backends: Map<string, BackendDraft>,
   context: ReadContext,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
 ): LocationDraft {
   const handling = featureOf(location.features, errorHandling)
   const main = backends.get(location.backend)
@@ -55,17 +56,17 @@ function withSubstitute(
   if (location.backend === defaultBackendName) return location
 
   if (hasStandbyBackends(context.options)) {
-    const substitute = readSubstitute(namespace, handling.service, context, slicesOf)
-    const name = addBackend(substitute, main, backends)
+    const substitute = readSubstitute(namespace, handling.service, context, endpointSlicesOf)
+    const name = addSubstituteBackend(substitute, main, backends)
     return withErrorHandling(location, { ...handling, backend: name, isStandby: true })
   }
 
   const replacesMain = main.endpoints.length === 0
   const servesErrorPages = (handling.codes ?? []).length > 0
   if (!replacesMain && !servesErrorPages) return location
-  const substitute = readSubstitute(namespace, handling.service, context, slicesOf)
+  const substitute = readSubstitute(namespace, handling.service, context, endpointSlicesOf)
   if (substitute.endpoints.length === 0) return location
-  const name = addBackend(substitute, main, backends)
+  const name = addSubstituteBackend(substitute, main, backends)
   const updated = withErrorHandling(location, { ...handling, backend: name })
   return replacesMain ? { ...updated, backend: name } : updated
 }
@@ -78,15 +79,20 @@ interface Substitute {
   readonly endpoints: readonly BackendEndpoint[]
 }
 
-function readSubstitute(namespace: string, serviceName: string, context: ReadContext, slicesOf: SlicesOf): Substitute {
+function readSubstitute(
+  namespace: string,
+  serviceName: string,
+  context: ReadContext,
+  endpointSlicesOf: EndpointSliceLookup,
+): Substitute {
   const service = context.snapshot.services.get(serviceName, namespace)
-  const endpoints = firstPortEndpoints(service, slicesOf, context.options)
+  const endpoints = firstPortEndpoints(service, endpointSlicesOf, context.options)
   return { namespace, serviceName, port: String(service?.spec?.ports?.[0]?.port ?? ''), endpoints }
 }
 
 /** Adds the substitute to `backends` unless an earlier location has done so, and returns its backend name. */
-function addBackend(substitute: Substitute, main: BackendDraft, backends: Map<string, BackendDraft>): string {
-  const name = backendNameOf(substitute, backends)
+function addSubstituteBackend(substitute: Substitute, main: BackendDraft, backends: Map<string, BackendDraft>): string {
+  const name = chooseSubstituteName(substitute, backends)
   if (backends.has(name)) return name
   // The new backend keeps the load balancing of the main one, but not its affinity or canaries.
   backends.set(name, {
@@ -108,8 +114,11 @@ function addBackend(substitute: Substitute, main: BackendDraft, backends: Map<st
  * Returns `custom-default-backend-NAMESPACE-SERVICE`. Two Services can give the same name, as `shop/eu-api` and
  * `shop-eu/api` do. The later one then gets the suffix `_NAMESPACE`.
  */
-function backendNameOf({ namespace, serviceName }: Substitute, backends: ReadonlyMap<string, BackendDraft>): string {
-  const name = `${substitutePrefix}${namespace}-${serviceName}`
+function chooseSubstituteName(
+  { namespace, serviceName }: Substitute,
+  backends: ReadonlyMap<string, BackendDraft>,
+): string {
+  const name = `${substituteBackendPrefix}${namespace}-${serviceName}`
   const suffixed = `${name}_${namespace}`
   const existing = backends.get(name)
   if (existing !== undefined) {

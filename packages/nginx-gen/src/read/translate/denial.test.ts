@@ -7,10 +7,10 @@ import { simulateRequest } from '../../simulate/run.ts'
 import { secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
 import { simulatedOptions } from '../../testing/sync-cluster.ts'
-import { gatewayBasics, settings, site } from '../../testing/sync-objects.ts'
+import { gatewayBaseObjects, settingsConfigMap, simpleIngress } from '../../testing/sync-objects.ts'
 
 const translated = (objects, options = {}) =>
-  translateCluster(snapshotOf([...gatewayBasics, ...objects]), { ...simulatedOptions, ...options })
+  translateCluster(snapshotOf([...gatewayBaseObjects, ...objects]), { ...simulatedOptions, ...options })
 
 function statusOf({ value }, path, host = 'a.example.org') {
   const { outcome } = simulateRequest(renderConfig(value), { host, path })
@@ -46,15 +46,19 @@ it.each([
 ])(
   'a rejected Ingress with %j, the settings %j and the path %s gives %i there, and %i on the rest of the host',
   (annotations, data, path, ...statuses) => {
-    const rejected = site('admin', { ...annotations, 'limit-rps': 'many' }, { host: 'a.example.org', path })
-    const translation = translated([site('a', { 'enable-global-auth': 'false' }), rejected, settings(data)])
+    const rejected = simpleIngress('admin', { ...annotations, 'limit-rps': 'many' }, { host: 'a.example.org', path })
+    const translation = translated([
+      simpleIngress('a', { 'enable-global-auth': 'false' }),
+      rejected,
+      settingsConfigMap(data),
+    ])
     expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual(statuses)
     expect([translation.accepted, translation.refused]).toMatchObject([[{ name: 'a' }], [{ name: 'admin' }]])
   },
 )
 
 it('a denial omits the hosts and paths that got its Ingress rejected', () => {
-  const one = site('a', { 'auth-type': 'basic' }, { host: ['a.example.org', 'a;b'], tls: 'x\ny' })
+  const one = simpleIngress('a', { 'auth-type': 'basic' }, { host: ['a.example.org', 'a;b'], tlsSecretName: 'x\ny' })
   one.spec.rules[0].http.paths.push({ path: '/\n' })
   expect(translated([one]).value.servers.map(({ host, locations }) => [host, locations.length])).toEqual([
     ['_', 1],
@@ -79,13 +83,13 @@ describe('an Ingress with access rules that exceeds a limit returns 503 on its o
     ['certificates', {}, '/admin', addCertificates],
     ['capture groups', { 'use-regex': 'true' }, `/admin${times(33, (at) => `(?<g${at}>x?)`).join('')}`, () => {}],
   ])('too many %s', (_, annotations, path, grow) => {
-    const large = site(
+    const large = simpleIngress(
       'admin',
       { ...annotations, 'auth-url': 'http://auth.example/' },
-      { host: 'a.example.org', path, minute: 5 },
+      { host: 'a.example.org', path, creationMinute: 5 },
     )
     grow(large.spec)
-    const translation = translated([site('a'), large])
+    const translation = translated([simpleIngress('a'), large])
     expect(translation.problems).toContainEqual(expect.objectContaining({ code: 'NGX_BUDGET' }))
     expect([statusOf(translation, '/admin'), statusOf(translation, '/shop')]).toEqual([503, 200])
     expect(translation.refused).toMatchObject([{ name: 'admin' }])
@@ -93,8 +97,12 @@ describe('an Ingress with access rules that exceeds a limit returns 503 on its o
 
   it('a named capture group with no server block left', () => {
     const annotations = { 'auth-url': 'http://auth.example/', 'use-regex': 'true' }
-    const late = site('admin', annotations, { host: 'a.example.org', path: '/admin/(?<rest>.*)', minute: 5 })
-    const translation = translated([site('a'), late], { maxServerBlocks: 0 })
+    const late = simpleIngress('admin', annotations, {
+      host: 'a.example.org',
+      path: '/admin/(?<rest>.*)',
+      creationMinute: 5,
+    })
+    const translation = translated([simpleIngress('a'), late], { maxServerBlocks: 0 })
     expect([statusOf(translation, '/admin/x'), statusOf(translation, '/shop')]).toEqual([503, 200])
   })
 })
@@ -111,7 +119,7 @@ describe('--max-server-blocks', () => {
     [{ 'use-regex': 'true', 'auth-type': 'basic' }, '/(?<rest>.*)'],
     [{ 'use-regex': 'true', 'upstream-vhost': '$1' }, '/(.*)'],
   ])('counts %j with the path %s', (annotations, path) => {
-    const objects = [ca, site('a', annotations, { path })]
+    const objects = [ca, simpleIngress('a', annotations, { path })]
     expect([
       blocks(translated(objects, { maxServerBlocks: 1 })),
       blocks(translated(objects, { maxServerBlocks: 0 })),
@@ -121,11 +129,11 @@ describe('--max-server-blocks', () => {
   it('favours the older Ingresses of each namespace, and denies a protected one over the limit', () => {
     const tls = { 'auth-tls-secret': 'shop/ca' }
     const objects = [
-      site('a', tls, { minute: 2 }),
-      site('b', tls),
-      site('same-host', tls, { host: 'b.example.org', path: '/x', minute: 3 }),
-      site('routed', { 'rewrite-target': '/$1', 'server-alias': 'x.example' }, { minute: 3 }),
-      site('bar/c', { 'ssl-ciphers': 'HIGH' }, { minute: 3 }),
+      simpleIngress('a', tls, { creationMinute: 2 }),
+      simpleIngress('b', tls),
+      simpleIngress('same-host', tls, { host: 'b.example.org', path: '/x', creationMinute: 3 }),
+      simpleIngress('routed', { 'rewrite-target': '/$1', 'server-alias': 'x.example' }, { creationMinute: 3 }),
+      simpleIngress('bar/c', { 'ssl-ciphers': 'HIGH' }, { creationMinute: 3 }),
     ]
     const translation = translated([ca, ...objects], { maxServerBlocks: 1 })
     expect([translation.refused, statusOf(translation, '/')]).toMatchObject([[{ name: 'a' }], 503])

@@ -2,23 +2,23 @@
 // authentication or an allow list. Without it, requests could fall through to another Ingress that lacks those rules.
 //
 // A denial has the paths of the rejected Ingress, and a marker. The code that builds nginx's locations finds the marker
-// with `denialIn`, and makes those paths return 503.
+// with `denialMarkerOf`, and makes those paths return 503.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
-import { namedGroups } from '../../language/syntax/snippet.ts'
-import { literalStart } from '../../language/values/literal-start.ts'
+import { captureGroupNames } from '../../language/syntax/snippet.ts'
+import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
 import { flag } from '../../language/values/values.ts'
 import { withoutCaptureNames } from '../annotations/captures.ts'
 import { annotations } from '../annotations/registry.ts'
-import { isUsablePattern } from '../annotations/rewrite.ts'
-import { restrictsAccess } from '../config-map/security.ts'
+import { isValidPathRegex } from '../annotations/rewrite.ts'
+import { accessRestrictionPattern } from '../config-map/security.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { ReadContext } from './drafts.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
-import { inspect } from './select.ts'
+import { findInvalidField } from './select.ts'
 
 /** The key that marks an Ingress as a denial. A symbol survives copying, and cannot come from the cluster. */
-const marker: unique symbol = Symbol('denial')
+const denialMarker: unique symbol = Symbol('denial')
 
 /**
  * The host-wide protection that a rejected Ingress had, which determines what else its denial blocks:
@@ -27,19 +27,19 @@ const marker: unique symbol = Symbol('denial')
  * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
  *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
  */
-export type HostGuard = 'client-certificates' | 'server-snippet'
+export type HostProtection = 'client-certificates' | 'server-snippet'
 
-/** The marker on a denial. `hostGuard` is set if it blocks whole hosts as well as its paths. */
-interface Denial {
-  readonly hostGuard: HostGuard | undefined
+/** The marker on a denial. `hostProtection` is set if it blocks whole hosts as well as its paths. */
+interface DenialMarker {
+  readonly hostProtection: HostProtection | undefined
 }
 
 /** Returns the marker if the Ingress is a denial or a copy of one, and otherwise `undefined`. */
-export function denialIn(ingress: Ingress): Denial | undefined {
-  return (ingress as { readonly [marker]?: Denial })[marker]
+export function denialMarkerOf(ingress: Ingress): DenialMarker | undefined {
+  return (ingress as { readonly [denialMarker]?: DenialMarker })[denialMarker]
 }
 
-type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOptions }
+type DenialContext = Pick<ReadContext, 'settings'> & { readonly options: ControllerOptions }
 
 /**
  * How closely a denial copies the rejected Ingress:
@@ -52,28 +52,36 @@ type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOpt
 type DenialMode = 'whole' | 'prefixes' | 'routed'
 
 /** Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules. */
-export function denialOf(ingress: Ingress, context: Context, mode: DenialMode = 'whole'): Ingress | undefined {
+export function buildDenialIfProtected(
+  ingress: Ingress,
+  context: DenialContext,
+  mode: DenialMode = 'whole',
+): Ingress | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   if (isCanary(annotationValues) || !hasAccessRules(annotationValues, context)) return undefined
-  return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostGuardOf(ingress, context))
+  return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostProtectionOf(ingress, context))
 }
 
 /**
  * Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. Only a
- * canary gets none. `guard` overrides the host-wide protection that the annotations give.
+ * canary gets none. `hostProtection` overrides the host-wide protection that the annotations give.
  */
-export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
+export function buildStrictDenial(
+  ingress: Ingress,
+  context: DenialContext,
+  hostProtection?: HostProtection,
+): Ingress | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   return isCanary(annotationValues)
     ? undefined
-    : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
+    : buildDenial(ingress, context, 'whole', hostProtection ?? hostProtectionOf(ingress, context))
 }
 
 /** Describes the responses that a denial is meant to cause, for use in messages. */
-export function effectOfDenial(denial: Ingress): string {
-  const guard = denialIn(denial)?.hostGuard
-  if (guard === undefined) return 'its paths get 503'
-  const status = guard === 'server-snippet' ? 503 : 403
+export function describeDenialEffect(denial: Ingress): string {
+  const hostProtection = denialMarkerOf(denial)?.hostProtection
+  if (hostProtection === undefined) return 'its paths get 503'
+  const status = hostProtection === 'server-snippet' ? 503 : 403
   return `all requests for its hosts get ${status}`
 }
 
@@ -86,7 +94,7 @@ function isCanary(annotationValues: ReadonlyMap<string, string>): boolean {
 }
 
 /** Returns the annotations that have the controller's prefix, keyed by name without that prefix. */
-function controllerAnnotations({ metadata }: Ingress, { options }: Context): ReadonlyMap<string, string> {
+function controllerAnnotations({ metadata }: Ingress, { options }: DenialContext): ReadonlyMap<string, string> {
   const prefix = `${options.annotationsPrefix}/`
   const annotationValues = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(prefix))
   return new Map(annotationValues.map(([key, text]) => [key.slice(prefix.length), text]))
@@ -96,16 +104,22 @@ function controllerAnnotations({ metadata }: Ingress, { options }: Context): Rea
  * Returns the host-wide protection of an Ingress, if any. If snippets are disabled, a `server-snippet` never protected
  * the host, so it must not block it now.
  */
-export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
+export function hostProtectionOf(ingress: Ingress, context: DenialContext): HostProtection | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   if (annotationValues.has('auth-tls-secret')) return 'client-certificates'
-  // `restrictsAccess` is a regex that finds directives such as `deny`, `auth_basic` or `return 403`.
+  // `accessRestrictionPattern` is a regex that finds directives such as `deny`, `auth_basic` or `return 403`.
   const restrictsHost =
-    context.settings['allow-snippet-annotations'] && restrictsAccess.test(annotationValues.get('server-snippet') ?? '')
+    context.settings['allow-snippet-annotations'] &&
+    accessRestrictionPattern.test(annotationValues.get('server-snippet') ?? '')
   return restrictsHost ? 'server-snippet' : undefined
 }
 
-function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostGuard: HostGuard | undefined): Ingress {
+function buildDenial(
+  ingress: Ingress,
+  context: DenialContext,
+  mode: DenialMode,
+  hostProtection: HostProtection | undefined,
+): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
   const annotationValues = controllerAnnotations(ingress, context)
   // An invalid `use-regex` value counts as true, because its author may have meant that.
@@ -113,7 +127,8 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
   const usesRegex = isRegexEnabled || annotationValues.has('rewrite-target')
   // The hosts, paths and `tls` entries that are malformed or look malicious are dropped, so that the denial is not
   // rejected.
-  const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
+  const isValid = (spec: NonNullable<Ingress['spec']>): boolean =>
+    findInvalidField({ spec }, context.options) === undefined
   const rules: NonNullable<NonNullable<Ingress['spec']>['rules']>[number][] = []
   for (const rule of ingress.spec?.rules ?? []) {
     const { http, ...ruleWithoutPaths } = rule
@@ -139,7 +154,7 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
       annotations: { ...Object.fromEntries(otherAnnotations), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
     },
     spec: { ...spec, rules, tls: validTls },
-    [marker]: { hostGuard },
+    [denialMarker]: { hostProtection },
   }
   return denial
 }
@@ -153,10 +168,10 @@ function deniedPath(
   // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
   // block.
   const pattern = withoutCaptureNames(path)
-  const isUsable = !usesRegex || (mode === 'whole' && isUsablePattern(pattern))
-  if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
+  const isUsable = !usesRegex || (mode === 'whole' && isValidPathRegex(pattern))
+  if (isUsable && captureGroupNames(pattern).length === 0) return { path: pattern, pathType }
   // Otherwise deny more: everything under the regex's literal prefix, such as `/api/` for `/api/(.*)`.
-  return { path: literalStart(pattern) || '/', pathType }
+  return { path: regexLiteralPrefix(pattern) || '/', pathType }
 }
 
 /** The annotations that restrict access. `enable-global-auth` can only lift a restriction, so it is not one of them. */
@@ -169,7 +184,7 @@ const accessAnnotations: ReadonlySet<string> = new Set(
 
 /** Reports whether an annotation, given by its name without the prefix and its value, restricts access. */
 export function isAccessAnnotation(name: string, text: string): boolean {
-  return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
+  return accessAnnotations.has(name) || (name.endsWith('-snippet') && accessRestrictionPattern.test(text))
 }
 
 /** Reports whether an Ingress's annotations, or the ConfigMap's global authentication or allow list, protect it. */

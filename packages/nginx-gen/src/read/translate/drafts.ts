@@ -7,10 +7,10 @@ import type { Backend, CanaryPolicy, CookieAffinity } from '../model/backend.ts'
 import type { ExtendedOptions } from '../model/extended-options.ts'
 import type { FeatureValues } from '../model/location.ts'
 import type { ConfigFile } from '../model/tls.ts'
-import type { BackendScope, LocationDraft, RuleParts } from './rule-parts.ts'
+import type { BackendNamingScope, IngressRuleParts, LocationDraft } from './rule-parts.ts'
 
 /** An Ingress with its parsed annotations, its rules, and the problems found in it. */
-export interface ParsedIngress extends RuleParts, BackendScope {
+export interface ParsedIngress extends IngressRuleParts, BackendNamingScope {
   readonly ingress: Ingress
   readonly ref: ObjectRef
   readonly namespace: string
@@ -18,10 +18,10 @@ export interface ParsedIngress extends RuleParts, BackendScope {
   /** The parsed annotations: one value for each annotation family (group of related annotations). */
   readonly features: FeatureValues
   /** If set, the reason why the Ingress's paths return 503 to every request. */
-  readonly denied: string | undefined
+  readonly denialReason: string | undefined
   readonly problems: readonly Problem[]
   /** Whether the Ingress was rejected, so that none of it is served. */
-  readonly isRefused: boolean
+  readonly isRejected: boolean
   /** The files that the annotations need, such as an htpasswd file. */
   readonly files: readonly ConfigFile[]
   /** Whether the Ingress is a canary. Its rules then create no servers or locations. */
@@ -34,12 +34,12 @@ export interface ReadContext {
   readonly settings: Settings
   readonly options: ExtendedOptions
   /** The access-restricting ConfigMap keys that could not be applied. The paths that they would protect are denied. */
-  readonly unapplied?: readonly string[]
+  readonly unappliedKeys?: readonly string[]
   /**
    * Returns the error with which nginx rejected a Secret, ConfigMap or route regex. `key` is the `versionKey` of the
    * object, or the anchored regex. If set, this function is used instead of the table `GatewayOptions.rejected`.
    */
-  readonly rejectionOf?: (key: string) => string | undefined
+  readonly lookUpNginxError?: (key: string) => string | undefined
   /**
    * When a TLS Secret is updated with invalid data, the snapshot may keep its previous certificate and key. For such a
    * Secret, this returns what is wrong with the update.
@@ -79,5 +79,5 @@ export interface BackendDraft extends Backend {
    * The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through
    * `spec.defaultBackend`.
    */
-  readonly origin?: { readonly ingress: Ingress; readonly isFromDefaultBackend: boolean } | undefined
+  readonly settingsOrigin?: { readonly ingress: Ingress; readonly isFromDefaultBackend: boolean } | undefined
 }

@@ -2,15 +2,15 @@ import { type EndpointSlice, type Service, snapshotOf } from '@kubewire/kube-mod
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { describe, expect, it } from 'vitest'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { endpointsOf, findServicePort, indexSlices } from './endpoints.ts'
+import { collectReadyEndpoints, findServicePort, indexEndpointSlices } from './endpoints.ts'
 
 function endpoints(one: Service, slices: readonly EndpointSlice[], port = '80', zone?: string): readonly string[] {
   const found = findServicePort(one, port)
   const options = { ...defaultControllerOptions, topologyAwareRouting: zone !== undefined, zone }
-  const slicesOf = indexSlices(snapshotOf(slices))
+  const slicesOf = indexEndpointSlices(snapshotOf(slices))
   return found === undefined
     ? []
-    : endpointsOf(one, found, 'TCP', slicesOf, options).map(({ address, port }) => `${address}:${port}`)
+    : collectReadyEndpoints(one, found, 'TCP', slicesOf, options).map(({ address, port }) => `${address}:${port}`)
 }
 
 describe('endpoints of a Service port', () => {

@@ -1,5 +1,5 @@
 // Computes the endpoints of a Service port from EndpointSlices or an ExternalName, for HTTP backends and streams.
-// Addresses that `whyForbidden` rejects are dropped, so that a Service cannot point nginx at a loopback or link-local
+// Addresses that `whyDestinationForbidden` rejects are dropped, so that a Service cannot point nginx at a loopback or link-local
 // address or at the controller's own ports.
 // Source: ingress-nginx 1.15 internal/ingress/controller/endpointslices.go and serviceEndpoints.
 
@@ -12,15 +12,15 @@ import {
   type ServicePort,
   serviceNameLabel,
 } from '@kubewire/kube-model'
-import { whyForbidden } from '../destinations/policy.ts'
+import { whyDestinationForbidden } from '../destinations/policy.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
 
-/** Returns the EndpointSlices of a Service. `indexSlices` builds this function. */
-export type SlicesOf = (namespace: string, service: string) => readonly EndpointSlice[]
+/** Returns the EndpointSlices of a Service. `indexEndpointSlices` builds this function. */
+export type EndpointSliceLookup = (namespace: string, service: string) => readonly EndpointSlice[]
 
 /** Indexes the slices of a snapshot by the Service they belong to. */
-export function indexSlices(snapshot: ClusterSnapshot): SlicesOf {
+export function indexEndpointSlices(snapshot: ClusterSnapshot): EndpointSliceLookup {
   const index = new Map<string, EndpointSlice[]>()
   for (const slice of snapshot.endpointSlices) {
     const service = slice.metadata?.labels?.[serviceNameLabel]
@@ -41,7 +41,8 @@ const noSlices: readonly EndpointSlice[] = []
  */
 export function findServicePort(service: Service, port: string): ServicePort | undefined {
   return service.spec?.ports?.find(
-    (candidate) => String(candidate.port) === port || targetText(candidate) === port || (candidate.name ?? '') === port,
+    (candidate) =>
+      String(candidate.port) === port || targetPortText(candidate) === port || (candidate.name ?? '') === port,
   )
 }
 
@@ -49,24 +50,25 @@ export function findServicePort(service: Service, port: string): ServicePort | u
  * Returns the ready endpoints of a Service port, without duplicates, in the order of the slices. Topology hints may
  * limit them to the controller's zone. An ExternalName Service gives its target instead.
  */
-export function endpointsOf(
+export function collectReadyEndpoints(
   service: Service,
   port: ServicePort,
   protocol: 'TCP' | 'UDP',
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
   if (service.spec?.type === 'ExternalName') return allowedExternalTarget(service, port, options)
   const zone = hintedZone(service, options)
   const byAddress = new Map<string, BackendEndpoint>()
   const { namespace = 'default', name = '' } = service.metadata ?? {}
-  for (const slice of slicesOf(namespace, name)) {
+  for (const slice of endpointSlicesOf(namespace, name)) {
     const ports = slicePorts(slice, port, protocol)
     for (const endpoint of hintedEndpoints(slice, zone, service)) {
       if (endpoint.conditions?.ready === false) continue
       for (const portNumber of ports) {
         for (const address of endpoint.addresses ?? []) {
-          if (whyForbidden({ address, port: portNumber, use: 'endpoint' }, options) !== undefined) continue
+          if (whyDestinationForbidden({ address, port: portNumber, purpose: 'endpoint' }, options) !== undefined)
+            continue
           byAddress.set(`${address} ${portNumber}`, { address, port: portNumber })
         }
       }
@@ -80,20 +82,20 @@ function allowedExternalTarget(
   port: ServicePort,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
-  return externalTarget(service, port).filter((target) => {
+  return parseExternalNameTarget(service, port).filter((target) => {
     // The addresses of a DNS name are not known yet. They are checked at run time, when the name is resolved.
     const isDnsName = parseIp(target.address) === undefined
-    return isDnsName || whyForbidden({ ...target, use: 'endpoint' }, options) === undefined
+    return isDnsName || whyDestinationForbidden({ ...target, purpose: 'endpoint' }, options) === undefined
   })
 }
 
-const dnsName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/
+const dnsNamePattern = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/
 
 /**
  * Returns the name or address that an ExternalName Service points to, even if it is forbidden, as a list of one. The
  * list is empty if the name is malformed. The port is the numeric `targetPort`, or else the Service port.
  */
-export function externalTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
+export function parseExternalNameTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
   const externalName = service.spec?.externalName ?? ''
   // `localhost` becomes an IP address, so that the check for loopback addresses applies to it.
   const name = externalName.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
@@ -101,7 +103,7 @@ export function externalTarget(service: Service, port: ServicePort): readonly Ba
   const portNumber = Number.isInteger(target) && target > 0 ? target : port.port
   if (parseIp(name) !== undefined) return [{ address: name, port: portNumber }]
   const isMalformedIp = /^[0-9.]+$/.test(name)
-  if (isMalformedIp || !dnsName.test(name)) return []
+  if (isMalformedIp || !dnsNamePattern.test(name)) return []
   // Keeps a trailing dot, which stops the resolver from applying its search list.
   return [{ address: externalName, port: portNumber }]
 }
@@ -153,6 +155,6 @@ function hintedEndpoints(
 }
 
 /** Returns the target port as text. A missing one is `0`, as in the Go code of ingress-nginx. */
-function targetText(port: ServicePort): string {
+function targetPortText(port: ServicePort): string {
   return port.targetPort === undefined ? '0' : String(port.targetPort)
 }

@@ -5,9 +5,9 @@
 import type { Ingress } from '@kubewire/kube-model'
 import type { ResolvedFilters, ResolvedRule } from '@kubewire/kube-model/gateway'
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { budgets, whyTooLarge } from '../flags/budgets.ts'
+import { resourceLimits, whyTooLarge } from '../flags/budgets.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 
 /**
  * The estimated size of each host and each path of an Ingress, without annotations. It covers the first
@@ -19,7 +19,7 @@ const includedPathBytes = 128
 const copiesPerPath = 3
 
 /** Returns the size in bytes of one location's settings, including the content that they copied from ConfigMaps. */
-export const settingsBytes: (features: FeatureValues) => number = oncePerObject((features: FeatureValues) =>
+export const settingsBytes: (features: FeatureValues) => number = memoizeByIdentity((features: FeatureValues) =>
   byteLength(JSON.stringify(features)),
 )
 
@@ -32,23 +32,23 @@ export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): 
   const paths = rules.flatMap(({ http }) => http?.paths ?? [])
   const entryBytes = (rules.length + paths.length) * (bytesPerEntry + annotationBytes)
   const excessPathBytes = sum(paths, ({ path }) => Math.max(byteLength(path ?? '') - includedPathBytes, 0))
-  const bytes = entryBytes + copiesPerPath * excessPathBytes + comparisonBytes(spec)
+  const bytes = entryBytes + copiesPerPath * excessPathBytes + certificateMatchingCost(spec)
   return whyTooLarge(bytes, 'split it, or shorten its annotations')
 }
 
 /** Reports whether matching an Ingress's hosts against its certificates would alone exceed the size limit. */
 export function hasTooManyCertificates({ spec }: Ingress): boolean {
-  return comparisonBytes(spec) > budgets.expandedBytes
+  return certificateMatchingCost(spec) > resourceLimits.maxExpandedBytes
 }
 
 /**
  * Returns the cost of comparing each host that no `tls` entry lists with every certificate. This costs time rather than
  * memory, so each comparison is charged as 64 bytes against the size limit.
  */
-function comparisonBytes(spec: Ingress['spec']): number {
+function certificateMatchingCost(spec: Ingress['spec']): number {
   const { rules = [], tls = [] } = spec ?? {}
-  const listed = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
-  const unlistedHosts = rules.filter(({ host = '' }) => !listed.has(host))
+  const tlsHosts = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
+  const unlistedHosts = rules.filter(({ host = '' }) => !tlsHosts.has(host))
   return 64 * unlistedHosts.length * tls.length
 }
 
@@ -64,8 +64,8 @@ export function whyRouteTooLarge(
   copies: number,
   rewriteBytes: (filters: ResolvedFilters) => number,
 ): string | undefined {
-  const { perCopy, once } = bytesOfRules(rules)
-  let bytes = copies * perCopy + once
+  const { bytesPerCopy, sharedBytes } = bytesOfRules(rules)
+  let bytes = copies * bytesPerCopy + sharedBytes
   // `rewrite-target` uses the matched path as its regex, so the matches of a rule cannot share such settings. Each
   // match gets its own copy for each target (backend of the rule).
   for (const { matches, targets } of rules)
@@ -74,14 +74,14 @@ export function whyRouteTooLarge(
 }
 
 /**
- * Estimates the bytes that rules need for each listener and hostname (`perCopy`), and for their filters, which are
- * stored only `once`. The constants are rough allowances for the overhead of each item.
+ * Estimates the bytes that rules need for each listener and hostname (`bytesPerCopy`), and for their filters, which are
+ * stored only `sharedBytes`. The constants are rough allowances for the overhead of each item.
  */
-const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
+const bytesOfRules = memoizeByIdentity((rules: readonly ResolvedRule[]) => {
   const filters = new Set(rules.flatMap(({ targets }) => targets.map((target) => target.filters)))
   return {
-    perCopy: sum(rules, ({ matches, targets }) => 2 * byteLength(JSON.stringify(matches)) + 512 * targets.length),
-    once: sum(filters, filterBytes),
+    bytesPerCopy: sum(rules, ({ matches, targets }) => 2 * byteLength(JSON.stringify(matches)) + 512 * targets.length),
+    sharedBytes: sum(filters, filterBytes),
   }
 })
 

@@ -8,7 +8,7 @@ import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../../contr
 import { parseValue } from '../../language/values/values.ts'
 import { configMap, secret } from '../../testing/objects.ts'
 import { pem } from '../../testing/pem.ts'
-import { shop } from '../../testing/shop.ts'
+import { renderShop } from '../../testing/shop.ts'
 import { annotations } from '../annotations/registry.ts'
 import { parseSetting } from '../config-map/parse.ts'
 import { settings } from '../config-map/registry.ts'
@@ -78,7 +78,7 @@ function isDenied({ translation }) {
 }
 
 it('the base Ingress of these tests is served if every value is valid', () => {
-  const built = shop({ ...base, options: { modules } })
+  const built = renderShop({ ...base, options: { modules } })
   expect([isDenied(built), built.problems]).toEqual([false, []])
 })
 
@@ -96,7 +96,7 @@ it.each(subjects)('an invalid $name fails closed', ({ name, isInvalid, input }) 
   fc.assert(
     fc.property(garbage, fc.boolean(), (text, validatesAnnotations) => {
       fc.pre(isInvalid(text, validatesAnnotations))
-      const built = shop({ ...base, ...input(text), options: { modules, validatesAnnotations } })
+      const built = renderShop({ ...base, ...input(text), options: { modules, validatesAnnotations } })
       expect(built.problems.map(({ path }) => path).join()).toContain(name)
       expect(isDenied(built) || strictest[name]?.(built.text)).toBe(true)
     }),
@@ -121,7 +121,7 @@ it.each([
 ])('if nginx rejects the server-snippet %s, Ingresses are denied: %s', (text, denied) => {
   const data = { 'server-snippet': text }
   const snapshot = withoutLeftOut(snapshotOf([configMap('a/b', data)]), 'a/b', new Map(Object.entries(data)))
-  expect(isDenied(shop({ configMap: mainConfigMap(snapshot, 'a/b').data }))).toBe(denied)
+  expect(isDenied(renderShop({ configMap: mainConfigMap(snapshot, 'a/b').data }))).toBe(denied)
 })
 
 it.each([
@@ -129,6 +129,6 @@ it.each([
   ['DetectionOnly', false],
 ])('without the ModSecurity module, SecRuleEngine %s denies the Ingress: %s', (mode, denied) => {
   const rules = { 'enable-modsecurity': 'true', 'modsecurity-snippet': `SecRuleEngine ${mode}` }
-  expect(isDenied(shop({ configMap: rules }))).toBe(denied)
-  expect(isDenied(shop({ configMap: base.configMap, annotations: rules }))).toBe(denied)
+  expect(isDenied(renderShop({ configMap: rules }))).toBe(denied)
+  expect(isDenied(renderShop({ configMap: base.configMap, annotations: rules }))).toBe(denied)
 })

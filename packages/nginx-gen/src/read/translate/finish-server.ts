@@ -8,9 +8,9 @@ import { defaultCertificateId } from '../model/tls.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
-import { orderPaths } from './order-paths.ts'
-import { aliasesOf, wantedAliases } from './servers.ts'
-import { certificateOf, createCertificateStore, type HostCertificate } from './tls.ts'
+import { buildOrderedLocations } from './order-paths.ts'
+import { effectiveAliases, requestedAliases } from './servers.ts'
+import { createCertificateStore, type HostCertificate, selectCertificate } from './tls.ts'
 
 /** A finished server, and its certificate for `Model.tls`. */
 export interface FinishedServer {
@@ -28,13 +28,13 @@ export function finishServer(
 ): FinishedServer {
   const { host, ingresses } = draft
   const hostSettings = mergeHostSettings(ingresses)
-  const certificate = certificateOf(host, ingresses, createCertificateStore(context), problems)
+  const certificate = selectCertificate(host, ingresses, createCertificateStore(context), problems)
   const isPassthrough = context.options.sslPassthrough && hostSettings.wantsPassthrough
-  const { locations, usesRegex } = orderPaths(host, draft.locations, problems)
+  const { locations, usesRegex } = buildOrderedLocations(host, draft.locations, problems)
   problems.push(...ignoredAliasProblems(draft, drafts, context))
   const server: Server = {
     host,
-    aliases: aliasesOf(draft, drafts),
+    aliases: effectiveAliases(draft, drafts),
     locations,
     usesRegex,
     // A host without its own certificate has the ID of the default certificate, or `undefined` if it has no TLS.
@@ -58,7 +58,7 @@ function ignoredAliasProblems(
   drafts: ReadonlyMap<string, ServerDraft>,
   { options }: ReadContext,
 ): readonly Problem[] {
-  const { aliasOwner, names } = wantedAliases(draft)
+  const { aliasOwner, names } = requestedAliases(draft)
   if (aliasOwner === undefined) return []
   return names.flatMap((alias): readonly Problem[] => {
     const hostOwner = drafts.get(alias)?.ingresses[0]

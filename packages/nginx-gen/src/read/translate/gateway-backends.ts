@@ -14,17 +14,17 @@ import { gatewayBackendName } from '../model/gateway.ts'
 import type { FeatureValues } from '../model/location.ts'
 
 /** Returns the backend name for a Service port. With affinity, a hash of the affinity settings is appended. */
-export function targetBackendName(backend: ServiceBackend, features: FeatureValues): string {
+export function routeBackendName(backend: ServiceBackend, features: FeatureValues): string {
   const affinitySettings = featureOf(features, affinity)
   const name = gatewayBackendName(backend)
   return affinitySettings.isOn ? `${name}_${hashText(JSON.stringify(affinitySettings)).slice(0, 16)}` : name
 }
 
 /** Builds the backend for a Service port, without endpoints. */
-export function targetBackend(backend: ServiceBackend, features: FeatureValues): Backend {
+export function buildRouteBackend(backend: ServiceBackend, features: FeatureValues): Backend {
   const { service, port } = backend
   return {
-    name: targetBackendName(backend, features),
+    name: routeBackendName(backend, features),
     service: refOf(service, 'Service'),
     port: String(port.port),
     servicePort: port,

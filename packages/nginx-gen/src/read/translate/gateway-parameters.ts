@@ -15,10 +15,10 @@ import {
   type GatewaySnapshot,
   isFault,
 } from '@kubewire/kube-model/gateway'
-import { ownSocket } from '@kubewire/kube-model/internal/gateway'
+import { perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import { type GatewayOptions, portsConfigMapOf } from '../flags/gateway-options.ts'
 import type { GatewayParameters } from '../model/gateway.ts'
-import { isPolicyKey } from './gateway-policy.ts'
+import { isGatewayPolicyKey } from './gateway-policy.ts'
 
 /** The valid values of a key. Every value is parsed as a list of items. */
 interface KeyFormat {
@@ -52,7 +52,12 @@ const keyFormats: Readonly<Record<string, KeyFormat>> = {
  * The keys that a Gateway may set if its class has no `gateway-keys` and does not set the key itself. The other keys
  * could expose the Gateway more widely, or make it trust what a proxy reports about the client.
  */
-const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
+const defaultOverridableKeys = [
+  'external-traffic-policy',
+  'ip-family-policy',
+  'ip-families',
+  'load-balancer-source-ranges',
+]
 
 const classField = 'spec.parametersRef'
 const gatewayField = 'spec.infrastructure.parametersRef'
@@ -61,7 +66,7 @@ const gatewayField = 'spec.infrastructure.parametersRef'
 type ParameterValues = ReadonlyMap<string, readonly string[]>
 
 /** The valid entries of a ConfigMap, and its first error. */
-interface Entries {
+interface ParsedParameters {
   readonly values: ParameterValues
   readonly error: Fault | undefined
   /** Whether an entry that restricts source ranges is invalid. */
@@ -72,51 +77,51 @@ interface Entries {
  * Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. An error
  * in the class is not returned for a running Gateway that can continue with the last good parameters.
  */
-export function readParameters(
+export function readGatewayParameters(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
   gatewayClass: GatewayClass | undefined,
   gateway?: Gateway,
 ): GatewayParameters | Fault {
-  const { values: classValues, error: classError, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const { values: classValues, error: classError, isUsable } = readClassParameters(snapshot, options, gatewayClass)
   if (classError !== undefined) {
-    const keepsRunning = isUsable && gateway !== undefined && isRunning(snapshot, options, gateway)
+    const keepsRunning = isUsable && gateway !== undefined && hasRecordedPort(snapshot, options, gateway)
     if (!keepsRunning) return classError
   }
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const own = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, gatewayField)
-  return own.error ?? mergeParameters(classValues, own.values)
+  const gatewayEntries = readParametersConfigMap(snapshot, reference, gateway?.metadata?.namespace, gatewayField)
+  return gatewayEntries.error ?? mergeParameters(classValues, gatewayEntries.values)
 }
 
 /** Applies a Gateway's entries over those of its class. Returns an error if the class or other entries forbid one. */
 function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterValues): GatewayParameters | Fault {
   const forbidden = firstForbiddenKey(classValues, gatewayValues)
   if (forbidden !== undefined)
-    return invalid(gatewayField, `the GatewayClass does not list ${forbidden} in gateway-keys`)
+    return invalidParametersError(gatewayField, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const values = new Map([...classValues, ...gatewayValues])
   const proxiesError = missingTrustedProxiesError(values, gatewayField)
   if (proxiesError !== undefined) return proxiesError
-  const single = (key: string): string | undefined => values.get(key)?.[0]
-  const type = single('service-type')
+  const singleValue = (key: string): string | undefined => values.get(key)?.[0]
+  const type = singleValue('service-type')
   const isOtherThanLoadBalancer = type !== undefined && type !== 'LoadBalancer'
   if (isOtherThanLoadBalancer && gatewayValues.has('load-balancer-source-ranges'))
-    return invalid(gatewayField, `load-balancer-source-ranges does not apply to a ${type} Service`)
-  const usesProxyProtocol = single('use-proxy-protocol')
+    return invalidParametersError(gatewayField, `load-balancer-source-ranges does not apply to a ${type} Service`)
+  const usesProxyProtocol = singleValue('use-proxy-protocol')
   return {
     serviceType: type,
-    externalTrafficPolicy: single('external-traffic-policy'),
-    ipFamilyPolicy: single('ip-family-policy'),
+    externalTrafficPolicy: singleValue('external-traffic-policy'),
+    ipFamilyPolicy: singleValue('ip-family-policy'),
     ipFamilies: values.get('ip-families'),
     sourceRanges: values.get('load-balancer-source-ranges'),
     trustedProxies: values.get('trusted-proxies'),
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
-    usesForwardedProto: single('use-forwarded-proto') === 'true' || undefined,
+    usesForwardedProto: singleValue('use-forwarded-proto') === 'true' || undefined,
   }
 }
 
 /** Returns the first key of a Gateway that its class does not allow it to set. */
 function firstForbiddenKey(classValues: ParameterValues, gatewayValues: ParameterValues): string | undefined {
-  const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
+  const allowed = classValues.get('gateway-keys') ?? defaultOverridableKeys.filter((key) => !classValues.has(key))
   for (const [key, items] of gatewayValues) {
     // A Gateway may always choose ClusterIP, because that only reduces its exposure.
     if (key === 'service-type' && items[0] === 'ClusterIP') continue
@@ -133,13 +138,17 @@ function keysNeedingTrustedProxies(values: ParameterValues): readonly string[] {
 
 function missingTrustedProxiesError(values: ParameterValues, path: string): Fault | undefined {
   const [key] = keysNeedingTrustedProxies(values)
-  return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
+  return key === undefined ? undefined : invalidParametersError(path, `${key} needs trusted-proxies`)
 }
 
 /** Returns the parameters of an accepted Gateway, or no parameters if they are invalid. */
-export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): GatewayParameters {
+export function readParametersOrEmpty(
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+  gateway: Gateway,
+): GatewayParameters {
   const gatewayClass = snapshot.gatewayClasses?.get(gateway.spec?.gatewayClassName ?? '')
-  const parameters = readParameters(snapshot, options, gatewayClass, gateway)
+  const parameters = readGatewayParameters(snapshot, options, gatewayClass, gateway)
   return isFault(parameters) ? {} : parameters
 }
 
@@ -147,20 +156,20 @@ export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions,
  * Returns the `[key, text]` entry that stores a class's last good parameters, or no entry if the class has no usable
  * parameters. The text has one line for each parameter, such as `ip-families IPv4,IPv6`.
  */
-export function lastGoodEntry(
+export function lastGoodParametersEntry(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
   gatewayClass: GatewayClass,
 ): readonly (readonly [string, string])[] {
-  const { values, isUsable } = classEntries(snapshot, options, gatewayClass)
+  const { values, isUsable } = readClassParameters(snapshot, options, gatewayClass)
   const lines = [...values].map(([key, items]) => `${key} ${items.join()}\n`)
   return isUsable ? [[lastGoodKey(gatewayClass), lines.sort().join('')]] : []
 }
 
-/** Parses the text that `lastGoodEntry` writes. */
+/** Parses the text that `lastGoodParametersEntry` writes. */
 function parseLastGood(text: string): ParameterValues {
   const values = new Map<string, readonly string[]>()
-  for (const [, key = '', items = ''] of text.matchAll(/^(\S+) (.*)/gm)) values.set(key, itemsOf(items))
+  for (const [, key = '', items = ''] of text.matchAll(/^(\S+) (.*)/gm)) values.set(key, splitItems(items))
   return values
 }
 
@@ -176,13 +185,13 @@ function lastGoodKey({ metadata }: GatewayClass): string {
  * - There are no last good parameters.
  * - The source ranges are invalid and the last good parameters have none, so that every client would be admitted.
  */
-function classEntries(
+function readClassParameters(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
   gatewayClass: GatewayClass = {},
-): Entries & { readonly isUsable: boolean } {
+): ParsedParameters & { readonly isUsable: boolean } {
   const reference = gatewayClass.spec?.parametersRef
-  const current = readConfigMap(snapshot, reference, reference?.namespace, classField)
+  const current = readParametersConfigMap(snapshot, reference, reference?.namespace, classField)
   const error = current.error ?? missingTrustedProxiesError(current.values, classField)
   if (error === undefined) return { ...current, isUsable: true }
   const lastGoodText = portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
@@ -198,38 +207,38 @@ function classEntries(
  * Reports whether the leader has already recorded a port for one of the Gateway's listeners. Only such a Gateway may
  * use the last good parameters of its class.
  */
-function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
-  // The ports ConfigMap has a value such as `shop/web:443` (Gateway and listener port), which `ownSocket` builds.
+function hasRecordedPort(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
+  // The ports ConfigMap has a value such as `shop/web:443` (Gateway and listener port), which `perGatewaySocket` builds.
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
-  return gateway.spec?.listeners?.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
+  return gateway.spec?.listeners?.some((listener) => sockets.includes(perGatewaySocket(gateway, listener))) ?? false
 }
 
 /** Reads the ConfigMap of a `parametersRef`. `path` is `classField` or `gatewayField`, and says whose it is. */
-function readConfigMap(
+function readParametersConfigMap(
   { configMaps }: GatewaySnapshot,
   reference: GatewayReference | undefined,
   namespace: string | undefined,
   path: string,
-): Entries {
+): ParsedParameters {
   const values = new Map<string, readonly string[]>()
   if (reference === undefined) return { values, error: undefined }
   if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined) {
     const message = `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`
-    return { values, error: invalid(path, message) }
+    return { values, error: invalidParametersError(path, message) }
   }
   const label = `ConfigMap ${namespace}/${reference.name}`
   const configMap = configMaps.get(reference.name, namespace)
   if (configMap === undefined)
-    return { values, error: { ...invalid(path, `${label} does not exist`), isMissing: true } }
+    return { values, error: { ...invalidParametersError(path, `${label} does not exist`), isMissing: true } }
   const data = configMap.data ?? {}
   const isForClass = path === classField
   let error: Fault | undefined
   for (const [key, text] of Object.entries(data)) {
     // Only a Gateway may have policy keys (access rules and compression), which gateway-policy.ts reads.
-    if (!isForClass && isPolicyKey(key)) continue
+    if (!isForClass && isGatewayPolicyKey(key)) continue
     const reason = whyInvalidEntry(key, text, isForClass)
-    if (reason === undefined) values.set(key, itemsOf(String(text)))
-    else error ??= invalid(path, `${label}: ${key}: ${reason}`)
+    if (reason === undefined) values.set(key, splitItems(String(text)))
+    else error ??= invalidParametersError(path, `${label}: ${key}: ${reason}`)
   }
   // A misspelling of `load-balancer-source-ranges` counts too, because its author meant to restrict clients.
   const hasInvalidRanges = Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key))
@@ -237,7 +246,7 @@ function readConfigMap(
 }
 
 function whyInvalidEntry(key: string, text: string, isForClass: boolean): string | undefined {
-  const items = itemsOf(String(text))
+  const items = splitItems(String(text))
   const isKnownKey = (name: string): boolean => Object.hasOwn(keyFormats, name)
   const unknownKeyMessage = `the known keys are ${Object.keys(keyFormats).join(', ')}, and for a Gateway those of authentication, source ranges and compression`
   if (isForClass && key === 'gateway-keys') return items.every(isKnownKey) ? undefined : unknownKeyMessage
@@ -247,10 +256,10 @@ function whyInvalidEntry(key: string, text: string, isForClass: boolean): string
   return hasValidCount && format.isValid(items) ? undefined : `expected ${format.expected}, found ${quoteFound(text)}`
 }
 
-function itemsOf(text: string): readonly string[] {
+function splitItems(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter(Boolean)
 }
 
-function invalid(path: string, message: string): Fault {
+function invalidParametersError(path: string, message: string): Fault {
   return { reason: 'InvalidParameters', path, message }
 }

@@ -5,19 +5,19 @@
 import { type ConfigMap, keyOf, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type Gateway, isFault } from '@kubewire/kube-model/gateway'
 import { type CompressionSettings, compressionSettings } from '../config-map/compression.ts'
-import { versionKey } from '../flags/gateway-options.ts'
+import { objectVersionKey } from '../flags/gateway-options.ts'
 import { type GatewayPolicy, isSetExplicitly } from '../model/gateway.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
-import { accessAnnotations, readAnnotations, rejectionOf } from './gateway-extensions.ts'
+import { gatewayAccessAnnotations, nginxRejectionOf, readEntriesAsAnnotations } from './gateway-extensions.ts'
 import type { IngressReader } from './read-ingress.ts'
 
 /** `gzip-disable` is excluded, because nginx would run its value as a regex. */
 const compressionKeys = Object.keys(compressionSettings).filter((key) => key !== 'gzip-disable')
 
 /** Reports whether a key of a Gateway's ConfigMap belongs to the policy. */
-export function isPolicyKey(key: string): boolean {
-  return accessAnnotations.includes(key) || compressionKeys.includes(key)
+export function isGatewayPolicyKey(key: string): boolean {
+  return gatewayAccessAnnotations.includes(key) || compressionKeys.includes(key)
 }
 
 /** A policy, with the files that it needs and the ConfigMap that it came from. */
@@ -32,7 +32,7 @@ export interface ParsedPolicy {
  * or does not exist; a missing ConfigMap is reported elsewhere. `reader` parses the access rules as it would parse the
  * annotations of an Ingress.
  */
-export function readPolicy(
+export function readGatewayPolicy(
   context: ReadContext,
   reader: IngressReader,
   { metadata, spec }: Gateway,
@@ -40,44 +40,44 @@ export function readPolicy(
   const { name } = spec?.infrastructure?.parametersRef ?? {}
   const configMap = name === undefined ? undefined : context.snapshot.configMaps.get(name, metadata?.namespace)
   if (configMap === undefined) return undefined
-  const accessEntries = entriesOf(configMap, accessAnnotations)
-  const compressionEntries = entriesOf(configMap, compressionKeys)
+  const accessEntries = pickEntries(configMap, gatewayAccessAnnotations)
+  const compressionEntries = pickEntries(configMap, compressionKeys)
   if (accessEntries.size === 0 && compressionEntries.size === 0) return undefined
   const source = `ConfigMap ${keyOf(configMap)}`
   // nginx may have rejected an earlier configuration because of this version of the ConfigMap.
-  const rejection = rejectionOf(context, versionKey(configMap))
-  if (rejection !== undefined) return invalid(source, rejection)
+  const rejection = nginxRejectionOf(context, objectVersionKey(configMap))
+  if (rejection !== undefined) return invalidParametersError(source, rejection)
   const compression =
     compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings, source)
   if (isFault(compression)) return compression
-  const parsed = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', accessEntries)
+  const parsed = readEntriesAsAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', accessEntries)
   if (isFault(parsed)) return { ...parsed, ...invalidParameters }
   return { policy: { source, features: parsed.features, compression }, files: parsed.files, configMap }
 }
 
-/** Like `readPolicy`, but returns `undefined` instead of an error. */
-export function acceptedPolicy(
+/** Like `readGatewayPolicy`, but returns `undefined` instead of an error. */
+export function readPolicyIfValid(
   context: ReadContext,
   reader: IngressReader,
   gateway: Gateway,
 ): ParsedPolicy | undefined {
-  const parsed = readPolicy(context, reader, gateway)
+  const parsed = readGatewayPolicy(context, reader, gateway)
   return isFault(parsed) ? undefined : parsed
 }
 
 /** Reports whether a policy requires authentication, which is possible only for HTTP. */
-export function authenticates({ features }: GatewayPolicy): boolean {
+export function requiresAuthentication({ features }: GatewayPolicy): boolean {
   return isSetExplicitly(features, 'auth-url', 'auth-type')
 }
 
-function entriesOf({ data }: ConfigMap, keys: readonly string[]): ReadonlyMap<string, string> {
+function pickEntries({ data }: ConfigMap, keys: readonly string[]): ReadonlyMap<string, string> {
   const entries = Object.entries(data ?? {}).filter(([key]) => keys.includes(key))
   return new Map(entries.map(([key, text]) => [key, String(text)]))
 }
 
 const invalidParameters = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
 
-function invalid(source: string, message: string): Fault {
+function invalidParametersError(source: string, message: string): Fault {
   return { ...invalidParameters, message: `${source}: ${message}` }
 }
 
@@ -95,14 +95,15 @@ function readCompression(
       continue
     }
     const value = parser.parse(text)
-    if (value === undefined) return invalid(source, `${key}: expected ${parser.expected}, found ${quoteFound(text)}`)
-    if (key.endsWith('-types') && !mediaTypes.test(String(value)))
-      return invalid(
+    if (value === undefined)
+      return invalidParametersError(source, `${key}: expected ${parser.expected}, found ${quoteFound(text)}`)
+    if (key.endsWith('-types') && !mediaTypeListPattern.test(String(value)))
+      return invalidParametersError(
         source,
         `${key}: expected up to 64 media types of at most 46 characters, found ${quoteFound(text)}`,
       )
     if (typeof value === 'number' && value > maxBytes)
-      return invalid(source, `${key}: expected at most ${maxBytes}, found ${value}`)
+      return invalidParametersError(source, `${key}: expected at most ${maxBytes}, found ${value}`)
     values.set(key, value)
   }
   return Object.fromEntries(values) as unknown as CompressionSettings
@@ -112,7 +113,7 @@ function readCompression(
  * Matches up to 64 media types. A name longer than 46 characters does not fit a bucket of nginx's types hash, so nginx
  * would reject the configuration.
  */
-const mediaTypes = /^[\w.+/*-]{1,46}(?: +[\w.+/*-]{1,46}){0,63}$/
+const mediaTypeListPattern = /^[\w.+/*-]{1,46}(?: +[\w.+/*-]{1,46}){0,63}$/
 
 /** The upper limit for the numeric compression keys, such as `gzip-min-length`. */
 const maxBytes = 2 ** 30

@@ -22,22 +22,22 @@ import {
   type ResolvedGateway,
   type ResolvedListener,
 } from '@kubewire/kube-model/gateway'
-import { isStreamListener, ownSocket } from '@kubewire/kube-model/internal/gateway'
+import { isStreamListener, perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import { coversHost } from '../../language/encoding/certificate.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { type GatewayOptions, gatewayPortRange, portsConfigMapOf, sharesAddress } from '../flags/gateway-options.ts'
 import type { GatewayParameters, GatewayPolicy, GatewayPort } from '../model/gateway.ts'
 import type { Certificate } from '../model/tls.ts'
-import { parametersOf } from './gateway-parameters.ts'
+import { readParametersOrEmpty } from './gateway-parameters.ts'
 
 /** Returns the socket name of a listener, or the reason why the address of the Ingresses cannot serve it. */
-export function listenerSocket(
+export function listenerSocketOrError(
   options: ControllerOptions,
   gatewayOptions: GatewayOptions,
   gateway: Gateway,
   listener: Listener,
 ): string | Fault {
-  if (!sharesAddress(gatewayOptions, gateway)) return ownSocket(gateway, listener)
+  if (!sharesAddress(gatewayOptions, gateway)) return perGatewaySocket(gateway, listener)
   if (listener.protocol === 'TLS' && [443, options.httpsPort].includes(listener.port)) {
     const prefix = 'on the address shared with Ingresses, a TLS listener needs'
     if (!options.sslPassthrough) return { reason: 'PortUnavailable', message: `${prefix} --enable-ssl-passthrough` }
@@ -69,13 +69,13 @@ export function listenerSocket(
  * Returns the socket that the clients of a rejected listener would reach, or `undefined` if they reach none. On the
  * address of the Ingresses only the port counts, because the listener may have been rejected for its protocol.
  */
-export function reachedSocket(
+export function rejectedListenerSocket(
   { httpPort, httpsPort }: ControllerOptions,
   gatewayOptions: GatewayOptions,
   gateway: Gateway,
   listener: Listener,
 ): string | undefined {
-  if (!sharesAddress(gatewayOptions, gateway)) return ownSocket(gateway, listener)
+  if (!sharesAddress(gatewayOptions, gateway)) return perGatewaySocket(gateway, listener)
   if ([443, httpsPort].includes(listener.port)) return 'https'
   return [80, httpPort].includes(listener.port) ? 'http' : undefined
 }
@@ -109,7 +109,7 @@ export function passthroughSocket(httpsSocket: string): string {
  * Parses the ConfigMap of ports into a map from socket name to nginx port. Its keys are the ports, so none can be
  * assigned twice.
  */
-export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<string, number> {
+export function parsePortsConfigMap(configMap: ConfigMap | undefined): ReadonlyMap<string, number> {
   return new Map(
     Object.entries(configMap?.data ?? {})
       // Only keys from 20000 to 29999 are ports. The ConfigMap also stores the last good parameters of GatewayClasses.
@@ -119,15 +119,15 @@ export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<str
 }
 
 /**
- * Adds the certificates and files that a port needs to the model. `caFile` and `pairFile` return the name of the added
- * file, which for `pairFile` contains a certificate and its key. `policy` returns the settings that the Gateway's
+ * Adds the certificates and files that a port needs to the model. `caFile` and `addKeyPairFile` return the name of the added
+ * file, which for `addKeyPairFile` contains a certificate and its key. `policy` returns the settings that the Gateway's
  * `parametersRef` applies to all its routes.
  */
-export interface PortResources {
-  certificate(secret: Secret): Certificate
-  caFile(bundles: readonly ConfigMap[]): string
-  pairFile(secret: Secret): string
-  policy(gateway: Gateway): GatewayPolicy | undefined
+export interface PortResourceCollector {
+  addCertificate(secret: Secret): Certificate
+  addCaFile(bundles: readonly ConfigMap[]): string
+  addKeyPairFile(secret: Secret): string
+  addPolicy(gateway: Gateway): GatewayPolicy | undefined
 }
 
 /** One socket of a Gateway, with its listeners and its nginx port. */
@@ -135,31 +135,33 @@ export interface AssignedSocket {
   readonly gateway: ResolvedGateway
   readonly socket: string
   /** The accepted listeners on this socket. */
-  readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
+  readonly acceptedListeners: readonly [ResolvedListener, ...ResolvedListener[]]
   /** The port on which nginx listens. It is `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
 }
 
 /** Returns the sockets that nginx serves, skipping those that have no port assigned yet. */
-export function assignedSockets(
+export function assignSocketPorts(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
   options: GatewayOptions,
 ): readonly AssignedSocket[] {
   // `serviceType` is `--gateway-service-type`. Without it no Gateway gets its own Service, so no ports are recorded.
-  const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
+  const localPortBySocket = parsePortsConfigMap(
+    options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options),
+  )
   let nextOfflinePort: number = gatewayPortRange.first
   const assigned: AssignedSocket[] = []
   for (const gateway of gateways) {
     for (const [socket, listeners] of listenersBySocket(gateway)) {
-      const accepted = listeners as AssignedSocket['accepted']
+      const acceptedListeners = listeners as AssignedSocket['acceptedListeners']
       if (sharesAddress(options, gateway.object)) {
-        assigned.push({ gateway, socket, accepted, localPort: undefined })
+        assigned.push({ gateway, socket, acceptedListeners, localPort: undefined })
         continue
       }
       // Offline tools have no record of ports, so they number them consecutively.
-      const localPort = isOffline(options) ? nextOfflinePort++ : recorded.get(socket)
-      if (localPort !== undefined) assigned.push({ gateway, socket, accepted, localPort })
+      const localPort = isOffline(options) ? nextOfflinePort++ : localPortBySocket.get(socket)
+      if (localPort !== undefined) assigned.push({ gateway, socket, acceptedListeners, localPort })
     }
   }
   return assigned
@@ -171,21 +173,23 @@ function isOffline({ assumedClasses }: GatewayOptions): boolean {
 }
 
 /** Builds the model's HTTP and HTTPS ports for all Gateways. */
-export function gatewayPorts(
+export function buildGatewayHttpPorts(
   gateways: readonly ResolvedGateway[],
   snapshot: ClusterSnapshot,
   options: GatewayOptions,
-  resources: PortResources,
+  resources: PortResourceCollector,
 ): readonly GatewayPort[] {
-  const assigned = assignedSockets(gateways, snapshot, options)
-  const ownSockets = new Set(assigned.filter(({ localPort }) => localPort !== undefined).map(({ socket }) => socket))
+  const assigned = assignSocketPorts(gateways, snapshot, options)
+  const socketsWithLocalPort = new Set(
+    assigned.filter(({ localPort }) => localPort !== undefined).map(({ socket }) => socket),
+  )
   return assigned
-    .filter(({ accepted }) => !isStreamListener(accepted[0].object))
-    .map(({ gateway, socket, accepted, localPort }) => {
-      const { object, clientValidation } = accepted[0]
+    .filter(({ acceptedListeners }) => !isStreamListener(acceptedListeners[0].object))
+    .map(({ gateway, socket, acceptedListeners, localPort }) => {
+      const { object, clientValidation } = acceptedListeners[0]
       // A listener can be accepted and still have an error, such as a missing certificate. It then serves no traffic.
-      const listeners = accepted.filter(({ fault }) => fault === undefined)
-      const parameters = parametersOf(snapshot, options, gateway.object)
+      const listeners = acceptedListeners.filter(({ fault }) => fault === undefined)
+      const parameters = readParametersOrEmpty(snapshot, options, gateway.object)
       return {
         gateway: gateway.ref,
         port: object.port,
@@ -195,13 +199,13 @@ export function gatewayPorts(
         listeners,
         ...certificatesByName(listeners, resources),
         clientValidation: clientValidation && {
-          caFile: resources.caFile(clientValidation.caBundles),
+          caFile: resources.addCaFile(clientValidation.caBundles),
           isOptional: clientValidation.isOptional,
         },
-        clientPairFile: gateway.clientCertificate && resources.pairFile(gateway.clientCertificate),
+        clientPairFile: gateway.clientCertificate && resources.addKeyPairFile(gateway.clientCertificate),
         parameters,
-        policy: resources.policy(gateway.object),
-        ...(ownSockets.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
+        policy: resources.addPolicy(gateway.object),
+        ...(socketsWithLocalPort.has(passthroughSocket(socket)) && { isBehindPassthrough: true }),
         ...(isAssumedShared(options, gateway, parameters) && { isAssumedShared: true }),
       }
     })
@@ -231,21 +235,21 @@ function isAssumedShared(
  */
 function certificatesByName(
   listeners: readonly ResolvedListener[],
-  resources: PortResources,
+  resources: PortResourceCollector,
 ): Pick<GatewayPort, 'certificates' | 'moreCertificates'> {
   const hostnames = new Set(listeners.map(({ hostname }) => hostname))
   const primary = new Map<string, string>()
   const additional = new Map<string, readonly string[]>()
   for (const { hostname, certificates } of listeners) {
-    const available = certificates.map(resources.certificate)
+    const available = certificates.map(resources.addCertificate)
     // A name belongs to the most specific listener that covers it.
     const belongsToListener = (name: string): boolean =>
       coveringHostnames(name).find((covering) => hostnames.has(covering)) === hostname
     // With several certificates, each DNS name that they list (in `facts`, their parsed fields) needs its own entry.
-    const listed =
+    const listedDnsNames =
       available.length < 2 ? [] : available.flatMap(({ facts }) => facts.dnsNames.filter(belongsToListener))
-    for (const name of new Set([hostname, ...listed])) {
-      const [id, ...others] = certificatesFor(name, available)
+    for (const name of new Set([hostname, ...listedDnsNames])) {
+      const [id, ...others] = chooseCertificateIds(name, available)
       if (id !== undefined) primary.set(name, id)
       if (others.length > 0) additional.set(name, others)
     }
@@ -260,7 +264,7 @@ function certificatesByName(
  * Returns the id of the best certificate for `name`, for each key type. If none covers the name, the candidates are
  * those with the same names as the first certificate.
  */
-function certificatesFor(name: string, available: readonly Certificate[]): readonly string[] {
+function chooseCertificateIds(name: string, available: readonly Certificate[]): readonly string[] {
   // A certificate that lists the name itself is better than one that covers it with a wildcard.
   const matching = [
     ...available.filter(({ facts }) => facts.dnsNames.includes(name)),

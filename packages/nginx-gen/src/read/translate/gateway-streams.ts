@@ -1,7 +1,7 @@
 // Describes the TLS, TCP and UDP ports of Gateways for the model from which nginx.conf is rendered, and decides which
 // route receives the connections for each server name (SNI).
 //
-// A "socket" is one port of a Gateway, named like `shop/edge:443`. `accepted` lists its accepted listeners, and is
+// A "socket" is one port of a Gateway, named like `shop/edge:443`. `acceptedListeners` lists its accepted listeners, and is
 // never empty. `localPort` is the port on which nginx listens for it. It is `undefined` if the Gateway has no Service
 // of its own, and instead shares the address on which the controller serves Ingresses.
 //
@@ -26,51 +26,58 @@ import { sourceRanges } from '../annotations/source-ranges.ts'
 import type { GatewayOptions } from '../flags/gateway-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { GatewayPassthrough, GatewayStream } from '../model/gateway.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { StreamBackend, StreamTarget } from '../model/stream.ts'
-import { endpointsOf, type SlicesOf } from './endpoints.ts'
-import { parametersOf } from './gateway-parameters.ts'
-import { acceptedPolicy, authenticates } from './gateway-policy.ts'
-import { type AssignedSocket, assignedSockets, passthroughSocket } from './gateway-ports.ts'
+import { collectReadyEndpoints, type EndpointSliceLookup } from './endpoints.ts'
+import { readParametersOrEmpty } from './gateway-parameters.ts'
+import { readPolicyIfValid, requiresAuthentication } from './gateway-policy.ts'
+import { type AssignedSocket, assignSocketPorts, passthroughSocket } from './gateway-ports.ts'
 import type { TranslationBase } from './model-parts.ts'
-import { streamBackend } from './stream-backend.ts'
+import { buildStreamBackend } from './stream-backend.ts'
 
 /** Gives the routes of a listener in order of precedence. */
-type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
+type ListenerRouteLookup = (listener: ResolvedListener) => readonly ResolvedRoute[]
 
-/** The cluster and the options (`context`), and the parser for the access rules in a Gateway's ConfigMap (`reader`). */
-type StreamsBase = Pick<TranslationBase, 'context' | 'reader'>
+/** The cluster and the options (`context`), and the parser for the access rules in a Gateway's ConfigMap (`ingressReader`). */
+type StreamsBase = Pick<TranslationBase, 'context' | 'ingressReader'>
 
 /** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
 export function streamListenerError(
-  { context, reader }: StreamsBase,
+  { context, ingressReader }: StreamsBase,
   gateway: Gateway,
   listener: Listener,
 ): Fault | undefined {
   if (!isStreamListener(listener)) return undefined
-  const { policy } = acceptedPolicy(context, reader, gateway) ?? {}
-  if (policy === undefined || !authenticates(policy)) return undefined
+  const { policy } = readPolicyIfValid(context, ingressReader, gateway) ?? {}
+  if (policy === undefined || !requiresAuthentication(policy)) return undefined
   const message = `the authentication of ${policy.source} cannot be applied to a ${listener.protocol} listener`
   return { reason: 'UnsupportedProtocol', message }
 }
 
-/** Builds the TLS, TCP and UDP ports, except those that are shared with HTTPS (see `gatewayPassthrough`). */
-export function gatewayStreams(
+/** Builds the TLS, TCP and UDP ports, except those that are shared with HTTPS (see `buildGatewayPassthroughs`). */
+export function buildGatewayStreams(
   gateways: readonly ResolvedGateway[],
   base: StreamsBase,
-  slicesOf: SlicesOf,
-  routesOf: RoutesOf,
+  endpointSlicesOf: EndpointSliceLookup,
+  routesOf: ListenerRouteLookup,
 ): readonly GatewayStream[] {
   const { context } = base
   const streams: GatewayStream[] = []
-  for (const assigned of assignedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions)) {
-    const { accepted, localPort } = assigned
-    const listener = accepted[0].object
-    if (!isStreamListener(listener) || isPassthrough(assigned) || localPort === undefined) continue
+  for (const assignedSocket of assignSocketPorts(
+    gateways,
+    context.snapshot,
+    context.options.gateway as GatewayOptions,
+  )) {
+    const { acceptedListeners, localPort } = assignedSocket
+    const listener = acceptedListeners[0].object
+    if (!isStreamListener(listener) || isPassthrough(assignedSocket) || localPort === undefined) continue
     const protocol = listener.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
-      streamBackend(service, port, protocol, slicesOf, context)
-    streams.push({ ...streamOf(assigned, base, routesByName(assigned, routesOf), backendOf), localPort })
+      buildStreamBackend(service, port, protocol, endpointSlicesOf, context)
+    streams.push({
+      ...buildStreamPort(assignedSocket, base, chooseRoutesByServerName(assignedSocket, routesOf), backendOf),
+      localPort,
+    })
   }
   return streams
 }
@@ -81,35 +88,37 @@ export function gatewayStreams(
  * @param isTaken - reports whether an Ingress serves a hostname. A Gateway that shares the address of the Ingresses
  * does not get such names.
  */
-export function gatewayPassthrough(
+export function buildGatewayPassthroughs(
   gateways: readonly ResolvedGateway[],
   base: StreamsBase,
-  slicesOf: SlicesOf,
-  routesOf: RoutesOf,
-  isTaken: (hostname: string) => boolean,
+  endpointSlicesOf: EndpointSliceLookup,
+  routesOf: ListenerRouteLookup,
+  isServedByIngress: (hostname: string) => boolean,
 ): readonly GatewayPassthrough[] {
   const { snapshot, options } = base.context
-  const backendOf = (backend: ServiceBackend): StreamBackend => passthroughBackend(backend, slicesOf, options)
-  const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
+  const backendOf = (backend: ServiceBackend): StreamBackend =>
+    buildPassthroughBackend(backend, endpointSlicesOf, options)
+  const sockets = assignSocketPorts(gateways, snapshot, options.gateway as GatewayOptions)
   const passthroughs: GatewayPassthrough[] = []
-  for (const assigned of sockets.filter(isPassthrough)) {
-    const { accepted, localPort } = assigned
+  for (const assignedSocket of sockets.filter(isPassthrough)) {
+    const { acceptedListeners, localPort } = assignedSocket
     // On the address of the Ingresses, only names that have a route and no Ingress are passed through.
     if (localPort === undefined) {
-      const servedRoutes = [...routesByName(assigned, routesOf)].filter(
-        ([name, route]) => route !== undefined && !isTaken(name),
+      const servedRoutes = [...chooseRoutesByServerName(assignedSocket, routesOf)].filter(
+        ([name, route]) => route !== undefined && !isServedByIngress(name),
       )
-      if (servedRoutes.length > 0) passthroughs.push(streamOf(assigned, base, new Map(servedRoutes), backendOf))
+      if (servedRoutes.length > 0)
+        passthroughs.push(buildStreamPort(assignedSocket, base, new Map(servedRoutes), backendOf))
       continue
     }
     // On the Gateway's own Service, the other connections go on to the nginx port of its HTTPS listeners.
     // A listener's `socket` field has no `/TLS` suffix, so it names the HTTPS socket.
-    const https = sockets.find(({ socket }) => socket === accepted[0].socket)
-    if (https?.localPort === undefined) continue
-    const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
-    const own = { localPort, httpsPort: https.localPort, httpsHostnames }
-    const routes = routesByName(assigned, routesOf, httpsHostnames)
-    passthroughs.push({ ...streamOf(assigned, base, routes, backendOf), own })
+    const httpsSocket = sockets.find(({ socket }) => socket === acceptedListeners[0].socket)
+    if (httpsSocket?.localPort === undefined) continue
+    const httpsHostnames = httpsSocket.acceptedListeners.map(({ hostname }) => hostname)
+    const own = { localPort, httpsPort: httpsSocket.localPort, httpsHostnames }
+    const routes = chooseRoutesByServerName(assignedSocket, routesOf, httpsHostnames)
+    passthroughs.push({ ...buildStreamPort(assignedSocket, base, routes, backendOf), own })
   }
   return passthroughs
 }
@@ -118,16 +127,16 @@ export function gatewayPassthrough(
  * Returns the backend for passed-through connections. It uses the Service's cluster IP if there is one, because that
  * does not change with the endpoints and can be written to nginx.conf.
  */
-function passthroughBackend(
+function buildPassthroughBackend(
   { service, port }: ServiceBackend,
-  slicesOf: SlicesOf,
+  endpointSlicesOf: EndpointSliceLookup,
   options: StreamsBase['context']['options'],
 ): StreamBackend {
   const { clusterIP = '', type } = service.spec ?? {}
   const hasClusterIp = parseIp(clusterIP) !== undefined
   const endpoints = hasClusterIp
     ? [{ address: clusterIP, port: port.port }]
-    : endpointsOf(service, port, 'TCP', slicesOf, options)
+    : collectReadyEndpoints(service, port, 'TCP', endpointSlicesOf, options)
   const isHeadless = !hasClusterIp && type !== 'ExternalName'
   return {
     service: refOf(service, 'Service'),
@@ -140,29 +149,29 @@ function passthroughBackend(
 }
 
 /** Reports whether a socket is a passthrough. A listener's own `socket` field never has the `/TLS` suffix. */
-function isPassthrough({ socket, accepted }: AssignedSocket): boolean {
-  return socket === passthroughSocket(accepted[0].socket)
+function isPassthrough({ socket, acceptedListeners }: AssignedSocket): boolean {
+  return socket === passthroughSocket(acceptedListeners[0].socket)
 }
 
 /** Builds a port of the model from a socket and its routes by server name. */
-function streamOf(
-  { gateway, accepted }: AssignedSocket,
-  { context, reader }: StreamsBase,
+function buildStreamPort(
+  { gateway, acceptedListeners }: AssignedSocket,
+  { context, ingressReader }: StreamsBase,
   routes: ReadonlyMap<string, ResolvedRoute | undefined>,
   backendOf: (backend: ServiceBackend) => StreamBackend,
 ): Omit<GatewayStream, 'localPort'> {
-  const { port, protocol } = accepted[0].object
-  const targetsOf = oncePerObject(({ rules }: ResolvedRoute): readonly StreamTarget[] =>
+  const { port, protocol } = acceptedListeners[0].object
+  const targetsOf = memoizeByIdentity(({ rules }: ResolvedRoute): readonly StreamTarget[] =>
     rules
       .flatMap(({ targets }) => targets)
       .map(({ weight, backend }) => ({ weight, ...(backend && { backend: backendOf(backend) }) })),
   )
-  const { policy } = acceptedPolicy(context, reader, gateway.object) ?? {}
+  const { policy } = readPolicyIfValid(context, ingressReader, gateway.object) ?? {}
   return {
     gateway: gateway.ref,
     port,
     protocol,
-    parameters: parametersOf(context.snapshot, context.options.gateway as GatewayOptions, gateway.object),
+    parameters: readParametersOrEmpty(context.snapshot, context.options.gateway as GatewayOptions, gateway.object),
     ...(policy && { sourceRanges: featureOf(policy.features, sourceRanges) }),
     hosts: [...routes]
       .sort(([a], [b]) => compareText(a, b))
@@ -181,14 +190,14 @@ function streamOf(
  *
  * @param httpsHostnames - the hostnames of the HTTPS listeners on the same port, which no route may take
  */
-function routesByName(
-  assigned: AssignedSocket,
-  routesOf: RoutesOf,
+function chooseRoutesByServerName(
+  assignedSocket: AssignedSocket,
+  routesOf: ListenerRouteLookup,
   httpsHostnames: readonly string[] = [],
 ): ReadonlyMap<string, ResolvedRoute | undefined> {
-  const listeners = assigned.accepted
+  const listeners = assignedSocket.acceptedListeners
   const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
-  const listenerNames = new Set([...listeners.map(hostnameOf), ...reservedNames(assigned, httpsHostnames)])
+  const listenerNames = new Set([...listeners.map(hostnameOf), ...reservedNames(assignedSocket, httpsHostnames)])
   const byName = new Map<string, ResolvedRoute | undefined>([...listenerNames].map((name) => [name, undefined]))
   const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
   const mostSpecificListenerName = (name: string): string | undefined =>
@@ -197,9 +206,9 @@ function routesByName(
     const hostname = hostnameOf(listener)
     for (const { route, name } of rankedRouteNames(listener, routesOf)) {
       // `servedHostnames` intersects the route's hostname with the listener's.
-      for (const served of servedHostnames([name], hostname)) {
-        const hasRoute = byName.get(served) !== undefined
-        if (!hasRoute && mostSpecificListenerName(served) === hostname) byName.set(served, route)
+      for (const serverName of servedHostnames([name], hostname)) {
+        const hasRoute = byName.get(serverName) !== undefined
+        if (!hasRoute && mostSpecificListenerName(serverName) === hostname) byName.set(serverName, route)
       }
     }
   }
@@ -212,7 +221,7 @@ function routesByName(
  */
 function rankedRouteNames(
   listener: ResolvedListener,
-  routesOf: RoutesOf,
+  routesOf: ListenerRouteLookup,
 ): readonly { readonly route: ResolvedRoute; readonly name: string }[] {
   const pairs = routesOf(listener).flatMap((route) => {
     const names = listener.object.protocol === 'TLS' ? route.hostnames : ['*']
@@ -225,8 +234,11 @@ function rankedRouteNames(
  * Returns the hostnames of the rejected listeners on a TLS port, except `*` and those of HTTPS listeners. They stay
  * reserved, so that a less specific listener does not receive their connections.
  */
-function reservedNames({ gateway, accepted }: AssignedSocket, httpsHostnames: readonly string[]): readonly string[] {
-  const [{ object, socket }] = accepted
+function reservedNames(
+  { gateway, acceptedListeners }: AssignedSocket,
+  httpsHostnames: readonly string[],
+): readonly string[] {
+  const [{ object, socket }] = acceptedListeners
   if (object.protocol !== 'TLS') return []
   // `heldSocket` is the socket on which a listener reserves its hostname, even if it is rejected.
   return gateway.listeners

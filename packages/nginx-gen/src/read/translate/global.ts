@@ -7,8 +7,8 @@ import { decodeBase64, decodeBase64Bytes } from '../../language/encoding/base64.
 import { pemBlocks } from '../../language/encoding/certificate.ts'
 import { hashText } from '../../language/encoding/hash.ts'
 import { controlCharacters, isHeaderName } from '../../language/values/values.ts'
-import { isDefinedVariable, unknownVariable } from '../annotations/variables.ts'
-import type { GlobalFeatures } from '../model/model.ts'
+import { findUnknownVariable, isDefinedVariable } from '../annotations/variables.ts'
+import type { ResolvedGlobalSettings } from '../model/model.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 
@@ -16,12 +16,12 @@ import type { ReadContext } from './drafts.ts'
  * Resolves the references of the main ConfigMap, and returns the values with the files that they need. Invalid entries
  * are skipped and added to `problems`.
  */
-export function globalFeatures(
+export function resolveGlobalSettings(
   context: ReadContext,
   problems: Problem[],
-): { readonly global: GlobalFeatures; readonly files: readonly ConfigFile[] } {
-  const dhParam = dhParamFile(context, problems)
-  const ticketKey = ticketKeyFile(context, problems)
+): { readonly global: ResolvedGlobalSettings; readonly files: readonly ConfigFile[] } {
+  const dhParam = readDhParamFile(context, problems)
+  const ticketKey = readTicketKeyFile(context, problems)
   return {
     global: {
       requestHeaders: readHeaders('proxy-set-headers', context, problems),
@@ -54,7 +54,7 @@ function readHeaders(
   return sortedEntries(configMap.data)
     .map(([header, value]) => [header, value.trim()] as const)
     .filter(([header, value]) => {
-      const isValid = isHeaderName(header) && isHeaderValue(value, isDefined)
+      const isValid = isHeaderName(header) && isSafeHeaderValue(value, isDefined)
       if (!isValid) {
         problems.push({
           code: 'NGX_SETTING_REFERENCE',
@@ -73,12 +73,12 @@ function readHeaders(
  * Reports whether `value` is safe in a header: one line whose nginx variables are built in or accepted by `isDefined`,
  * and whose length is well below the 4 KiB that nginx allows for one argument.
  */
-function isHeaderValue(value: string, isDefined: (variable: string) => boolean): boolean {
-  return value.length <= 3000 && !controlCharacters.test(value) && unknownVariable(value, isDefined) === undefined
+function isSafeHeaderValue(value: string, isDefined: (variable: string) => boolean): boolean {
+  return value.length <= 3000 && !controlCharacters.test(value) && findUnknownVariable(value, isDefined) === undefined
 }
 
 /** Returns the file for the Secret that `ssl-dh-param` names, or `undefined` if it is not set, missing or invalid. */
-function dhParamFile({ settings, snapshot, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
+function readDhParamFile({ settings, snapshot, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
   const reference = settings['ssl-dh-param']
   if (reference === '') return undefined
   const [namespace = '', name = ''] = reference.split('/')
@@ -95,7 +95,7 @@ function dhParamFile({ settings, snapshot, options }: ReadContext, problems: Pro
  * Returns the file for `ssl-session-ticket-key`. nginx requires 48 or 80 bytes (ngx_http_ssl_module,
  * ssl_session_ticket_key).
  */
-function ticketKeyFile({ settings, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
+function readTicketKeyFile({ settings, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
   const content = settings['ssl-session-ticket-key']
   if (content === '') return undefined
   const length = decodeBase64Bytes(content)?.length

@@ -8,7 +8,7 @@ import { serverAnnotations } from '../annotations/server.ts'
 import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Server } from '../model/server.ts'
 import type { ParsedIngress } from './drafts.ts'
 
@@ -26,10 +26,10 @@ export function mergeHostSettings(ingresses: readonly ParsedIngress[]): HostSett
   return {
     // `denied` marks settings that cannot be applied, for example because the CA Secret is unusable.
     clientAuth: clientAuths.find(({ kind }) => kind === 'denied') ?? clientAuths[0],
-    ciphers: firstOf(perIngress, (settings) => settings.ciphers),
-    prefersServerCiphers: firstOf(perIngress, (settings) => settings.prefersServerCiphers),
-    proxyTls: firstOf(perIngress, (settings) => settings.proxyTls),
-    snippet: firstOf(perIngress, (settings) => settings.snippet),
+    ciphers: firstDefined(perIngress, (settings) => settings.ciphers),
+    prefersServerCiphers: firstDefined(perIngress, (settings) => settings.prefersServerCiphers),
+    proxyTls: firstDefined(perIngress, (settings) => settings.proxyTls),
+    snippet: firstDefined(perIngress, (settings) => settings.snippet),
     wantsPassthrough: perIngress.some((settings) => settings.wantsPassthrough),
   }
 }
@@ -38,7 +38,7 @@ export function mergeHostSettings(ingresses: readonly ParsedIngress[]): HostSett
  * Returns the host-wide settings of one Ingress, given its parsed annotations (`features`). The result is cached for
  * each `features` object, because thousands of Ingresses can share one.
  */
-const hostSettingsOf = oncePerObject((features: FeatureValues): HostSettings => {
+const hostSettingsOf = memoizeByIdentity((features: FeatureValues): HostSettings => {
   const { ciphers, prefersServerCiphers, passthrough } = featureOf(features, serverAnnotations)
   const tls = featureOf(features, proxyTls)
   return {
@@ -52,7 +52,7 @@ const hostSettingsOf = oncePerObject((features: FeatureValues): HostSettings => 
   }
 })
 
-function firstOf<T, R>(items: readonly T[], read: (item: T) => R | undefined): R | undefined {
+function firstDefined<T, R>(items: readonly T[], read: (item: T) => R | undefined): R | undefined {
   for (const item of items) {
     const value = read(item)
     if (value !== undefined) return value

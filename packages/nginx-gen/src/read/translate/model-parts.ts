@@ -1,11 +1,11 @@
 // Translates Kubernetes objects into a `Model`, the data from which nginx's configuration is generated. There are three
 // steps: `translateBase` reads the cluster-wide settings, `translateHosts` builds the servers and backends of a set of
-// Ingresses, and `modelOf` joins the two. They are separate so that the controller can retranslate only changed hosts.
+// Ingresses, and `buildModelFromParts` joins the two. They are separate so that the controller can retranslate only changed hosts.
 
 import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-model'
 import { snippets } from '../annotations/snippets.ts'
 import { otherWwwForm } from '../claims/claims.ts'
-import { parseSettings, unappliedKeys } from '../config-map/parse.ts'
+import { parseSettings, unappliedAccessKeys } from '../config-map/parse.ts'
 import type { Settings } from '../config-map/registry.ts'
 import { hasLua } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
@@ -14,17 +14,17 @@ import type { ExtendedOptions } from '../model/extended-options.ts'
 import type { Model } from '../model/model.ts'
 import { catchAllHost, type WwwRedirect } from '../model/server.ts'
 import type { Certificate, ConfigFile, TlsModel } from '../model/tls.ts'
-import { withDistinctBackends } from './backend-identity.ts'
+import { withUniqueBackendNames } from './backend-identity.ts'
 import { collectBackends } from './backends.ts'
 import { attachCanaries } from './canary.ts'
-import { attachDefaultBackends } from './default-backend.ts'
+import { attachCustomDefaultBackends } from './default-backend.ts'
 import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
-import type { SlicesOf } from './endpoints.ts'
+import type { EndpointSliceLookup } from './endpoints.ts'
 import { type FinishedServer, finishServer } from './finish-server.ts'
-import { globalFeatures } from './global.ts'
+import { resolveGlobalSettings } from './global.ts'
 import { createIngressReader, type IngressReader } from './read-ingress.ts'
 import { buildServers } from './servers.ts'
-import { createCertificateStore, type HostCertificate, tlsModel } from './tls.ts'
+import { buildTlsModel, createCertificateStore, type HostCertificate } from './tls.ts'
 
 /** The part of a translation that depends only on the flags, the main ConfigMap and the objects that they refer to. */
 export interface TranslationBase {
@@ -33,9 +33,9 @@ export interface TranslationBase {
    * Parses the annotations of an Ingress into settings, called `features`. `reader(undefined)` gives those of the
    * built-in `/` location of the catch-all server, which gets the requests for unknown hosts.
    */
-  readonly reader: IngressReader
+  readonly ingressReader: IngressReader
   /** A model without hosts and backends. */
-  readonly model: Model
+  readonly baseModel: Model
   /** Problems with the keys and values of the main ConfigMap. */
   readonly settingProblems: readonly Problem[]
   /** Problems with the objects that flags and ConfigMap keys refer to. */
@@ -52,21 +52,21 @@ export function translateBase(
   const { value: configured, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
   // `options.host` is set only in a running controller.
   const settings = options.host === undefined ? configured : withControllerDefaults(configured, data)
-  // `unapplied` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
-  const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
-  const reader = createIngressReader(context)
+  // `unappliedKeys` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
+  const context = { snapshot, options, settings, unappliedKeys: unappliedAccessKeys(problems) }
+  const ingressReader = createIngressReader(context)
   const referenceProblems: Problem[] = []
   // There are no servers or www redirects yet, so this has only the default certificate.
-  const tls = tlsModel([], [], defaultCertificate(context, referenceProblems))
-  const { global, files } = globalFeatures(context, referenceProblems)
-  const model: Model = {
+  const tls = buildTlsModel([], [], readDefaultCertificate(context, referenceProblems))
+  const { global, files } = resolveGlobalSettings(context, referenceProblems)
+  const baseModel: Model = {
     options,
     settings,
     global,
     // The settings of the catch-all server's built-in location.
-    defaults: reader(undefined).features,
+    defaults: ingressReader(undefined).features,
     // The settings of an Ingress without annotations.
-    plain: reader({}).features,
+    plain: ingressReader({}).features,
     servers: [],
     wwwRedirects: [],
     backends: [],
@@ -75,7 +75,7 @@ export function translateBase(
     streamSnippets: [],
     files,
   }
-  return { context, reader, model, settingProblems: problems, referenceProblems }
+  return { context, ingressReader, baseModel, settingProblems: problems, referenceProblems }
 }
 
 /**
@@ -100,25 +100,28 @@ export interface TranslatedHosts {
 
 /**
  * Builds the servers and backends of accepted Ingresses, given oldest first. The result always includes the catch-all
- * server and `fallback`, the default backend. `slicesOf` looks up the EndpointSlices of a Service.
+ * server and `fallback`, the default backend. `endpointSlicesOf` looks up the EndpointSlices of a Service.
  */
 export function translateHosts(
-  accepted: readonly ParsedIngress[],
-  { context, reader }: TranslationBase,
-  { fallback, slicesOf }: { readonly fallback: Backend; readonly slicesOf: SlicesOf },
+  acceptedIngresses: readonly ParsedIngress[],
+  { context, ingressReader }: TranslationBase,
+  {
+    defaultBackend,
+    endpointSlicesOf,
+  }: { readonly defaultBackend: Backend; readonly endpointSlicesOf: EndpointSliceLookup },
   problems: Problem[],
 ): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
   // Renames the backends of different Services that would get the same name.
-  const ingresses = withDistinctBackends(accepted)
-  const backends = collectBackends(ingresses, fallback, context, slicesOf, problems)
+  const ingresses = withUniqueBackendNames(acceptedIngresses)
+  const backends = collectBackends(ingresses, defaultBackend, context, endpointSlicesOf, problems)
   // A draft is a server that the next two calls may still modify.
-  const drafts = buildServers(ingresses, backends, reader(undefined), problems)
-  attachCanaries(ingresses, backends, drafts, problems)
-  attachDefaultBackends(ingresses, drafts, backends, context, slicesOf)
-  const servers = [...drafts.values()]
+  const serverDrafts = buildServers(ingresses, backends, ingressReader(undefined), problems)
+  attachCanaries(ingresses, backends, serverDrafts, problems)
+  attachCustomDefaultBackends(ingresses, serverDrafts, backends, context, endpointSlicesOf)
+  const servers = [...serverDrafts.values()]
     .sort((a, b) => compareText(a.host, b.host))
-    .map((draft) => finishServer(draft, drafts, backends, context, problems))
-  const redirects = wwwRedirects(drafts, servers)
+    .map((draft) => finishServer(draft, serverDrafts, backends, context, problems))
+  const redirects = buildWwwRedirects(serverDrafts, servers)
   return { ingresses, servers: withDistinctAliases(servers, redirects), redirects, backends }
 }
 
@@ -127,31 +130,35 @@ function withDistinctAliases(
   servers: readonly FinishedServer[],
   redirects: TranslatedHosts['redirects'],
 ): readonly FinishedServer[] {
-  const taken = new Set(redirects.map(({ redirect }) => redirect.from))
+  const usedNames = new Set(redirects.map(({ redirect }) => redirect.from))
   return servers.map((finished) => {
     const { server } = finished
     const aliases: string[] = []
     for (const alias of server.aliases) {
-      if (!taken.has(alias)) aliases.push(alias)
-      taken.add(alias)
+      if (!usedNames.has(alias)) aliases.push(alias)
+      usedNames.add(alias)
     }
     return aliases.length === server.aliases.length ? finished : { ...finished, server: { ...server, aliases } }
   })
 }
 
 /** Combines the base with translated hosts into a model. The servers must already be sorted. */
-export function modelOf(
-  { model, context }: TranslationBase,
+export function buildModelFromParts(
+  { baseModel, context }: TranslationBase,
   { ingresses, servers, redirects }: TranslatedHosts,
 ): Model {
-  const tls = tlsModel(servers, redirects, model.tls.defaultCertificate)
+  const tls = buildTlsModel(servers, redirects, baseModel.tls.defaultCertificate)
   return {
-    ...model,
+    ...baseModel,
     servers: servers.map(({ server }) => server),
     wwwRedirects: redirects.map(({ redirect }) => redirect),
     tls,
     streamSnippets: ingresses.flatMap(({ features }) => featureOf(features, snippets).stream ?? []),
-    files: uniqueFiles([...model.files, ...certificateFiles(tls, context), ...ingresses.flatMap(({ files }) => files)]),
+    files: uniqueFiles([
+      ...baseModel.files,
+      ...certificateFiles(tls, context),
+      ...ingresses.flatMap(({ files }) => files),
+    ]),
   }
 }
 
@@ -159,7 +166,7 @@ export function modelOf(
  * Returns the redirects of `from-to-www-redirect`: to `shop.example` from `www.shop.example`, or the reverse. Wildcard
  * and catch-all servers get none, and a host that has a server of its own is not redirected.
  */
-function wwwRedirects(
+function buildWwwRedirects(
   drafts: ReadonlyMap<string, ServerDraft>,
   servers: readonly FinishedServer[],
 ): TranslatedHosts['redirects'] {
@@ -177,7 +184,7 @@ function isExactHost(host: string): boolean {
 }
 
 /** Reads the Secret of `--default-ssl-certificate`, and adds a problem if it is unusable. */
-function defaultCertificate(context: ReadContext, problems: Problem[]): Certificate | undefined {
+function readDefaultCertificate(context: ReadContext, problems: Problem[]): Certificate | undefined {
   const [namespace = '', name = ''] = (context.options.defaultCertificate ?? '').split('/')
   if (name === '') return undefined
   const certificateOrError = createCertificateStore(context).read(namespace, name)

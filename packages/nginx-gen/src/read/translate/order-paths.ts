@@ -5,13 +5,13 @@
 
 import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
-import { forcesRegex, isUsablePattern, rewrite } from '../annotations/rewrite.ts'
+import { forcesRegexPaths, isValidPathRegex, rewrite } from '../annotations/rewrite.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Location, LocationMatch } from '../model/location.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
 /** Returns the locations of a server in their order in nginx.conf, and whether they are matched as regexes. */
-export function orderPaths(
+export function buildOrderedLocations(
   host: string,
   drafts: readonly LocationDraft[],
   problems: Problem[],
@@ -27,8 +27,8 @@ export function orderPaths(
   // COMPAT: `use-regex`, or a `rewrite-target` that differs from its path, turns all paths of the host into regexes.
   // ingress-nginx checks this after splitting (enforceRegexModifier runs after updateServerLocations). So even the
   // Prefix path `/foo` with the target `/foo` has that effect, because splitting gives the path `/foo/`.
-  const usesRegex = splitPaths.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
-  const usable = usesRegex ? splitPaths.filter((split) => isUsable(split, host, problems)) : splitPaths
+  const usesRegex = splitPaths.some(({ draft, path }) => forcesRegexPaths(featureOf(draft.features, rewrite), path))
+  const usable = usesRegex ? splitPaths.filter((split) => checkCompilesAsRegex(split, host, problems)) : splitPaths
   return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
 }
 
@@ -36,8 +36,8 @@ export function orderPaths(
  * Reports whether a path compiles as a regex, and adds a problem if not. Another Ingress of the host can turn a plain
  * path into a regex, and an invalid one would block every reload.
  */
-function isUsable({ draft, path }: SplitPath, host: string, problems: Problem[]): boolean {
-  if (isUsablePattern(path)) return true
+function checkCompilesAsRegex({ draft, path }: SplitPath, host: string, problems: Problem[]): boolean {
+  if (isValidPathRegex(path)) return true
   problems.push({
     code: 'NGX_INGRESS_REFUSED',
     severity: 'error',
@@ -71,7 +71,7 @@ function comparePaths(a: LocationDraft, b: LocationDraft): number {
  */
 function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, splitPaths: SplitPath[]): void {
   const { path, pathType } = draft
-  if (path === '/' || pathType === 'Exact' || forcesRegex(featureOf(draft.features, rewrite), path)) {
+  if (path === '/' || pathType === 'Exact' || forcesRegexPaths(featureOf(draft.features, rewrite), path)) {
     splitPaths.push({ draft, path, pathType })
     return
   }
@@ -80,8 +80,8 @@ function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, sp
 }
 
 function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): Location {
-  const plainMatch = pathType === 'Exact' ? 'exact' : 'prefix'
-  const match: LocationMatch = usesRegex ? 'regex' : plainMatch
+  const nonRegexMatch = pathType === 'Exact' ? 'exact' : 'prefix'
+  const match: LocationMatch = usesRegex ? 'regex' : nonRegexMatch
   return {
     route: {
       match,
@@ -95,14 +95,14 @@ function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): L
     },
     field: draft.field,
     isDefaultBackend: draft.isDefaultBackend,
-    denied: draft.denied,
+    denied: draft.denialReason,
     features: draft.features,
   }
 }
 
 /** Removes duplicate locations, which nginx would reject. The first one is kept. */
 function withoutDuplicates(locations: readonly Location[]): readonly Location[] {
-  if (locations.length <= fewLocations) {
+  if (locations.length <= maxPairwiseLocations) {
     return locations.some(hasEarlierDuplicate)
       ? locations.filter((location, index, all) => !hasEarlierDuplicate(location, index, all))
       : locations
@@ -117,7 +117,7 @@ function withoutDuplicates(locations: readonly Location[]): readonly Location[] 
 }
 
 /** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
-const fewLocations = 8
+const maxPairwiseLocations = 8
 
 function hasEarlierDuplicate({ route }: Location, index: number, all: readonly Location[]): boolean {
   for (let before = 0; before < index; before++) {

@@ -5,17 +5,17 @@
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { canary } from '../annotations/canary.ts'
-import { captureNames } from '../annotations/captures.ts'
+import { listCaptureGroups } from '../annotations/captures.ts'
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { snippets } from '../annotations/snippets.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { denialIn, type HostGuard } from './denial.ts'
+import { denialMarkerOf, type HostProtection } from './denial.ts'
 import type { ParsedIngress, ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
-import { AnnotationReading, namespaceOf } from './reading.ts'
-import { ruleParts } from './rule-parts.ts'
+import { IngressAnnotationParser, namespaceOf } from './reading.ts'
+import { extractRuleParts } from './rule-parts.ts'
 
 /**
  * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served
@@ -34,19 +34,19 @@ export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean)
 export function createIngressReader(context: ReadContext): IngressReader {
   const { annotationsPrefix } = context.options
   /** The features of an Ingress without annotations. */
-  const defaults = resolveAll(new AnnotationReading({}, context))
-  const catchAllReading = new AnnotationReading(undefined, context)
-  const catchAllResult = toParsedIngress(undefined, resolveAll(catchAllReading), catchAllReading)
+  const defaultFeatures = resolveAllFamilies(new IngressAnnotationParser({}, context))
+  const catchAllParser = new IngressAnnotationParser(undefined, context)
+  const catchAllResult = toParsedIngress(undefined, resolveAllFamilies(catchAllParser), catchAllParser)
   const featuresByAnnotations = new Map<string, FeatureValues>()
   const featuresByJson = new Map<string, FeatureValues>()
 
-  /** Returns `defaults` overridden by `values`, as the same object for the same `valuesJson`. */
-  const sharedFeatures = (values: readonly (readonly [string, unknown])[], valuesJson: string): FeatureValues => {
+  /** Returns `defaultFeatures` overridden by `values`, as the same object for the same `valuesJson`. */
+  const internFeatures = (values: readonly (readonly [string, unknown])[], valuesJson: string): FeatureValues => {
     const features =
       values.length === 0
-        ? defaults
-        : (featuresByJson.get(valuesJson) ?? { ...defaults, ...Object.fromEntries(values) })
-    clearIfStale(featuresByJson, context)
+        ? defaultFeatures
+        : (featuresByJson.get(valuesJson) ?? { ...defaultFeatures, ...Object.fromEntries(values) })
+    clearIfOversized(featuresByJson, context)
     featuresByJson.set(valuesJson, features)
     return features
   }
@@ -55,66 +55,70 @@ export function createIngressReader(context: ReadContext): IngressReader {
     const annotationText = annotationCacheKey(ingress.metadata?.annotations, annotationsPrefix)
     // The cache cannot serve an Ingress whose regexes have named capture groups. Reading renames those groups and the
     // annotations' references to them, so the values depend on more than the annotation text.
-    const hasCaptures = captureNames(ingress, annotationsPrefix).size > 0
+    const hasCaptures = listCaptureGroups(ingress, annotationsPrefix).size > 0
     const cached = hasCaptures ? undefined : featuresByAnnotations.get(annotationText)
     // Only results without problems are cached. The size also depends on the hosts and paths, so it is checked again.
     if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
-      return toParsedIngress(ingress, cached, noFindings)
+      return toParsedIngress(ingress, cached, cleanOutcome)
 
-    const reading = new AnnotationReading(ingress, context)
+    const annotationParser = new IngressAnnotationParser(ingress, context)
     if (!isLastGood) {
-      reading.checkRisks()
-      reading.checkBlockedWords()
+      annotationParser.checkRisks()
+      annotationParser.checkBlockedWords()
     }
     // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
-    reading.checkUnapplied(context.unapplied ?? [])
-    // The families that the Ingress has no annotations for keep their `defaults`.
-    const values = reading.annotatedFamilies().map((family) => [family.name, reading.resolve(family)] as const)
+    annotationParser.denyIfKeysUnapplied(context.unappliedKeys ?? [])
+    // The families that the Ingress has no annotations for keep their `defaultFeatures`.
+    const values = annotationParser
+      .annotatedFamilies()
+      .map((family) => [family.name, annotationParser.resolve(family)] as const)
     // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
     const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
     // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
-    const resolvedBytes = reading.dependsOnlyOnText() ? 0 : byteLength(valuesJson)
-    reading.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
+    const resolvedBytes = annotationParser.isResultReusable() ? 0 : byteLength(valuesJson)
+    annotationParser.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
 
-    const features = sharedFeatures(values, valuesJson)
-    clearIfStale(featuresByAnnotations, context)
+    const features = internFeatures(values, valuesJson)
+    clearIfOversized(featuresByAnnotations, context)
     // A last good version has skipped the risk and blocklist checks, so other Ingresses must not reuse its result.
-    if (reading.dependsOnlyOnText() && !hasCaptures && !isLastGood) featuresByAnnotations.set(annotationText, features)
-    return toParsedIngress(ingress, features, reading)
+    if (annotationParser.isResultReusable() && !hasCaptures && !isLastGood)
+      featuresByAnnotations.set(annotationText, features)
+    return toParsedIngress(ingress, features, annotationParser)
   }
 
   return (ingress, isLastGood = false) => {
     if (ingress === undefined) return catchAllResult
     // A "denial" is the synthetic Ingress that replaces a rejected one, and answers 503 on its paths (denial.ts).
-    const denial = denialIn(ingress)
+    const denial = denialMarkerOf(ingress)
     if (denial === undefined) return read(ingress, isLastGood)
     // It is read like a last good version, so that it cannot be rejected for its risk level or blocked words.
-    return applyDenial(read(ingress, true), denial.hostGuard)
+    return applyDenial(read(ingress, true), denial.hostProtection)
   }
 }
 
 /** Changed Ingresses leave stale entries behind, so a cache is cleared when it far outgrows the cluster. */
-function clearIfStale(cache: Map<string, FeatureValues>, { snapshot }: ReadContext): void {
+function clearIfOversized(cache: Map<string, FeatureValues>, { snapshot }: ReadContext): void {
   if (cache.size > 2 * snapshot.ingresses.size + 100) cache.clear()
 }
 
 /**
  * Makes all paths of a denial return 503. They use the default backend, so the denial affects no backend that other
- * Ingresses use. `hostGuard` names the feature with which the rejected Ingress protected its whole host, if any. That
+ * Ingresses use. `hostProtection` names the feature with which the rejected Ingress protected its whole host, if any. That
  * feature is set to reject every request.
  */
-function applyDenial(parsed: ParsedIngress, hostGuard: HostGuard | undefined): ParsedIngress {
-  const denied = 'the Ingress is rejected'
+function applyDenial(parsed: ParsedIngress, hostProtection: HostProtection | undefined): ParsedIngress {
+  const denialReason = 'the Ingress is rejected'
   const blockingFeatures = {
-    'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denied } },
+    'client-certificates': { [clientCertificates.name]: { kind: 'denied', reason: denialReason } },
     'server-snippet': { [snippets.name]: { ...featureOf(parsed.features, snippets), server: 'return 503;' } },
   }
-  const features = hostGuard === undefined ? parsed.features : { ...parsed.features, ...blockingFeatures[hostGuard] }
+  const features =
+    hostProtection === undefined ? parsed.features : { ...parsed.features, ...blockingFeatures[hostProtection] }
   const paths = parsed.paths.map(({ host, location }) => ({
     host,
-    location: { ...location, backend: defaultBackendName, denied, features },
+    location: { ...location, backend: defaultBackendName, denialReason, features },
   }))
-  return { ...parsed, denied, features, paths, problems: [] }
+  return { ...parsed, denialReason, features, paths, problems: [] }
 }
 
 /** Joins the annotations that have `prefix` into a cache key. The lengths make the key unambiguous. */
@@ -127,37 +131,39 @@ function annotationCacheKey(annotations: { readonly [name: string]: string } | u
 }
 
 /** The results of reading an Ingress, other than its values. */
-type Findings = Pick<ParsedIngress, 'denied' | 'problems' | 'isRefused' | 'files'>
+type ReadOutcome = Pick<ParsedIngress, 'denialReason' | 'problems' | 'isRejected' | 'files'>
 
-const noFindings: Findings = { denied: undefined, problems: [], isRefused: false, files: [] }
+const cleanOutcome: ReadOutcome = { denialReason: undefined, problems: [], isRejected: false, files: [] }
 
 /** Reads a single Ingress with a new reader. For many Ingresses, use `createIngressReader`. */
 export function readIngress(ingress: Ingress | undefined, context: ReadContext): ParsedIngress {
   return createIngressReader(context)(ingress)
 }
 
-function resolveAll(reading: AnnotationReading): FeatureValues {
-  return Object.fromEntries(reading.allFamilies.map((family) => [family.name, reading.resolve(family)]))
+function resolveAllFamilies(annotationParser: IngressAnnotationParser): FeatureValues {
+  return Object.fromEntries(
+    annotationParser.allFamilies.map((family) => [family.name, annotationParser.resolve(family)]),
+  )
 }
 
 function toParsedIngress(
   ingress: Ingress | undefined,
   features: FeatureValues,
-  { denied, problems, isRefused, files }: Findings,
+  { denialReason, problems, isRejected, files }: ReadOutcome,
 ): ParsedIngress {
   const object = ingress ?? {}
   const namespace = namespaceOf(ingress)
   const ref = refOf(object, 'Ingress')
-  const { hosts, backendRefs, paths } = ruleParts(object, { ref, namespace, denied, features })
+  const { hosts, backendRefs, paths } = extractRuleParts(object, { ref, namespace, denialReason, features })
   return {
     ingress: object,
     ref,
     namespace,
     name: ingress?.metadata?.name ?? '',
     features,
-    denied,
+    denialReason,
     problems,
-    isRefused,
+    isRejected,
     files,
     isCanary: featureOf(features, canary) !== undefined,
     hosts,

@@ -10,17 +10,17 @@ import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-mo
 import { hashText } from '../../language/encoding/hash.ts'
 import { parseValue } from '../../language/values/values.ts'
 import type { NginxProblemCode } from '../../problem-codes.ts'
-import { captureNames, withCaptureVariables } from '../annotations/captures.ts'
+import { listCaptureGroups, renameCaptureGroups } from '../annotations/captures.ts'
 import { usesGlobalAuth } from '../annotations/external-auth.ts'
 import { exceededLimit } from '../annotations/limits.ts'
 import { families } from '../annotations/registry.ts'
 import { retiredAnnotations } from '../annotations/retired.ts'
 import type { RiskLevel } from '../config-map/security.ts'
-import { budgets } from '../flags/budgets.ts'
+import { resourceLimits } from '../flags/budgets.ts'
 import type { Annotation, AnnotationFault, AnnotationReader, Family, ResolveContext } from '../model/annotation.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
-import { denialIn, hostGuardOf } from './denial.ts'
+import { denialMarkerOf, hostProtectionOf } from './denial.ts'
 import type { ReadContext } from './drafts.ts'
 import { whyIngressTooLarge } from './expanded-size.ts'
 
@@ -31,8 +31,8 @@ interface FamilyIndex {
   readonly annotationByName: ReadonlyMap<string, Annotation<unknown>>
 }
 
-const indexFamilies = oncePerObject((extra: readonly Family<unknown>[]): FamilyIndex => {
-  const all = [...families, ...extra]
+const indexFamilies = memoizeByIdentity((extraFamilies: readonly Family<unknown>[]): FamilyIndex => {
+  const all = [...families, ...extraFamilies]
   const named = all.flatMap((family) =>
     family.annotations.flatMap((annotation) => annotation.names.map((name) => ({ name, family, annotation }))),
   )
@@ -47,23 +47,23 @@ const indexFamilies = oncePerObject((extra: readonly Family<unknown>[]): FamilyI
  * Provides the `AnnotationReader` and `ResolveContext` for one Ingress, and collects the problems and files that
  * result.
  */
-export class AnnotationReading {
+export class IngressAnnotationParser {
   readonly problems: Problem[] = []
   readonly files: ConfigFile[] = []
   /** If set, the reason why all paths of the Ingress return 503. */
-  denied: string | undefined
+  denialReason: string | undefined
   /** Whether the whole Ingress is rejected. */
-  isRefused = false
+  isRejected = false
   readonly context: ResolveContext
   readonly #ingress: Ingress | undefined
   /** All annotations of the Ingress, by their full name. */
-  readonly #values: { readonly [name: string]: string }
+  readonly #annotations: { readonly [name: string]: string }
   readonly #prefix: string
   readonly #familyIndex: FamilyIndex
   /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
-  readonly #names: readonly string[]
+  readonly #annotationNames: readonly string[]
   /** The names of the regex capture groups in the Ingress's paths and annotations, in lower case. */
-  readonly #captures: ReadonlySet<string>
+  readonly #captureNames: ReadonlySet<string>
   /** The annotations that have already been reported as invalid. */
   readonly #reportedInvalid = new Set<Annotation<unknown>>()
   /** Whether a family has read the Ingress itself or other objects, so that other Ingresses cannot reuse its result. */
@@ -73,11 +73,11 @@ export class AnnotationReading {
   constructor(ingress: Ingress | undefined, readContext: ReadContext) {
     const { options } = readContext
     this.#ingress = ingress
-    this.#values = ingress?.metadata?.annotations ?? {}
+    this.#annotations = ingress?.metadata?.annotations ?? {}
     this.#prefix = `${options.annotationsPrefix}/`
-    this.#captures = captureNames(ingress ?? {}, options.annotationsPrefix)
+    this.#captureNames = listCaptureGroups(ingress ?? {}, options.annotationsPrefix)
     this.#familyIndex = indexFamilies(options.extraFamilies)
-    this.#names = Object.keys(this.#values)
+    this.#annotationNames = Object.keys(this.#annotations)
       .filter((name) => name.startsWith(this.#prefix))
       .map((name) => name.slice(this.#prefix.length))
       .sort()
@@ -117,8 +117,9 @@ export class AnnotationReading {
       options,
       // Whether the annotation is present under its main name, but neither that nor an alias has a non-blank value.
       isBlank: (annotation) =>
-        this.#find(annotation) === undefined && this.#values[this.#prefix + annotation.names[0]] !== undefined,
-      has: (annotation) => this.#find(annotation) !== undefined,
+        this.#findNonBlank(annotation) === undefined &&
+        this.#annotations[this.#prefix + annotation.names[0]] !== undefined,
+      has: (annotation) => this.#findNonBlank(annotation) !== undefined,
       warn: (annotation, message, fallback) =>
         this.#report('NGX_ANNOTATION_VALUE', 'ignored', annotation, message, fallback),
       unavailable: (annotation, fallback) => {
@@ -126,18 +127,18 @@ export class AnnotationReading {
         this.#report('NGX_ANNOTATION_UNAVAILABLE', 'ignored', annotation, missing, fallback)
       },
       deny: (annotation, reason, effect) => this.#deny('NGX_ANNOTATION_REFERENCE', annotation, reason, effect),
-      refuse: (annotation, reason) => this.#refuse('NGX_ANNOTATION_VALUE', annotation, reason),
+      refuse: (annotation, reason) => this.#reject('NGX_ANNOTATION_VALUE', annotation, reason),
       addFile: (kind, content) => this.#addFile(kind, content),
     }
   }
 
   /** Parses one annotation. It reports an invalid value, and lowers a number that is above the annotation's maximum. */
-  readonly reader: AnnotationReader = (annotation) => {
-    const found = this.#find(annotation)
+  readonly parseAnnotation: AnnotationReader = (annotation) => {
+    const found = this.#findNonBlank(annotation)
     if (found === undefined) return undefined
     // In nginx.conf, named capture groups get generated names, so that they cannot shadow nginx variables. A `$name` in
     // the value that refers to such a group is renamed to match.
-    const text = withCaptureVariables(found.text, this.#captures)
+    const text = renameCaptureGroups(found.text, this.#captureNames)
     const value = parseValue(annotation.value, text, this.context.options.validatesAnnotations)
     if (value === undefined) this.#reportInvalid(annotation, found.text.trim())
     const limit = exceededLimit(annotation.names[0], value)
@@ -147,9 +148,9 @@ export class AnnotationReading {
   }
 
   /** Reports whether the result depends only on the annotation text, so that it can be reused for other Ingresses. */
-  dependsOnlyOnText(): boolean {
+  isResultReusable(): boolean {
     if (this.#isIngressSpecific || this.files.length > 0) return false
-    if (this.isRefused || this.denied !== undefined) return false
+    if (this.isRejected || this.denialReason !== undefined) return false
     return this.problems.length === 0
   }
 
@@ -159,12 +160,12 @@ export class AnnotationReading {
 
   /** Returns the families that have an annotation in the Ingress, in registry order. */
   annotatedFamilies(): readonly Family<unknown>[] {
-    const present = new Set(this.#names.map((name) => this.#familyIndex.familyByName.get(name)))
+    const present = new Set(this.#annotationNames.map((name) => this.#familyIndex.familyByName.get(name)))
     return present.size === 0 ? [] : this.#familyIndex.all.filter((family) => present.has(family))
   }
 
   resolve<V>(family: Family<V>): V {
-    return family.resolve(this.reader, this.context)
+    return family.resolve(this.parseAnnotation, this.context)
   }
 
   /**
@@ -173,11 +174,11 @@ export class AnnotationReading {
    */
   checkRisks(): void {
     const { settings } = this.context
-    for (const name of this.#names) {
+    for (const name of this.#annotationNames) {
       const annotation = this.#familyIndex.annotationByName.get(name)
       if (annotation !== undefined && riskRank(annotation.risk) > riskRank(settings['annotations-risk-level'])) {
         const message = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
-        this.#refuse('NGX_ANNOTATION_RISK', annotation, { message, needsSetting: 'annotations-risk-level' })
+        this.#reject('NGX_ANNOTATION_RISK', annotation, { message, needsSetting: 'annotations-risk-level' })
       }
       if (!retiredAnnotations.includes(name)) continue
       this.#report(
@@ -195,9 +196,9 @@ export class AnnotationReading {
    * lists those restrictions. A `global-auth-*` key counts only if the Ingress uses global authentication. The problem
    * is not reported here, but once on the ConfigMap.
    */
-  checkUnapplied(keys: readonly string[]): void {
-    const key = keys.find((candidate) => !candidate.startsWith('global-auth-') || usesGlobalAuth(this.reader))
-    if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
+  denyIfKeysUnapplied(keys: readonly string[]): void {
+    const key = keys.find((candidate) => !candidate.startsWith('global-auth-') || usesGlobalAuth(this.parseAnnotation))
+    if (key !== undefined) this.denialReason ??= `the ConfigMap key ${key} cannot be applied`
   }
 
   /**
@@ -207,13 +208,13 @@ export class AnnotationReading {
   checkSize(annotationBytes: number): void {
     // Skip a "denial": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected one. It
     // has no settings to copy, so its size is bounded by the API server's limit on objects.
-    if (denialIn(this.#ingress ?? {}) !== undefined) return
+    if (denialMarkerOf(this.#ingress ?? {}) !== undefined) return
     const message =
-      this.#captures.size > budgets.captureNames
-        ? `expected at most ${budgets.captureNames} names of capture groups, got ${this.#captures.size}`
+      this.#captureNames.size > resourceLimits.maxCaptureNames
+        ? `expected at most ${resourceLimits.maxCaptureNames} names of capture groups, got ${this.#captureNames.size}`
         : whyIngressTooLarge(this.#ingress ?? {}, annotationBytes)
     if (message === undefined) return
-    this.isRefused = true
+    this.isRejected = true
     const object = refOf(this.#ingress ?? {}, 'Ingress')
     this.problems.push({
       code: 'NGX_BUDGET',
@@ -229,19 +230,21 @@ export class AnnotationReading {
   /** Rejects the Ingress if an annotation contains a word of `annotation-value-word-blocklist`. */
   checkBlockedWords(): void {
     const words = this.context.settings['annotation-value-word-blocklist']
-    for (const [name, value] of Object.entries(this.#values)) {
+    for (const [name, value] of Object.entries(this.#annotations)) {
       if (!name.startsWith(this.#prefix)) continue
       const word = words.find((text) => value.includes(text))
       if (word === undefined) continue
       const names = [name.slice(this.#prefix.length)] as const
-      this.#refuse('NGX_ANNOTATION_BLOCKED', { names }, `the value contains the forbidden word ${quoteFound(word)}`)
+      this.#reject('NGX_ANNOTATION_BLOCKED', { names }, `the value contains the forbidden word ${quoteFound(word)}`)
     }
   }
 
   /** Returns the first of an annotation's names (its main name, then its aliases) that has a non-blank value. */
-  #find(annotation: Pick<Annotation<unknown>, 'names'>): { readonly name: string; readonly text: string } | undefined {
+  #findNonBlank(
+    annotation: Pick<Annotation<unknown>, 'names'>,
+  ): { readonly name: string; readonly text: string } | undefined {
     for (const name of annotation.names) {
-      const text = this.#values[this.#prefix + name]
+      const text = this.#annotations[this.#prefix + name]
       if (text !== undefined && text.trim() !== '') return { name, text }
     }
     return undefined
@@ -257,7 +260,7 @@ export class AnnotationReading {
     // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Here, an annotation that
     // restricts access (`protective`) still rejects the Ingress, and `deny` applies in any case.
     const isEnforced = this.context.options.validatesAnnotations || annotation.protective
-    if (annotation.invalid === 'refuse' && isEnforced) this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
+    if (annotation.invalid === 'refuse' && isEnforced) this.#reject('NGX_ANNOTATION_VALUE', annotation, message)
     else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
     else
       this.#report(
@@ -275,16 +278,16 @@ export class AnnotationReading {
     reason: string | AnnotationFault,
     effect = 'the locations of the Ingress answer 503',
   ): void {
-    this.denied ??= typeof reason === 'string' ? reason : reason.message
+    this.denialReason ??= typeof reason === 'string' ? reason : reason.message
     this.#report(code, 'denies', annotation, reason, effect)
   }
 
-  #refuse(
+  #reject(
     code: NginxProblemCode,
     annotation: Pick<Annotation<unknown>, 'names'>,
     reason: string | AnnotationFault,
   ): void {
-    this.isRefused = true
+    this.isRejected = true
     this.#report(code, 'rejects', annotation, reason, this.#rejectionEffect())
   }
 
@@ -293,7 +296,7 @@ export class AnnotationReading {
    * those hosts deny all requests, so that other Ingresses do not serve them unprotected.
    */
   #rejectionEffect(): string {
-    if (hostGuardOf(this.#ingress ?? {}, this.context) === undefined)
+    if (hostProtectionOf(this.#ingress ?? {}, this.context) === undefined)
       return 'the Ingress is rejected; other Ingresses are not affected'
     return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'
   }
@@ -306,7 +309,7 @@ export class AnnotationReading {
     error: string | AnnotationFault,
     fallback: string,
   ): void {
-    const name = this.#find(annotation)?.name ?? annotation.names[0]
+    const name = this.#findNonBlank(annotation)?.name ?? annotation.names[0]
     const path = `metadata.annotations["${this.#prefix}${name}"]`
     const severity = effect === 'ignored' ? 'warning' : 'error'
     const details = typeof error === 'string' ? { message: error } : error

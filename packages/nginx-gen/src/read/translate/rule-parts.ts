@@ -13,7 +13,7 @@ export const defaultBackendField = 'spec.defaultBackend'
 /** A reference from an Ingress to a backend. `path` is its field path, such as `spec.defaultBackend`. */
 export interface IngressBackendReference {
   readonly backend: IngressBackend
-  readonly path: string
+  readonly field: string
   /** The backend's name in the model. `undefined` if the backend is not a Service. */
   readonly name: string | undefined
 }
@@ -32,7 +32,7 @@ export interface LocationDraft {
   /** Whether this is the `/` location that a server gets if no rule defines one. */
   readonly isDefaultBackend: boolean
   /** If set, the reason why the location returns 503 to every request. */
-  readonly denied: string | undefined
+  readonly denialReason: string | undefined
   /** The parsed annotations of the Ingress. */
   readonly features: FeatureValues
 }
@@ -44,7 +44,7 @@ export interface HostPath {
 }
 
 /** The hosts, backends and paths of an Ingress's rules. */
-export interface RuleParts {
+export interface IngressRuleParts {
   /** The hosts in rule order. Consecutive rules with the same host give one entry. */
   readonly hosts: readonly string[]
   /**
@@ -57,24 +57,24 @@ export interface RuleParts {
 }
 
 /** Extracts the hosts, backend references and locations of an Ingress. */
-export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts {
-  const { ref, denied, features } = source
+export function extractRuleParts({ spec }: Ingress, source: LocationSource): IngressRuleParts {
+  const { ref, denialReason, features } = source
   const hosts: string[] = []
   const backendRefs: IngressBackendReference[] = []
   const paths: HostPath[] = []
-  const seen = new Set<string>()
+  const seenBackends = new Set<string>()
   let lastBackend: NamedBackend | undefined
-  const addReference = (backend: IngressBackend, name: string | undefined, path: string): void => {
+  const addReference = (backend: IngressBackend, name: string | undefined, field: string): void => {
     // Two Services can give the same backend name, so the Service's own name is needed to tell them apart. For example,
     // `api` with port `v1-http` and `api-v1` with port `http` both give `NAMESPACE-api-v1-http`.
     const identity = `${name} ${backend.service?.name}`
-    if (name !== undefined && seen.has(identity)) return
-    seen.add(identity)
-    backendRefs.push({ backend, path, name })
+    if (name !== undefined && seenBackends.has(identity)) return
+    seenBackends.add(identity)
+    backendRefs.push({ backend, field, name })
   }
   const { defaultBackend, rules = [] } = spec ?? {}
   if (defaultBackend !== undefined)
-    addReference(defaultBackend, backendName(source, defaultBackend), defaultBackendField)
+    addReference(defaultBackend, ingressBackendName(source, defaultBackend), defaultBackendField)
   for (const [i, rule] of rules.entries()) {
     const host = hostOf(rule)
     if (hosts.at(-1) !== host) hosts.push(host)
@@ -84,7 +84,7 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
       if (lastBackend === undefined || !isSameBackend(lastBackend.backend, backend))
         lastBackend = namedBackend(source, backend)
       const { name, port } = lastBackend
-      const { path, pathType } = normalPath(rulePath)
+      const { path, pathType } = normalizePath(rulePath)
       if (backend !== undefined) addReference(backend, name, `${field}.backend`)
       const location: LocationDraft = {
         path,
@@ -95,7 +95,7 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
         ingress: ref,
         field,
         isDefaultBackend: false,
-        denied,
+        denialReason,
         features,
       }
       paths.push({ host, location })
@@ -105,16 +105,16 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
 }
 
 /** The inputs, other than the Service port, that determine a backend's name. */
-export interface BackendScope {
+export interface BackendNamingScope {
   readonly namespace: string
   /** The backend names that collide between Services, and so need a suffix (see backend-identity.ts). */
-  readonly ambiguous?: ReadonlySet<string>
+  readonly collidingBackendNames?: ReadonlySet<string>
 }
 
 /** The properties of an Ingress that are copied into each of its locations. */
-interface LocationSource extends BackendScope {
+interface LocationSource extends BackendNamingScope {
   readonly ref: ObjectRef
-  readonly denied: string | undefined
+  readonly denialReason: string | undefined
   readonly features: FeatureValues
 }
 
@@ -128,8 +128,8 @@ interface NamedBackend {
   readonly port: string
 }
 
-function namedBackend(scope: BackendScope, backend: IngressBackend | undefined): NamedBackend {
-  return { backend, name: backendName(scope, backend), port: portText(backend) }
+function namedBackend(scope: BackendNamingScope, backend: IngressBackend | undefined): NamedBackend {
+  return { backend, name: ingressBackendName(scope, backend), port: portText(backend) }
 }
 
 function isSameBackend(a: IngressBackend | undefined, b: IngressBackend | undefined): boolean {
@@ -146,22 +146,22 @@ export function hostOf(rule: { readonly host?: string }): string {
 }
 
 /** Normalizes a rule's path: an empty path becomes `/`, and every type other than Exact becomes Prefix. */
-export function normalPath(path: IngressPath): { readonly path: string; readonly pathType: 'Exact' | 'Prefix' } {
+export function normalizePath(path: IngressPath): { readonly path: string; readonly pathType: 'Exact' | 'Prefix' } {
   return { path: path.path || '/', pathType: path.pathType === 'Exact' ? 'Exact' : 'Prefix' }
 }
 
 /**
  * Returns the model's name for a backend, or `undefined` if it is not a Service. The name is `namespace-service-port`,
- * with a suffix if it is in `ambiguous`. As in ingress-nginx, a missing port is written as `INVALID`.
+ * with a suffix if it is in `collidingBackendNames`. As in ingress-nginx, a missing port is written as `INVALID`.
  */
-export function backendName(
-  { namespace, ambiguous }: BackendScope,
+export function ingressBackendName(
+  { namespace, collidingBackendNames }: BackendNamingScope,
   backend: IngressBackend | undefined,
 ): string | undefined {
   const service = backend?.service
   if (service === undefined) return undefined
   const name = `${namespace}-${service.name}-${portText(backend) || 'INVALID'}`
-  return ambiguous?.has(name) ? qualifiedBackendName(name, namespace, service.name) : name
+  return collidingBackendNames?.has(name) ? qualifiedBackendName(name, namespace, service.name) : name
 }
 
 /** Returns the port number of an Ingress backend as text, or else its port name, or else an empty string. */

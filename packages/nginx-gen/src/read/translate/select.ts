@@ -19,7 +19,7 @@ import {
 } from '@kubewire/kube-model'
 import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 
 /** The annotation that named an Ingress's class before `spec.ingressClassName` existed. */
 export const classAnnotation = 'kubernetes.io/ingress.class'
@@ -33,8 +33,8 @@ export function selectIngresses(
   options: ControllerOptions,
 ): WithProblems<readonly Ingress[]> {
   const problems: Problem[] = []
-  const select = createSelector(snapshot, options)
-  const selected = [...snapshot.ingresses].filter((ingress) => select(ingress, problems))
+  const isServed = createIngressFilter(snapshot, options)
+  const selected = [...snapshot.ingresses].filter((ingress) => isServed(ingress, problems))
   return withProblems(selected.sort(compareIngresses), problems)
 }
 
@@ -42,18 +42,18 @@ export function selectIngresses(
  * Returns a predicate that reports whether an Ingress is served. It adds a problem for a rejected Ingress, but not for
  * one of another class or of an unwatched namespace.
  */
-export function createSelector(
+export function createIngressFilter(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
 ): (ingress: Ingress, problems: Problem[]) => boolean {
   const hasOwnClass = ownClass(snapshot, options)
-  const isWatched = watchedNamespace(snapshot, options)
+  const isWatched = createNamespaceFilter(snapshot, options)
   return (ingress, problems) => {
     if (!hasOwnClass(ingress) || !isWatched(ingress.metadata?.namespace ?? 'default')) return false
     const invalidField =
       options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
         ? { path: 'spec.defaultBackend', message: 'catch-all Ingresses are disabled by --disable-catch-all' }
-        : inspect(ingress, options)
+        : findInvalidField(ingress, options)
     if (invalidField !== undefined) problems.push(rejectionProblem(ingress, invalidField.path, invalidField.message))
     return invalidField === undefined
   }
@@ -69,17 +69,17 @@ export function createSelector(
  */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
   // The IngressClasses that name this controller, and with `classByName` also the one called `options.ingressClass`.
-  const classes = new Set<string>()
+  const ownClassNames = new Set<string>()
   for (const ingressClass of snapshot.ingressClasses) {
     const name = ingressClass.metadata?.name ?? ''
     const spec = (ingressClass as { readonly spec?: { readonly controller?: string } }).spec
     const isNamed = options.classByName && name === options.ingressClass
-    if (spec?.controller === options.controllerClass || isNamed) classes.add(name)
+    if (spec?.controller === options.controllerClass || isNamed) ownClassNames.add(name)
   }
   return (ingress) => {
     const className = ingress.spec?.ingressClassName
     const hasClassName = className !== undefined && className !== null
-    if (options.hasIngressClasses && hasClassName) return classes.has(className)
+    if (options.hasIngressClasses && hasClassName) return ownClassNames.has(className)
     const annotation = ingress.metadata?.annotations?.[classAnnotation]
     if (annotation !== undefined) return annotation === options.ingressClass
     return options.watchWithoutClass
@@ -87,7 +87,7 @@ export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions):
 }
 
 /** Returns a predicate that reports whether the controller watches a namespace, by name or by labels. */
-export function watchedNamespace(
+export function createNamespaceFilter(
   snapshot: ClusterSnapshot,
   options: ControllerOptions,
 ): (namespace: string) => boolean {
@@ -104,23 +104,23 @@ export function watchedNamespace(
 
 /** Orders Ingresses oldest first, and those of equal age by descending `namespace/name`. */
 export function compareIngresses(a: Ingress, b: Ingress): number {
-  return compareAges(ageOf(a), ageOf(b))
+  return compareSortKeys(ingressSortKey(a), ingressSortKey(b))
 }
 
 /** The sort key of an Ingress. */
-export interface IngressAge {
+export interface IngressSortKey {
   readonly createdMs: number
   readonly key: string
 }
 
 /** Returns the sort key of an Ingress. */
-export const ageOf: (ingress: Ingress) => IngressAge = oncePerObject((ingress: Ingress) => ({
+export const ingressSortKey: (ingress: Ingress) => IngressSortKey = memoizeByIdentity((ingress: Ingress) => ({
   createdMs: creationTimeMs(ingress) ?? 0,
   key: `${ingress.metadata?.namespace ?? ''}/${ingress.metadata?.name ?? ''}`,
 }))
 
 /** Compares sort keys in the order of `compareIngresses`. */
-export function compareAges(a: IngressAge, b: IngressAge): number {
+export function compareSortKeys(a: IngressSortKey, b: IngressSortKey): number {
   return a.createdMs - b.createdMs || compareText(b.key, a.key)
 }
 
@@ -136,7 +136,7 @@ const maliciousPatterns: readonly RegExp[] = [
 
 const controlCharacter = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
 
-/** An invalid field that `inspect` found. */
+/** An invalid field that `findInvalidField` found. */
 export interface InvalidField {
   /** The field path, such as `spec.rules[0].host`. */
   readonly path: string
@@ -147,8 +147,11 @@ export interface InvalidField {
  * Returns the first host, path or name of an Ingress that is malformed or, with `deepInspect`, looks malicious. Returns
  * `undefined` if there is none.
  */
-export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): InvalidField | undefined {
-  if (isPlain(ingress)) return undefined
+export function findInvalidField(
+  ingress: Ingress,
+  options: Pick<ControllerOptions, 'deepInspect'>,
+): InvalidField | undefined {
+  if (hasOnlySimpleFields(ingress)) return undefined
   for (const { path, text, kind } of fieldsToInspect(ingress)) {
     const message = (reason: string): string =>
       `expected a plain host, path or name, got ${quoteFound(text)}: ${reason}`
@@ -168,24 +171,25 @@ export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deep
 
 // A fast path: most Ingresses contain only simple names and paths, which need no further inspection. These patterns are
 // stricter than necessary, because an Ingress that fails them is merely inspected in full.
-const plainName = /^[A-Za-z0-9-]{0,1024}$/
-const plainHost = /^[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){1,9}(?<![-.])$/
-const plainPath = /^\/[A-Za-z0-9-]{0,500}(?:\/[A-Za-z0-9-]{0,500})?$/
+const simpleNamePattern = /^[A-Za-z0-9-]{0,1024}$/
+const simpleHostPattern = /^[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){1,9}(?<![-.])$/
+const simplePathPattern = /^\/[A-Za-z0-9-]{0,500}(?:\/[A-Za-z0-9-]{0,500})?$/
 
-function isPlain({ metadata, spec }: Ingress): boolean {
-  if (!plainName.test(metadata?.name ?? '') || !plainName.test(metadata?.namespace ?? '')) return false
+function hasOnlySimpleFields({ metadata, spec }: Ingress): boolean {
+  if (!simpleNamePattern.test(metadata?.name ?? '') || !simpleNamePattern.test(metadata?.namespace ?? '')) return false
   if (spec?.defaultBackend !== undefined) return false
   for (const { host, http } of spec?.rules ?? []) {
-    if (host === undefined || !plainHost.test(host) || host.startsWith('-')) return false
+    if (host === undefined || !simpleHostPattern.test(host) || host.startsWith('-')) return false
     for (const { path, backend } of http?.paths ?? []) {
-      if (path === undefined || !plainPath.test(path)) return false
-      // Of `maliciousPatterns`, only the one for `/etc/…` can match a path that `plainPath` accepts.
-      if (path.startsWith('/etc/') || !plainName.test(backend?.service?.name ?? '')) return false
-      if (!plainName.test(backend?.service?.port?.name ?? '')) return false
+      if (path === undefined || !simplePathPattern.test(path)) return false
+      // Of `maliciousPatterns`, only the one for `/etc/…` can match a path that `simplePathPattern` accepts.
+      if (path.startsWith('/etc/') || !simpleNamePattern.test(backend?.service?.name ?? '')) return false
+      if (!simpleNamePattern.test(backend?.service?.port?.name ?? '')) return false
     }
   }
   return (spec?.tls ?? []).every(
-    ({ hosts, secretName }) => plainName.test(secretName ?? '') && (hosts ?? []).every((host) => plainHost.test(host)),
+    ({ hosts, secretName }) =>
+      simpleNamePattern.test(secretName ?? '') && (hosts ?? []).every((host) => simpleHostPattern.test(host)),
   )
 }
 

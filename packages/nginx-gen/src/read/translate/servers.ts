@@ -2,7 +2,7 @@
 // given oldest first: if several have the same host, path and path type, the oldest wins.
 //
 // `features` has an Ingress's parsed annotations by family (group of related annotations), and `featureOf` reads one
-// family. `denied` is the reason why a location must answer 503, such as a missing auth Secret.
+// family. `denialReason` is the reason why a location must answer 503, such as a missing auth Secret.
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
@@ -13,10 +13,10 @@ import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { featureOf } from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
-import { backendName, type LocationDraft, portText } from './rule-parts.ts'
+import { ingressBackendName, type LocationDraft, portText } from './rule-parts.ts'
 
 /**
  * Builds the servers by host, as mutable drafts. The catch-all server (`_`) receives the requests that match no host.
@@ -27,20 +27,20 @@ import { backendName, type LocationDraft, portText } from './rule-parts.ts'
 export function buildServers(
   ingresses: readonly ParsedIngress[],
   backends: ReadonlyMap<string, BackendDraft>,
-  builtIn: ParsedIngress,
+  placeholderIngress: ParsedIngress,
   problems: Problem[],
 ): Map<string, ServerDraft> {
   const nonCanaries = ingresses.filter((parsed) => !parsed.isCanary)
   const servers = new Map<string, ServerDraft>()
-  servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
+  servers.set(catchAllHost, newServer(catchAllHost, defaultRootLocation(placeholderIngress, undefined, backends), []))
   for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
     const first = hostIngresses[0] as ParsedIngress
-    const ownDefaultBackend = backendName(first, first.ingress.spec?.defaultBackend)
+    const ownDefaultBackend = ingressBackendName(first, first.ingress.spec?.defaultBackend)
     // Only the catch-all server exists already. It keeps its built-in `/` location.
-    const root = servers.get(host)?.locations[0] ?? rootLocation(first, ownDefaultBackend, backends)
+    const root = servers.get(host)?.locations[0] ?? defaultRootLocation(first, ownDefaultBackend, backends)
     servers.set(host, newServer(host, root, hostIngresses))
   }
-  assignCatchAll(nonCanaries, servers)
+  assignCatchAllBackend(nonCanaries, servers)
   for (const parsed of nonCanaries) addRules(parsed, servers, backends, problems)
   return servers
 }
@@ -59,14 +59,14 @@ function ingressesByHost(nonCanaries: readonly ParsedIngress[]): ReadonlyMap<str
 }
 
 /** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
-function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
+function assignCatchAllBackend(nonCanaries: readonly ParsedIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
   const catchAll = servers.get(catchAllHost)
   if (catchAll === undefined) return
   for (const parsed of nonCanaries) {
     if (parsed.hosts.length > 0) continue
     // `isDefaultBackend` marks the automatic `/` location. It is false once an Ingress has taken that location.
     const root = catchAll.locations[0]
-    const ownDefaultBackend = backendName(parsed, parsed.ingress.spec?.defaultBackend)
+    const ownDefaultBackend = ingressBackendName(parsed, parsed.ingress.spec?.defaultBackend)
     if (root?.isDefaultBackend && ownDefaultBackend !== undefined)
       catchAll.locations[0] = catchAllRootLocation(parsed, root, ownDefaultBackend)
   }
@@ -85,7 +85,7 @@ function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backen
     field: 'spec.defaultBackend',
     serviceName: defaultBackend?.service?.name ?? '',
     servicePort: portText(defaultBackend),
-    denied: parsed.denied,
+    denialReason: parsed.denialReason,
     // COMPAT: the Ingress's rewrites and redirects, including that to HTTPS, do not apply here (controller.go
     // createServers).
     features: {
@@ -101,24 +101,24 @@ function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backen
  * Returns the `/` location that a server has unless a rule defines one. `backend` names the Ingress's
  * `spec.defaultBackend`. If it is absent or not in `backends`, the controller's global default backend is used.
  */
-function rootLocation(
+function defaultRootLocation(
   parsed: ParsedIngress,
   backend: string | undefined,
   backends: ReadonlyMap<string, BackendDraft>,
 ): LocationDraft {
-  const isKnown = backend !== undefined && backends.has(backend)
-  const defaultBackend = isKnown ? parsed.ingress.spec?.defaultBackend : undefined
+  const backendExists = backend !== undefined && backends.has(backend)
+  const defaultBackend = backendExists ? parsed.ingress.spec?.defaultBackend : undefined
   return {
     path: '/',
     pathType: 'Prefix',
-    backend: isKnown ? backend : defaultBackendName,
+    backend: backendExists ? backend : defaultBackendName,
     serviceName: defaultBackend?.service?.name ?? '',
     servicePort: portText(defaultBackend),
-    // Only `builtIn`, the stand-in that `buildServers` uses for the catch-all server, has no name.
+    // Only `placeholderIngress`, the stand-in that `buildServers` uses for the catch-all server, has no name.
     ingress: parsed.name === '' ? undefined : parsed.ref,
     field: defaultBackend === undefined ? 'spec.rules' : 'spec.defaultBackend',
     isDefaultBackend: true,
-    denied: parsed.denied,
+    denialReason: parsed.denialReason,
     features: parsed.features,
   }
 }
@@ -128,12 +128,12 @@ function newServer(host: string, root: LocationDraft, ingresses: readonly Parsed
 }
 
 /** Returns the aliases of a server, without those that are hosts with a server of their own. */
-export function aliasesOf(server: ServerDraft, servers: ReadonlyMap<string, ServerDraft>): readonly string[] {
-  return wantedAliases(server).names.filter((alias) => !servers.has(alias))
+export function effectiveAliases(server: ServerDraft, servers: ReadonlyMap<string, ServerDraft>): readonly string[] {
+  return requestedAliases(server).names.filter((alias) => !servers.has(alias))
 }
 
 /** Returns the oldest Ingress of a server that has `server-alias`, and its aliases, normalized and sorted. */
-export function wantedAliases(server: ServerDraft): {
+export function requestedAliases(server: ServerDraft): {
   readonly aliasOwner: ParsedIngress | undefined
   readonly names: readonly string[]
 } {
@@ -155,7 +155,7 @@ function addRules(
 ): void {
   const redirectsFromWww = featureOf(parsed.features, wwwRedirect)
   const affinitySettings = featureOf(parsed.features, affinity)
-  const namesOf = oncePerObject((server: ServerDraft) => [server.host, ...aliasesOf(server, servers)])
+  const namesOf = memoizeByIdentity((server: ServerDraft) => [server.host, ...effectiveAliases(server, servers)])
   for (const { host, location } of parsed.paths) {
     const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
@@ -165,7 +165,7 @@ function addRules(
       problems.push(canaryConflictProblem(parsed, location.field, backend.name))
       continue
     }
-    const isAdded = addPath(server, location, problems)
+    const isAdded = addLocation(server, location, problems)
     if (isAdded && redirectsFromWww) server.redirectsFromWww = true
     backend.affinityMode ??= affinitySettings.mode
     if (affinitySettings.isOn) addAffinityPath(affinitySettings, backend, location.path, namesOf(server))
@@ -186,36 +186,36 @@ function canaryConflictProblem(parsed: ParsedIngress, path: string, backend: str
 
 /**
  * Returns a map from keys such as `Exact /api` to positions in the server's `locations`. Each server has one map, which
- * starts with the default `/` location and is updated by `addPath`.
+ * starts with the default `/` location and is updated by `addLocation`.
  */
-const positionsOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
+const locationIndexesOf = memoizeByIdentity((_: ServerDraft) => new Map([['Prefix /', 0]]))
 
 /**
  * Adds a location to a server and returns true, or reports a conflict if an earlier rule has the same path and type.
  */
-function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[]): boolean {
-  const { path, pathType } = added
+function addLocation(server: ServerDraft, location: LocationDraft, problems: Problem[]): boolean {
+  const { path, pathType } = location
   // ingress-nginx compares only with the first location of the same path. It can therefore write a duplicate
   // `location`, which makes every later reload fail. This keeps the first location of each path and type.
-  const positions = positionsOf(server)
+  const positions = locationIndexesOf(server)
   const key = `${pathType} ${path}`
   const position = positions.get(key)
   if (position === undefined) {
     positions.set(key, server.locations.length)
-    server.locations.push(added)
+    server.locations.push(location)
     return true
   }
   const existing = server.locations[position] as LocationDraft
   // A rule for `/` replaces the server's default `/` location.
   if (existing.isDefaultBackend) {
-    server.locations[position] = added
+    server.locations[position] = location
     return true
   }
   problems.push({
     code: 'NGX_CONFLICT',
     severity: 'warning',
-    object: added.ingress ?? { kind: 'Ingress', name: '' },
-    path: added.field,
+    object: location.ingress ?? { kind: 'Ingress', name: '' },
+    path: location.field,
     message: `${pathType} ${path} of ${server.host} belongs to the older Ingress ${existing.ingress?.namespace}/${existing.ingress?.name}`,
     fallback: 'this path is ignored',
     effect: 'ignored',

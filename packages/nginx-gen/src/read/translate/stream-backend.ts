@@ -3,17 +3,17 @@
 import { refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import type { StreamBackend } from '../model/stream.ts'
 import type { ReadContext } from './drafts.ts'
-import { endpointsOf, type SlicesOf } from './endpoints.ts'
+import { collectReadyEndpoints, type EndpointSliceLookup } from './endpoints.ts'
 
 /** Returns the backend for a Service port, with its ready endpoints. */
-export function streamBackend(
+export function buildStreamBackend(
   service: Service,
   port: ServicePort,
   protocol: StreamBackend['protocol'],
-  slicesOf: SlicesOf,
+  slicesOf: EndpointSliceLookup,
   { options }: ReadContext,
 ): StreamBackend {
-  const endpoints = endpointsOf(service, port, protocol, slicesOf, options)
+  const endpoints = collectReadyEndpoints(service, port, protocol, slicesOf, options)
   const targetPorts = [...new Set(endpoints.map((endpoint) => endpoint.port))].sort((a, b) => a - b)
   return { service: refOf(service, 'Service'), protocol, port: port.port, targetPorts, endpoints }
 }

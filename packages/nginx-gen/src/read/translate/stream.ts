@@ -6,30 +6,30 @@
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import type { StreamService } from '../model/stream.ts'
 import type { ReadContext } from './drafts.ts'
-import type { SlicesOf } from './endpoints.ts'
-import { streamBackend } from './stream-backend.ts'
+import type { EndpointSliceLookup } from './endpoints.ts'
+import { buildStreamBackend } from './stream-backend.ts'
 
 /** Returns the exposed ports: TCP before UDP, each sorted by number. Invalid entries are added to `problems`. */
-export function streamServices(
+export function readStreamServices(
   context: ReadContext,
-  slicesOf: SlicesOf,
+  slicesOf: EndpointSliceLookup,
   problems: Problem[],
 ): readonly StreamService[] {
   const { options } = context
   return [
-    ...servicesOf(options.tcpServices, 'TCP', context, slicesOf, problems),
-    ...servicesOf(options.udpServices, 'UDP', context, slicesOf, problems),
+    ...readStreamConfigMap(options.tcpServices, 'TCP', context, slicesOf, problems),
+    ...readStreamConfigMap(options.udpServices, 'UDP', context, slicesOf, problems),
   ]
 }
 
-function servicesOf(
-  reference: string | undefined,
+function readStreamConfigMap(
+  configMapKey: string | undefined,
   protocol: 'TCP' | 'UDP',
   context: ReadContext,
-  slicesOf: SlicesOf,
+  slicesOf: EndpointSliceLookup,
   problems: Problem[],
 ): StreamService[] {
-  const [namespace = '', name = ''] = (reference ?? '').split('/')
+  const [namespace = '', name = ''] = (configMapKey ?? '').split('/')
   const object: ObjectRef = { kind: 'ConfigMap', namespace, name }
   const services: StreamService[] = []
   for (const [key, value] of sortedEntries(context.snapshot.configMaps.get(name, namespace)?.data)) {
@@ -53,7 +53,7 @@ function readEntry(
   value: string,
   protocol: 'TCP' | 'UDP',
   context: ReadContext,
-  slicesOf: SlicesOf,
+  slicesOf: EndpointSliceLookup,
 ): EntryResult {
   const port = /^[0-9]{1,5}$/.test(key) ? Number(key) : 0
   if (port < 1 || port > 65535) return { message: `expected a port number, got ${quoteFound(key)}` }
@@ -73,14 +73,14 @@ function readEntry(
     sendsProxyProtocol: isProxy(sendField) && rest.length === 0,
     endpoints: [],
   }
-  return withBackend(entry, context, slicesOf)
+  return resolveEndpoints(entry, context, slicesOf)
 }
 
 /**
  * Adds the endpoints to an entry. If its Service is unusable, returns a message. In a running controller it then also
  * returns the entry, without endpoints, because closing the port would end every UDP session.
  */
-function withBackend(entry: StreamService, context: ReadContext, slicesOf: SlicesOf): EntryResult {
+function resolveEndpoints(entry: StreamService, context: ReadContext, slicesOf: EndpointSliceLookup): EntryResult {
   const { protocol, servicePort, service: ref } = entry
   // `options.host` is set only in a running controller, and not in offline tools.
   const { host: runningController } = context.options
@@ -95,7 +95,7 @@ function withBackend(entry: StreamService, context: ReadContext, slicesOf: Slice
     ?.filter((candidate) => (candidate.protocol ?? 'TCP') === protocol)
     .find(({ port, name }) => (isNumeric ? port === Number(servicePort) : name === servicePort))
   if (matchingPort === undefined) return unusable(`has no ${protocol} port ${quoteFound(servicePort)}`)
-  const backend = streamBackend(service, matchingPort, protocol, slicesOf, context)
+  const backend = buildStreamBackend(service, matchingPort, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
   // Offline tools report any Service without endpoints. A running controller, in which Pods come and go, reports only
   // an ExternalName Service, which does not depend on Pods.

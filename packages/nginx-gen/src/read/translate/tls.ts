@@ -4,10 +4,10 @@
 
 import { compareText, type ObjectRef, type Problem, refOf, type Secret } from '@kubewire/kube-model'
 import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { coversHost, keyMatches, listsHost, readCertificate } from '../../language/encoding/certificate.ts'
+import { coversHost, keyMatches, matchesSubjectAltName, readCertificate } from '../../language/encoding/certificate.ts'
 import { hashText } from '../../language/encoding/hash.ts'
 import type { KeyMatcher } from '../../language/encoding/key-matcher.ts'
-import { oncePerObject } from '../model/once-per-object.ts'
+import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
@@ -31,7 +31,7 @@ export function createCertificateStore(context: ReadContext): CertificateStore {
     has: (namespace, name) => context.snapshot.secrets.get(name, namespace) !== undefined,
     read: (namespace, name) => {
       const secret = context.snapshot.secrets.get(name, namespace)
-      return secret === undefined ? 'the Secret does not exist' : readPair(secret, context.options)
+      return secret === undefined ? 'the Secret does not exist' : readTlsSecret(secret, context.options)
     },
   }
 }
@@ -40,8 +40,8 @@ export function createCertificateStore(context: ReadContext): CertificateStore {
  * Parses the certificate and key in a Secret, and checks that they belong together. `options.keyMatches` replaces the
  * built-in check.
  */
-export function readPair(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): CertificateOrError {
-  return secretReader(options.keyMatches ?? keyMatches)(secret)
+export function readTlsSecret(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): CertificateOrError {
+  return cachedSecretParser(options.keyMatches ?? keyMatches)(secret)
 }
 
 /**
@@ -49,7 +49,7 @@ export function readPair(secret: Secret, options: Pick<ReadContext['options'], '
  * if that Ingress has no usable certificate for the host. Returns `undefined` if no Ingress has a `tls` section.
  * Adds a warning to `problems` if the Ingress names a Secret for the host that is unusable or does not cover it.
  */
-export function certificateOf(
+export function selectCertificate(
   host: string,
   ingresses: readonly ParsedIngress[],
   store: CertificateStore,
@@ -57,16 +57,16 @@ export function certificateOf(
 ): HostCertificate {
   const parsed = ingresses.find(hasTlsSection)
   if (parsed === undefined) return undefined
-  const secret = secretFor(host, parsed, store)
-  if (secret === undefined || secret === '') return defaultCertificateId
-  const candidate = store.read(parsed.namespace, secret)
+  const secretName = findSecretName(host, parsed, store)
+  if (secretName === undefined || secretName === '') return defaultCertificateId
+  const candidate = store.read(parsed.namespace, secretName)
   // A certificate's `facts` are its parsed fields, such as its DNS names.
   if (typeof candidate !== 'string' && coversHost(candidate.facts, host)) return candidate
   const reason = typeof candidate === 'string' ? candidate : `it does not cover ${host}`
-  const missing = { kind: 'Secret', namespace: parsed.namespace, name: secret }
+  const missing = { kind: 'Secret', namespace: parsed.namespace, name: secretName }
   problems.push({
-    ...certificateProblem(parsed, host, secret, reason),
-    ...(!store.has(parsed.namespace, secret) && { missing }),
+    ...certificateProblem(parsed, host, secretName, reason),
+    ...(!store.has(parsed.namespace, secretName) && { missing }),
   })
   return defaultCertificateId
 }
@@ -76,7 +76,7 @@ function hasTlsSection({ ingress }: ParsedIngress): boolean {
 }
 
 /** Collects the certificates of all servers, aliases and www redirects. */
-export function tlsModel(
+export function buildTlsModel(
   servers: readonly { readonly server: Server; readonly certificate: HostCertificate }[],
   redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: HostCertificate }[],
   defaultCertificate: Certificate | undefined,
@@ -119,21 +119,21 @@ function aliasCertificate(
  * Returns the name of the Secret for `host`. It comes from the first `tls` entry that has the host in `hosts`, or else
  * from the first entry whose certificate lists the host.
  */
-function secretFor(host: string, parsed: ParsedIngress, store: CertificateStore): string | undefined {
+function findSecretName(host: string, parsed: ParsedIngress, store: CertificateStore): string | undefined {
   const tls = parsed.ingress.spec?.tls ?? []
-  const listed = listedSecrets(tls).get(host.toLowerCase())
+  const listed = secretNamesByHost(tls).get(host.toLowerCase())
   if (listed !== undefined) return listed
   // COMPAT: only subject alternative names count here, not the Common Name (extractTLSSecretName).
   const covering = tls.find(({ secretName }) => {
     if (!secretName) return false
     const candidate = store.read(parsed.namespace, secretName)
-    return typeof candidate !== 'string' && listsHost(candidate.facts, host)
+    return typeof candidate !== 'string' && matchesSubjectAltName(candidate.facts, host)
   })
   return covering?.secretName
 }
 
 /** Maps each host to the Secret name in the first `tls` entry that lists it, or to `''` if that entry names none. */
-const listedSecrets = oncePerObject(
+const secretNamesByHost = memoizeByIdentity(
   (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) => {
     const byHost = new Map<string, string>()
     for (const { hosts, secretName } of tls)
@@ -144,14 +144,14 @@ const listedSecrets = oncePerObject(
 )
 
 /**
- * Returns a cached `readSecret`. `oncePerObject` memoizes by the identity of its argument, so there is one cache for
+ * Returns a cached `parseTlsSecret`. `memoizeByIdentity` memoizes by the identity of its argument, so there is one cache for
  * each function that checks keys, and in it one result for each Secret object.
  */
-const secretReader = oncePerObject((matches: KeyMatcher) =>
-  oncePerObject((secret: Secret) => readSecret(secret, matches)),
+const cachedSecretParser = memoizeByIdentity((matches: KeyMatcher) =>
+  memoizeByIdentity((secret: Secret) => parseTlsSecret(secret, matches)),
 )
 
-function readSecret(secret: Secret, matches: KeyMatcher): CertificateOrError {
+function parseTlsSecret(secret: Secret, matches: KeyMatcher): CertificateOrError {
   const certificate = decodeBase64(secret.data?.['tls.crt'])
   const key = decodeBase64(secret.data?.['tls.key'])
   if (certificate === undefined || key === undefined) return 'the Secret has no tls.crt and tls.key'
@@ -163,13 +163,13 @@ function readSecret(secret: Secret, matches: KeyMatcher): CertificateOrError {
   return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
 }
 
-function certificateProblem(parsed: ParsedIngress, host: string, secret: string, reason: string): Problem {
+function certificateProblem(parsed: ParsedIngress, host: string, secretName: string, reason: string): Problem {
   return {
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
     object: refOf(parsed.ingress, 'Ingress'),
     path: 'spec.tls',
-    message: `Secret ${parsed.namespace}/${secret} cannot be used for ${host}: ${reason}`,
+    message: `Secret ${parsed.namespace}/${secretName} cannot be used for ${host}: ${reason}`,
     fallback: 'the default certificate is served',
   }
 }
