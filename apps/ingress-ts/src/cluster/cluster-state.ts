@@ -2,7 +2,6 @@
 // the nginx configuration is generated. Secrets are loaded on demand: the first lookup of one in the snapshot finds
 // nothing, and starts fetching it. From then on, that Secret counts as "referenced".
 
-import { systemClock } from '@kubewire/daemon-kit'
 import { pagedListOptions } from '@kubewire/daemon-kit/internal'
 import {
   type Cluster,
@@ -10,7 +9,7 @@ import {
   type Informer,
   type InformerEvent,
   transformed,
-  WatchError,
+  type WatchError,
 } from '@kubewire/informer'
 import {
   ConfigMaps,
@@ -37,6 +36,7 @@ import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { isSameIngress } from '@kubewire/nginx-gen/quarantine'
 import { EMPTY, map, merge, mergeMap, type Observable, Subject } from 'rxjs'
 import type { GatewayObjects } from './gateway-objects.ts'
+import { mayListIngressClassesAtStartup, waitForIngressClassAccess } from './ingress-class-access.ts'
 import { createReferencedSecrets } from './referenced-secrets.ts'
 
 /** The scope of the watches, and their callbacks. */
@@ -55,8 +55,8 @@ export interface ClusterStateOptions {
 }
 
 /**
- * Identifies a changed object. `previous`, the object before the change, is set only for an update of an Ingress or a
- * Gateway API object that needs no new nginx configuration, such as a status update.
+ * Identifies a changed object. `previousIfSameConfig`, the object before the change, is set only for an update of an
+ * Ingress or a Gateway API object that needs no new nginx configuration, such as a status update.
  */
 export interface StateChange extends PipelineChange {
   readonly previousIfSameConfig?: KubeObject
@@ -179,17 +179,15 @@ function changesOf<T extends KubeObject>(
   return changes$.pipe(map(({ object }) => ({ kind, key: keyOf(object) })))
 }
 
-// Returns the change for an Ingress event, with `previous` if the spec, annotations, UID and labels are all unchanged.
+// Sets `previousIfSameConfig` if the Ingress's spec, annotations, UID and labels are all unchanged.
 function ingressChange(event: InformerEvent<Ingress>): StateChange {
   const { object } = event
   const uidAndLabelsOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]
   const change: StateChange = { kind: 'ingresses', key: keyOf(object) }
   if (event.type !== 'updated') return change
-  const { previous: previousIfSameConfig } = event
-  const isSameConfig =
-    isSameIngress(previousIfSameConfig, object) &&
-    deepEqual(uidAndLabelsOf(previousIfSameConfig), uidAndLabelsOf(object))
-  return isSameConfig ? { ...change, previousIfSameConfig } : change
+  const { previous } = event
+  const isSameConfig = isSameIngress(previous, object) && deepEqual(uidAndLabelsOf(previous), uidAndLabelsOf(object))
+  return isSameConfig ? { ...change, previousIfSameConfig: previous } : change
 }
 
 function serviceKeyOf({ metadata }: EndpointSlice): ObjectKey {
@@ -207,34 +205,3 @@ const ingressesWithKind = transformed(
   Ingresses,
   (ingress): Ingress => ({ ...ingress, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
-
-/** Tries three times, because an API server that is starting may forbid everything for a moment. */
-async function mayListIngressClassesAtStartup(cluster: Cluster): Promise<boolean> {
-  for (let attempt = 1; attempt <= 3; attempt++) {
-    if (attempt > 1) await systemClock.sleep(500)
-    if (await mayListIngressClasses(cluster)) return true
-  }
-  return false
-}
-
-/** Polls with exponential back-off until listing IngressClasses no longer gets 403 Forbidden. */
-async function waitForIngressClassAccess(cluster: Cluster, signal: AbortSignal): Promise<void> {
-  let delayMs = 1000
-  do {
-    await systemClock.sleep(delayMs, signal)
-    signal.throwIfAborted()
-    delayMs = Math.min(2 * delayMs, 60_000)
-  } while (!(await mayListIngressClasses(cluster)))
-}
-
-// Returns false if listing IngressClasses gets 403 Forbidden, and true after a success or any other error.
-// COMPAT: only 403 turns IngressClass support off (ingress-nginx 1.15 cmd/nginx/main.go).
-async function mayListIngressClasses(cluster: Cluster): Promise<boolean> {
-  try {
-    await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
-    return true
-  } catch (error) {
-    const isForbidden = error instanceof WatchError && error.status?.code === 403
-    return !isForbidden
-  }
-}

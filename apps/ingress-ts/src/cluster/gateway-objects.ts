@@ -30,8 +30,8 @@ import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
 /**
- * Identifies a changed object by its collection (`kind`, such as `gateways`) and `key`. `previous` is the object before
- * the change. It is set only if the UID, generation and spec are unchanged, as in a status update.
+ * Identifies a changed object by its collection (`kind`, such as `gateways`) and `key`. `previousIfSameConfig` is the
+ * object before the change. It is set only if the UID, generation and spec are unchanged, as in a status update.
  */
 type GatewayChange = PipelineChange & { readonly previousIfSameConfig?: KubeObject }
 
@@ -72,9 +72,9 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
   let namespaces: Informer<Namespace> | undefined
-  let markSynced = (): void => {}
-  const synced = new Promise<void>((resolve) => {
-    markSynced = resolve
+  let unblockStartup = (): void => {}
+  const startupUnblocked = new Promise<void>((resolve) => {
+    unblockStartup = resolve
   })
   const logError = (error: Error): void => {
     if (!closing.signal.aborted) log.warn('failed to read Gateway API objects, retrying', { error: error.message })
@@ -82,7 +82,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   const onError = (error: Error): void => {
     logError(error)
     // Do not hold up the controller's startup for kinds that are forbidden or missing.
-    if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
+    if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) unblockStartup()
   }
   mainFactory.errors$.subscribe(onError)
   const publish = (informers: readonly KindInformer[]): void => {
@@ -119,24 +119,13 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       .then(() => publish([informer]))
     return Promise.race([published, firstValueFrom(factory.errors$)]).catch(() => {})
   }
-  // The kinds whose informers have been created. Those that have also synced are in `publishedStores`.
-  const kindsWithInformer = new Set<GatewayKind>()
-  const watchNewKinds = async (): Promise<void> => {
-    const discovered = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !kindsWithInformer.has(kind))
-    if (discovered.length === 0 || closing.signal.aborted) return
-    for (const [kind] of discovered) kindsWithInformer.add(kind)
-    const streamWatches = discovered.filter(([kind]) => isStreamRouteKind(kind)).map(watchStreamKind)
-    const mainKinds = discovered.filter(([kind]) => !isStreamRouteKind(kind))
-    await Promise.all([watchMainKinds(mainKinds), ...streamWatches])
+  const watchKinds = (kinds: readonly KindAndVersion[]): Promise<unknown> => {
+    const streamWatches = kinds.filter(([kind]) => isStreamRouteKind(kind)).map(watchStreamKind)
+    const mainKinds = kinds.filter(([kind]) => !isStreamRouteKind(kind))
+    return Promise.all([watchMainKinds(mainKinds), ...streamWatches])
   }
-  const discoverUntilComplete = async (): Promise<void> => {
-    while (!closing.signal.aborted && kindsWithInformer.size < Object.keys(gatewayKinds).length) {
-      await watchNewKinds().then(markSynced, onError)
-      await systemClock.sleep(discoveryIntervalMs, closing.signal)
-    }
-  }
-  void discoverUntilComplete()
-  void synced.then(() => {
+  void discoverUntilComplete(cluster, closing.signal, { watchKinds, onRoundDone: unblockStartup, onError })
+  void startupUnblocked.then(() => {
     if (publishedStores.size === 0)
       log.info('the Gateway API CRDs are missing or not readable; serving only Ingresses until they are')
   })
@@ -151,11 +140,38 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       Object.fromEntries(
         [...publishedStores].map(([kind, store]) => [gatewayKinds[kind].toLowerCase(), store.resourceVersion ?? '']),
       ),
-    synced: () => synced,
+    synced: () => startupUnblocked,
     close: () => {
       closing.abort()
       return Promise.all(factories.map((item) => item.close())).then(() => {})
     },
+  }
+}
+
+interface DiscoveryHandlers {
+  /** Starts watching newly found kinds. Each kind is passed only once. */
+  watchKinds(kinds: readonly KindAndVersion[]): Promise<unknown>
+  /** Called after each successful round of discovery, once `watchKinds` has resolved for any new kinds. */
+  onRoundDone(): void
+  onError(error: Error): void
+}
+
+/** Repeats API discovery until every Gateway API kind has been found, or `signal` is aborted. */
+async function discoverUntilComplete(
+  cluster: Cluster,
+  signal: AbortSignal,
+  { watchKinds, onRoundDone, onError }: DiscoveryHandlers,
+): Promise<void> {
+  const foundKinds = new Set<GatewayKind>()
+  const watchNewKinds = async (): Promise<void> => {
+    const newKinds = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !foundKinds.has(kind))
+    if (newKinds.length === 0 || signal.aborted) return
+    for (const [kind] of newKinds) foundKinds.add(kind)
+    await watchKinds(newKinds)
+  }
+  while (!signal.aborted && foundKinds.size < Object.keys(gatewayKinds).length) {
+    await watchNewKinds().then(onRoundDone, onError)
+    await systemClock.sleep(discoveryIntervalMs, signal)
   }
 }
 
@@ -174,8 +190,8 @@ function createKindInformer(
 
 function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): GatewayChange {
   const { object } = event
-  const previousIfSameConfig = event.type === 'updated' ? event.previous : undefined
+  const previous = event.type === 'updated' ? event.previous : undefined
   const specOf = ({ metadata, spec }: GatewayRoute): unknown => [metadata?.uid, metadata?.generation, spec]
-  const isSameSpec = previousIfSameConfig !== undefined && deepEqual(specOf(previousIfSameConfig), specOf(object))
-  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSameSpec && { previousIfSameConfig }) }
+  const isSameSpec = previous !== undefined && deepEqual(specOf(previous), specOf(object))
+  return { kind: gatewayKinds[kind], key: keyOf(object), ...(isSameSpec && { previousIfSameConfig: previous }) }
 }

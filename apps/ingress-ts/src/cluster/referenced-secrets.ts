@@ -2,13 +2,13 @@
 // name when it is first looked up, and again when it changes.
 //
 // Changes are detected by a metadata-only watch of all Secrets. If RBAC forbids that, each Secret is watched by name,
-// which `resourceNames` can allow. The roles of ingress-nginx allow `list` but not `get` on Secrets, so a forbidden GET
-// falls back to a list with a field selector on the name.
+// which `resourceNames` can allow.
 
-import { type Cluster, createInformer, type Informer, resourcePath, type WatchError } from '@kubewire/informer'
+import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'
 import { Secrets } from '@kubewire/informer/resources'
 import { type KubeObject, type ObjectCollection, type ObjectKey, objectKey, type Secret } from '@kubewire/kube-model'
 import { type Observable, Subject } from 'rxjs'
+import { createSecretFetcher, type SecretFetcher } from './fetch-secret.ts'
 import { limitByNamespace } from './limit-parallel.ts'
 import { type SecretMetadataWatch, watchSecretMetadata } from './secret-metadata.ts'
 import { countsAsMissing, type FailedSecretRead } from './unreadable-secret.ts'
@@ -55,7 +55,7 @@ interface SecretEntry {
   secret: Secret | undefined
   /** The sequence number of the latest read. The results of earlier reads are discarded. */
   latestReadNumber: number
-  /** The number of sweeps since the Secret was last referenced. */
+  /** The number of `dropUnreferenced` calls since the Secret was last referenced. */
   unreferencedSweeps: number
   /** The watch of this one Secret, used only while the metadata watch is forbidden. */
   watch: Informer<Secret> | undefined
@@ -101,8 +101,7 @@ class SecretReader {
   readonly #synced: Promise<void>
   // One namespace may use at most half of the concurrent reads, so that its backlog does not hold up other namespaces.
   readonly #runLimited = limitByNamespace(maxParallel / 2, maxParallel)
-  /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
-  readonly #listOnlyNamespaces = new Set<string>()
+  readonly #fetcher: SecretFetcher
   /** The first reads that no `waitForNewSecrets` call has waited for yet. */
   #firstReads: Promise<void>[] = []
   /** Resolves `#synced`. */
@@ -116,6 +115,7 @@ class SecretReader {
 
   constructor(options: ReferencedSecretsOptions) {
     this.#options = options
+    this.#fetcher = createSecretFetcher(options.cluster)
     this.#metadataWatch = watchSecretMetadata({
       ...options,
       onEvent: (object) => this.#onMetadataEvent(object),
@@ -231,7 +231,7 @@ class SecretReader {
     const readNumber = ++entry.latestReadNumber
     this.#readsInFlight++
     try {
-      const secret = await this.#runLimited(entry.namespace, () => this.#fetch(entry))
+      const secret = await this.#runLimited(entry.namespace, () => this.#fetcher.fetch(entry.namespace, entry.name))
       if (readNumber === entry.latestReadNumber) this.#storeResult(entry, secret)
     } catch (error) {
       const isNotFound = (error as WatchError).status?.code === 404
@@ -246,7 +246,7 @@ class SecretReader {
     if (this.#isClosed) return
     this.#options.onError(error)
     // If this namespace is read by list, the 403 that caused that may have been temporary. Try GET again next time.
-    this.#listOnlyNamespaces.delete(entry.namespace)
+    this.#fetcher.forgetForbiddenGet(entry.namespace)
     const failedRead = {
       status: error.status?.code,
       earlierFailures,
@@ -265,28 +265,6 @@ class SecretReader {
     const { hasSynced, store } = this.#metadataWatch.informer
     if (!hasSynced) return 'pending'
     return store.get(name, namespace) ? 'present' : 'absent'
-  }
-
-  /**
-   * Fetches a Secret with GET, or with a list if GET is forbidden. For a missing Secret, GET rejects with a 404 and the
-   * list gives `undefined`.
-   */
-  async #fetch({ namespace, name }: SecretEntry): Promise<Secret | undefined> {
-    const { cluster } = this.#options
-    if (!this.#listOnlyNamespaces.has(namespace)) {
-      try {
-        return await cluster.request<Secret>({ method: 'GET', path: resourcePath(Secrets, { namespace, name }) })
-      } catch (error) {
-        if ((error as WatchError).status?.code !== 403) throw error
-      }
-    }
-    const list = await cluster.request<{ readonly items?: readonly Secret[] }>({
-      method: 'GET',
-      path: resourcePath(Secrets, { namespace }),
-      query: { fieldSelector: `metadata.name=${name}` },
-    })
-    this.#listOnlyNamespaces.add(namespace)
-    return list.items?.find((item) => item.metadata?.name === name)
   }
 
   #retry(entry: SecretEntry, earlierFailures: number): void {
