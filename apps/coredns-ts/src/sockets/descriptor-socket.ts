@@ -34,7 +34,7 @@ export class DescriptorSocket implements StreamSocket {
   writableLength = 0
   readableEnded = false
   private readonly libc: Libc
-  /** The epoll instance that reports when `fd` is ready. Its `close(fd)` closes the descriptor. */
+  /** The epoll instance that reports when `fd` is ready. */
   private readonly epollSet: EpollSet
   private readonly fd: number
   private readonly unsentChunks: Buffer[] = []

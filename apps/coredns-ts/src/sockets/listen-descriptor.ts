@@ -21,7 +21,7 @@ const pauseMs = 100
 const acceptsPerTurn = 32
 
 /**
- * Binds and listens, and passes each connection to `events.onConnection`. `epollSet` is the epoll set that watches the
+ * Binds and listens, and passes each connection to `events.onConnection`. `epollSet` watches the
  * accepted connections. Rejects if `bind` or `listen` fails.
  */
 export async function listenDescriptor(

@@ -45,7 +45,7 @@ const preEncodedBuffer = Buffer.alloc(65_535)
 /** The settings of a TCP, TLS or HTTPS listener. */
 export interface StreamListenerOptions {
   /**
-   * The fallback handler, used while `queryHandlerAt` finds no active listener for the local address, such as before
+   * Used while `queryHandlerAt` finds no active listener for the local address, such as before
    * this configuration is activated.
    */
   readonly fallbackQueryHandler: QueryHandler
@@ -94,7 +94,7 @@ class ClientConnection implements ReplyTarget {
   private pendingQueries = 0
   /** This connection's current reservation in the shared memory budget, `options.bufferBudget`. */
   private reservedBytes = 0
-  /** The number of bytes that this connection has in the shared `replyBatchBuffer` buffer. */
+  /** The number of bytes that this connection has in the shared `replyBatchBuffer`. */
   private replyBatchBytes = 0
   /** True while `answerInput` runs. Replies are then collected instead of written one by one. */
   private isBatchingReplies = false
@@ -200,38 +200,51 @@ class ClientConnection implements ReplyTarget {
     this.applyLimits(at > 0)
   }
 
+  /** Reports whether reading must pause, because too many queries are pending or too many bytes are unsent. */
   private isBlocked(): boolean {
     return this.pendingQueries >= maxPipelined || this.socket.writableLength > maxUnsentBytes
   }
 
-  /**
-   * Applies backpressure, the read timeout and the memory budget, and ends the connection when it has no more work.
-   * `hasProgressed` is true if a complete query has just been read, which restarts the read timeout.
-   */
-  private applyLimits(hasProgressed: boolean): void {
+  /** Runs after the input has been answered as far as possible. `hasReadQuery` is true if that consumed a query. */
+  private applyLimits(hasReadQuery: boolean): void {
     const { socket, input } = this
     const isBlocked = this.isBlocked()
     if (isBlocked) socket.pause()
     else socket.resume()
-    if (hasProgressed || isBlocked) {
-      clearTimeout(this.readTimer)
-      this.readTimer = undefined
-    }
-    // Once a message has begun, all of it must arrive within the read timeout, even if bytes keep trickling in (RFC
-    // 7766 §6.2.3).
-    if (!isBlocked && input.length > 0 && !socket.destroyed) {
-      this.readTimer ??= setTimeout(() => socket.destroy(), this.options.timeouts.readMs ?? defaultTimeouts.readMs)
-    }
-    const isIdle = !isBlocked && this.pendingQueries === 0
-    const expectsNoQueries = socket.readableEnded || this.queriesLeft === 0
-    if (isIdle && expectsNoQueries) socket.end()
-    if (socket.destroyed) return
+    if (hasReadQuery || isBlocked) this.stopReadTimer()
+    const hasPartialMessage = !isBlocked && input.length > 0
+    if (hasPartialMessage && !socket.destroyed) this.startReadTimer()
+    if (!isBlocked) this.endIfFinished()
+    if (!socket.destroyed) this.reserveBuffersOrClose(isBlocked)
+  }
+
+  /**
+   * Starts the read timeout unless it is running. Once a message has begun, all of it must arrive in that time, even if
+   * bytes keep trickling in (RFC 7766 §6.2.3).
+   */
+  private startReadTimer(): void {
+    this.readTimer ??= setTimeout(() => this.socket.destroy(), this.options.timeouts.readMs ?? defaultTimeouts.readMs)
+  }
+
+  private stopReadTimer(): void {
+    clearTimeout(this.readTimer)
+    this.readTimer = undefined
+  }
+
+  /** Ends the connection if no query is pending and no more can arrive. */
+  private endIfFinished(): void {
+    const expectsNoQueries = this.socket.readableEnded || this.queriesLeft === 0
+    if (this.pendingQueries === 0 && expectsNoQueries) this.socket.end()
+  }
+
+  /** Reserves memory for the buffered input and output, and closes the connection if the budget has no room. */
+  private reserveBuffersOrClose(isPaused: boolean): void {
+    const { socket, input } = this
     // `input` is a view, which keeps its whole underlying buffer in memory.
-    const bufferedBytes = input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0)
-    if (!this.setReservation(bufferedBytes)) {
-      this.options.onBudgetExceeded()
-      socket.destroy()
-    }
+    const bufferedBytes = input.buffer.byteLength + socket.writableLength + (isPaused ? readAheadBytes : 0)
+    if (this.setReservation(bufferedBytes)) return
+    this.options.onBudgetExceeded()
+    socket.destroy()
   }
 
   /** Replaces this connection's reservation in the shared memory budget. Returns false if `bytes` does not fit. */

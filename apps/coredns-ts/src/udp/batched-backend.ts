@@ -60,8 +60,8 @@ interface OpenSocket {
 function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: DatagramAddresses): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
-  // `answerPreEncoded` is the fast path: it copies a cached response to `batch.replyBuffer`, and returns its length, or 0 if it
-  // has none. After a hit, it reuses that query's end time as the next one's start time in the latency metric.
+  // `answerPreEncoded` is the fast path: it copies a cached response to `batch.replyBuffer`, and returns its length, or
+  // 0 if it has none. After a hit, it reuses that query's end time as the next one's start time in the latency metric.
   let wasPreEncoded = false
   for (let slot = 0; slot < count; slot++) {
     try {
@@ -86,7 +86,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: 
 class DatagramTarget implements ReplyTarget {
   private readonly socket: OpenSocket
   private isSent = false
-  /** The client and local addresses for a late reply. Set by `saveReturnPathIfUnsent` if no reply was sent synchronously. */
+  /** The client and local addresses for a late reply. Set only if no reply was sent synchronously. */
   private returnPath: ReturnPath | undefined
 
   constructor(socket: OpenSocket) {

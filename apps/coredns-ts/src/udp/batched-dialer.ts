@@ -12,7 +12,7 @@ import type { UdpBackend } from './udp-backend.ts'
 const socketOptionOn = Int32Array.of(1)
 
 /**
- * Returns the backend's `dial` function, which opens a socket to the upstream `upstream`, from `sourceAddress` if one is
+ * Returns the backend's `dial` function, which opens a socket to `upstream`, from `sourceAddress` if one is
  * given. Responses and read errors are passed to `events`. A failure to open the socket or to send is thrown.
  */
 export function createBatchedDialer(libc: Libc, epollSet: EpollSet): UdpBackend['dial'] {

@@ -1,5 +1,5 @@
 // Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. `dgram` uses Node's
-// sockets, and `batchedBackend` calls libc to transfer many datagrams per system call.
+// sockets, and `batched` calls libc to transfer many datagrams per system call.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
@@ -10,8 +10,8 @@ import type { UdpBackend } from './udp-backend.ts'
 let batchedBackend: UdpBackend | undefined
 
 /**
- * Returns the backend for `dgram`, `batchedBackend` or `auto`. `auto` selects `batchedBackend` if it is available, and `dgram`
- * otherwise. Throws a one-line error for any other name, or if `batchedBackend` is requested but unavailable.
+ * Returns the backend for `dgram`, `batched` or `auto`. `auto` selects `batched` if it is available, and `dgram`
+ * otherwise. Throws a one-line error for any other name, or if `batched` is requested but unavailable.
  */
 export function chooseUdpBackend(name: string): UdpBackend {
   if (name === 'dgram') return dgramBackend

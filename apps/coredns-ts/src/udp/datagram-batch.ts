@@ -6,12 +6,13 @@ import type { PeerAddress } from '@kubewire/dns-core'
 import { type Libc, linux } from '../sockets/libc.ts'
 import { decodeIpAddress, decodeSocketAddress, socketAddressBytes } from '../sockets/socket-address.ts'
 
-/** The maximum number of datagrams per system call. */
+/** The maximum number of datagrams per system call. A slot is the memory for one of them. */
 const batchSlots = 64
 
 // The C structs are accessed through `Int32Array`s, so their layouts on 64-bit Linux are given in 32-bit words: `words`
-// is the size of a struct, and the other properties are field offsets. Multiplying by 4 converts them to bytes.
-// `mmsghdrLayout` is `struct mmsghdr` (recvmmsg(2)): a `struct msghdr`, whose `name` is the socket address, and then `length`.
+// is the size of a struct, and the other properties are field offsets.
+
+/** `struct mmsghdr` (recvmmsg(2)): a `struct msghdr`, whose `name` is the socket address, and then `length`. */
 const mmsghdrLayout = {
   words: 16,
   name: 0,
@@ -22,11 +23,17 @@ const mmsghdrLayout = {
   controlLength: 10,
   length: 14,
 }
-const iovec = { words: 4, length: 2 }
-// A "path" holds both addresses of a datagram: the client's socket address, followed by a control message with the
-// local address in `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
-// `control` is the offset of the control message, and `data` is that of the packet info, after the `cmsghdr`.
-const pathLayout = { words: 18, control: 8, data: 12 }
+/** `struct iovec`: a pointer to the payload, and then its `length`. */
+const iovecLayout = { words: 4, length: 2 }
+/**
+ * A "path" is this file's record of both addresses of a datagram. Each slot has one:
+ *
+ *   words 0-7    the client's `sockaddr_in` or `sockaddr_in6`
+ *   words 8-11   `control`: the `cmsghdr` of a control message
+ *   words 12-17  `packetInfo`: its data, `in_pktinfo` or `in6_pktinfo`, with the local address (ip(7), ipv6(7))
+ */
+const pathLayout = { words: 18, control: 8, packetInfo: 12 }
+const bytesPerWord = 4
 /** The space for the control message: a 16-byte `cmsghdr` and a 20-byte `in6_pktinfo`, padded to a multiple of 8. */
 const controlBytes = 40
 
@@ -42,8 +49,8 @@ const slotBytes = maxDatagramBytes + 192
 export type ReturnPath = readonly number[]
 
 /**
- * A batch of received datagrams and their queued replies. Call `receive`, then `select` and `queueReply` for each datagram,
- * and finally `flush`.
+ * A batch of received datagrams and their queued replies. Call `receive`, then `select` and `queueReply` for each
+ * datagram, and finally `flush`.
  */
 export class DatagramBatch {
   /** The buffer of the selected datagram. Bytes beyond the length that `select` returned are stale. */
@@ -85,7 +92,7 @@ export class DatagramBatch {
   }
 
   sender(): PeerAddress {
-    return decodeSocketAddress(this.incoming.pathBytes, 4 * this.selectedSlot * pathLayout.words)
+    return decodeSocketAddress(this.incoming.pathBytes, bytesPerWord * this.selectedSlot * pathLayout.words)
   }
 
   /**
@@ -98,8 +105,8 @@ export class DatagramBatch {
     if (this.controlLength() === 0) return undefined
     // The destination address is the third word of `in_pktinfo`, and the first field of `in6_pktinfo`.
     return isIpv4(paths, at)
-      ? decodeIpAddress(pathBytes, 4 * (at + pathLayout.data + 2), 4)
-      : decodeIpAddress(pathBytes, 4 * (at + pathLayout.data), 6)
+      ? decodeIpAddress(pathBytes, bytesPerWord * (at + pathLayout.packetInfo + 2), 4)
+      : decodeIpAddress(pathBytes, bytesPerWord * (at + pathLayout.packetInfo), 6)
   }
 
   /** Copies the addresses of the selected datagram, so that `queueReply` can reply to it after the next `receive`. */
@@ -112,8 +119,8 @@ export class DatagramBatch {
   }
 
   /**
-   * Queues the first `length` bytes of `replyBuffer` as the reply to the selected datagram, or to the one that `savedPath` was
-   * saved from.
+   * Queues the first `length` bytes of `replyBuffer` as the reply to the selected datagram, or to the one that
+   * `savedPath` was saved from.
    */
   queueReply(length: number, savedPath?: ReturnPath): void {
     const { headers, iovecs, paths, buffers } = this.outgoing
@@ -126,7 +133,7 @@ export class DatagramBatch {
     clearInterfaceIndex(paths, to)
     headers[slot * mmsghdrLayout.words + mmsghdrLayout.controlLength] =
       savedPath?.[pathLayout.words] ?? this.controlLength()
-    iovecs[slot * iovec.words + iovec.length] = length
+    iovecs[slot * iovecLayout.words + iovecLayout.length] = length
     this.replyBuffer = buffers[this.queuedCount % batchSlots] as Buffer
   }
 
@@ -140,7 +147,7 @@ export class DatagramBatch {
     this.replyBuffer = outgoing.buffers[0] as Buffer
     for (let at = 0; at < queuedCount; ) {
       const headers =
-        at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(4 * at * mmsghdrLayout.words)
+        at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(bytesPerWord * at * mmsghdrLayout.words)
       // `sendmmsg` returns -1 if the first message fails. Skip that message and continue with the rest.
       at += Math.max(1, this.libc.sendmmsg(fd, headers, queuedCount - at, linux.MSG_DONTWAIT))
     }
@@ -158,7 +165,7 @@ function isIpv4(paths: Int32Array, at: number): boolean {
 
 /** Lets routing choose the interface of a reply, unless its source is an IPv6 link-local address. */
 function clearInterfaceIndex(paths: Int32Array, at: number): void {
-  const packetInfo = at + pathLayout.data
+  const packetInfo = at + pathLayout.packetInfo
   // The index is the first word of `in_pktinfo`, and follows the four words of the address in `in6_pktinfo`.
   if (isIpv4(paths, at)) paths[packetInfo] = 0
   else if (!isLinkLocal(paths[packetInfo] as number)) paths[packetInfo + 4] = 0
@@ -182,23 +189,28 @@ interface Slots {
 
 /** Allocates the memory of one direction, and sets the pointers between its structs. */
 function allocateSlots({ addressOf }: Libc): Slots {
-  const allocate = (structWords: number) => new Int32Array(new ArrayBuffer(4 * structWords * batchSlots))
+  const allocate = (structWords: number) => new Int32Array(new ArrayBuffer(bytesPerWord * structWords * batchSlots))
   const headers = allocate(mmsghdrLayout.words)
-  const iovecs = allocate(iovec.words)
+  const iovecs = allocate(iovecLayout.words)
   const paths = allocate(pathLayout.words)
   const memory = new ArrayBuffer(batchSlots * slotBytes)
   const setPointer = (words: Int32Array, at: number, buffer: ArrayBuffer, offset: number): void =>
-    new DataView(words.buffer).setBigUint64(4 * at, addressOf(buffer) + BigInt(offset), true)
+    new DataView(words.buffer).setBigUint64(bytesPerWord * at, addressOf(buffer) + BigInt(offset), true)
   for (let slot = 0; slot < batchSlots; slot++) {
     const at = slot * mmsghdrLayout.words
-    setPointer(headers, at + mmsghdrLayout.name, paths.buffer, 4 * slot * pathLayout.words)
-    setPointer(headers, at + mmsghdrLayout.control, paths.buffer, 4 * (slot * pathLayout.words + pathLayout.control))
-    setPointer(headers, at + mmsghdrLayout.iovec, iovecs.buffer, 4 * slot * iovec.words)
-    setPointer(iovecs, slot * iovec.words, memory, slot * slotBytes)
+    setPointer(headers, at + mmsghdrLayout.name, paths.buffer, bytesPerWord * slot * pathLayout.words)
+    setPointer(
+      headers,
+      at + mmsghdrLayout.control,
+      paths.buffer,
+      bytesPerWord * (slot * pathLayout.words + pathLayout.control),
+    )
+    setPointer(headers, at + mmsghdrLayout.iovec, iovecs.buffer, bytesPerWord * slot * iovecLayout.words)
+    setPointer(iovecs, slot * iovecLayout.words, memory, slot * slotBytes)
     headers[at + mmsghdrLayout.nameLength] = socketAddressBytes
     headers[at + mmsghdrLayout.controlLength] = controlBytes
     headers[at + mmsghdrLayout.iovecCount] = 1
-    iovecs[slot * iovec.words + iovec.length] = maxDatagramBytes
+    iovecs[slot * iovecLayout.words + iovecLayout.length] = maxDatagramBytes
   }
   return {
     headers,

@@ -48,9 +48,9 @@ export async function bindDatagramSocket(
   socket.on('message', (message, remote) => {
     try {
       const addresses = { client: () => remote, localAddress }
-      // Try the fast path, which copies the cached bytes of an earlier reply into `responseBuffer` and returns their length.
-      // If it returns 0, `receiver.answer` runs the plugins instead. The argument `false` makes it read the clock for
-      // the query's start time, instead of reusing the end time of the previous query in a batch.
+      // Try the fast path, which copies the cached bytes of an earlier reply into `responseBuffer` and returns their
+      // length. If it returns 0, `receiver.answer` runs the plugins instead. The argument `false` makes it read the
+      // clock for the query's start time, instead of reusing the end time of the previous query in a batch.
       const length = receiver.answerPreEncoded(message, message.length, responseBuffer, false, addresses)
       if (length > 0) send(responseBuffer.subarray(0, length), remote)
       else receiver.answer(message, addresses, { sendMessage: (reply) => send(reply, remote) })

@@ -1,20 +1,20 @@
-// Opens the UDP sockets of one address and port for open-listeners.ts, and passes their datagrams to the query
-// handlers.
+// Opens the UDP sockets of one address and port for open-listeners.ts.
 //
-// A reply must be sent from the address that the query was sent to. The backend that calls libc can do that on a
-// wildcard socket (`knowsLocalAddress`). The one that uses `node:dgram` cannot, so it gets one socket for each address
-// of the machine in addition to the wildcard sockets. Those addresses are rescanned periodically.
+// A reply must be sent from the address that the query was sent to. On a wildcard socket, only the backend that calls
+// libc can do that (`knowsLocalAddress`). The one that uses `node:dgram` cannot, so there are three cases:
+//
+//   address    knowsLocalAddress   sockets
+//   specific   either              one on that address
+//   wildcard   true                `0.0.0.0` and `::`
+//   wildcard   false               `0.0.0.0`, `::`, and one for each address of the machine, rescanned periodically
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import type { Arrival } from '@kubewire/dns-core'
-import { queryTransportOf } from '../metrics/count-requests.ts'
-import { answerThroughPlugins } from '../query/answer-bytes.ts'
-import { answerPreEncoded, logPreEncoded } from '../query/answer-pre-encoded.ts'
 import type { ListenEndpoint, OpenEndpoint } from '../query/endpoint.ts'
 import { machineAddresses } from '../sockets/machine-addresses.ts'
 import { hasReusePort } from '../sockets/reuse-port.ts'
-import type { DatagramAddresses, DatagramReceiver, DatagramSocket, UdpBackend } from './udp-backend.ts'
+import { createDatagramReceiver } from './datagram-receiver.ts'
+import type { DatagramSocket, UdpBackend } from './udp-backend.ts'
 
 /** The process-wide settings for opening sockets. */
 export interface ListenSocketOptions {
@@ -50,7 +50,8 @@ export async function listenUdp(
   // The addresses that must be bound. A failure to bind any other address is ignored.
   const requiredAddresses = (): string[] => {
     if (isWildcardListener && backend.knowsLocalAddress) return wildcards
-    // `handlersByAddress` is keyed by the `bind` addresses that this endpoint serves, with an empty string for the wildcard.
+    // `handlersByAddress` is keyed by the `bind` addresses that this endpoint serves, with an empty string for the
+    // wildcard.
     return [...endpoint.handlersByAddress.keys()].flatMap((address) => (address === '' ? wildcards : address))
   }
   const open = async (address: string): Promise<void> => {
@@ -127,68 +128,6 @@ async function scanRepeatedly(scan: () => Promise<void>): Promise<() => Promise<
 }
 
 /**
- * Returns the handler for the datagrams of one socket.
- *
- * @param currentEndpoint - returns the endpoint of the running configuration
- * @param wildcardSeenByPlugins - the server address for a listener without `bind`: `::` if the machine has an IPv6
- * address, and otherwise `0.0.0.0`
- */
-function createDatagramReceiver(
-  currentEndpoint: () => ListenEndpoint,
-  family: 4 | 6,
-  wildcardSeenByPlugins: string,
-): DatagramReceiver {
-  const queryTransport = queryTransportOf('udp', family)
-  /**
-   * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
-   */
-  const bindAddressOf = (addresses: DatagramAddresses): string => {
-    const { address, handlersByAddress } = currentEndpoint()
-    if (handlersByAddress.size === 1) return address
-    const local = addresses.localAddress()
-    return [...handlersByAddress.keys()].find((bindAddress) => withoutScope(bindAddress) === withoutScope(local)) ?? ''
-  }
-  const arrivalOf = (addresses: DatagramAddresses, bindAddress: string): Arrival => {
-    const { address, port } = addresses.client()
-    // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
-    const local = { address: bindAddress === '' ? wildcardSeenByPlugins : bindAddress, port: currentEndpoint().port }
-    return { transport: 'udp', client: { address: withoutScope(address), port }, local }
-  }
-  return {
-    // The fast path: writes the cached bytes of an earlier reply to `replyBuffer`, and returns their length, or 0 if it has
-    // none. `reusesPreviousEndTime` makes the previous query's end time this query's start time, which saves a clock read.
-    answerPreEncoded(message, length, replyBuffer, reusesPreviousEndTime, addresses) {
-      const bindAddress = bindAddressOf(addresses)
-      const { queryHandler } = currentEndpoint().handlerAt(bindAddress)
-      const written = answerPreEncoded(
-        queryHandler,
-        message,
-        length,
-        queryTransport,
-        replyBuffer,
-        reusesPreviousEndTime,
-        addresses,
-      )
-      // The fast path skips the plugins, so it sets `logger` if the `log` plugin still has to log this query.
-      if (written > 0 && queryHandler.preEncodedCache.logger !== undefined)
-        logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bindAddress))
-      return written
-    },
-    answer(message, addresses, target) {
-      const bindAddress = bindAddressOf(addresses)
-      answerThroughPlugins(
-        currentEndpoint().handlerAt(bindAddress).queryHandler,
-        message,
-        arrivalOf(addresses, bindAddress),
-        target,
-      )
-    },
-    onError: (cause) =>
-      currentEndpoint().handlerAt('').queryHandler.errorBoundary.report(`udp port ${currentEndpoint().port}`, cause),
-  }
-}
-
-/**
  * Rejects if another program uses the port. A bind with SO_REUSEADDR would not detect that, so this binds once without
  * it.
  */
@@ -202,9 +141,4 @@ async function checkUdpPortUnused(port: number): Promise<void> {
   } finally {
     await new Promise<void>((resolve) => socket.close(() => resolve()))
   }
-}
-
-function withoutScope(address: string): string {
-  const scope = address.indexOf('%')
-  return scope < 0 ? address : address.slice(0, scope)
 }

@@ -39,12 +39,12 @@ export interface DatagramAddresses {
 /** Handles the datagrams that a socket receives. */
 export interface DatagramReceiver {
   /**
-   * Answers from a cache of the bytes of earlier responses, without running plugins. Writes the response into `replyBuffer` and
-   * returns its length, or returns 0 if there is none, in which case the backend calls `answer`. The query is the first
-   * `length` bytes of `message`. Neither buffer is retained.
+   * Answers from a cache of the bytes of earlier responses, without running plugins. Writes the response into
+   * `replyBuffer` and returns its length, or returns 0 if there is none, in which case the backend calls `answer`. The
+   * query is the first `length` bytes of `message`. Neither buffer is retained.
    *
-   * @param reusesEndTime - true if the previous datagram of the same batch was just answered this way. The latency
-   * metric then uses the end time of that query as the start time of this one, which saves a clock read.
+   * @param reusesPreviousEndTime - true if the previous datagram of the same batch was just answered this way. The
+   * latency metric then uses the end time of that query as the start time of this one, which saves a clock read.
    */
   answerPreEncoded(
     message: Buffer,

@@ -1,9 +1,8 @@
 // The DNS-over-HTTPS client (RFC 8484), for the `https://` upstreams of the `forward` plugin. Queries to an upstream
 // share one HTTP/2 connection. If the upstream does not support HTTP/2, they use HTTP/1.1.
 
-import { type ClientHttp2Session, connect as connectHttp2, type OutgoingHttpHeaders } from 'node:http2'
-import { Agent, request as httpsRequest } from 'node:https'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
+import { Agent } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 import {
   type ExchangeOptions,
@@ -13,6 +12,7 @@ import {
   readResponse,
   type Upstream,
 } from '@kubewire/dns-core'
+import { requestHttp1, requestHttp2, TimeoutError } from './https-request.ts'
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /** Sends queries to HTTPS upstreams. `close` closes the connections once the queries in flight have finished. */
@@ -31,9 +31,6 @@ interface RequestInFlight {
   readonly query: Query
   readonly abortController: AbortController
 }
-
-const contentType = 'application/dns-message'
-const path = '/dns-query'
 
 /** Creates a client that connects on first use. `maxSockets` limits the HTTP/1.1 connections to each upstream. */
 export function createHttpsUpstreamClient(maxSockets: number, tlsCache: UpstreamTlsCache): HttpsUpstreamClient {
@@ -151,87 +148,6 @@ function openTls(tlsCache: UpstreamTlsCache, upstream: Upstream, options: Exchan
       reject(error)
     })
   })
-}
-
-function requestHttp2(
-  session: ClientHttp2Session,
-  authority: string,
-  body: Buffer,
-  options: ExchangeOptions,
-  signal: AbortSignal,
-): Promise<Buffer> {
-  const isGet = options.method === 'GET'
-  return new Promise((resolve, reject) => {
-    const requestHeaders: OutgoingHttpHeaders = {
-      ':method': isGet ? 'GET' : 'POST',
-      ':authority': authority,
-      ':path': isGet ? `${path}?dns=${body.toString('base64url')}` : path,
-      accept: contentType,
-    }
-    if (!isGet) requestHeaders['content-type'] = contentType
-    const stream = session.request(requestHeaders, { signal })
-    const timer = setTimeout(() => {
-      stream.destroy(new TimeoutError())
-      // The connection may be dead, so close it and let later queries open a new one.
-      session.close()
-    }, options.timeoutMs)
-    stream.on('response', (headers) => readBody(stream, headers[':status']).then(resolve, reject))
-    stream.on('error', reject)
-    stream.on('close', () => {
-      clearTimeout(timer)
-      if (!stream.readableEnded) reject(new Error('EOF'))
-    })
-    stream.end(isGet ? undefined : body)
-  })
-}
-
-function requestHttp1(
-  agent: Agent,
-  upstream: Upstream,
-  body: Buffer,
-  options: ExchangeOptions,
-  signal: AbortSignal,
-): Promise<Buffer> {
-  const isGet = options.method === 'GET'
-  return new Promise((resolve, reject) => {
-    const request = httpsRequest({
-      host: upstream.address,
-      port: upstream.port,
-      ...(upstream.serverName === undefined ? {} : { servername: upstream.serverName }),
-      method: isGet ? 'GET' : 'POST',
-      path: isGet ? `${path}?dns=${body.toString('base64url')}` : path,
-      headers: { accept: contentType, ...(isGet ? {} : { 'content-type': contentType }) },
-      agent,
-      signal,
-    })
-    const timer = setTimeout(() => {
-      reject(new TimeoutError())
-      request.destroy()
-    }, options.timeoutMs)
-    request.on('error', reject)
-    request.on('close', () => clearTimeout(timer))
-    request.on('response', (response) => readBody(response, response.statusCode).then(resolve, reject))
-    request.end(isGet ? undefined : body)
-  })
-}
-
-/** Reads a response body. Rejects if it exceeds the maximum size of a DNS message, or if the status is not 200. */
-async function readBody(body: AsyncIterable<Buffer>, status: number | undefined): Promise<Buffer> {
-  let message = Buffer.alloc(0)
-  for await (const chunk of body) {
-    message = Buffer.concat([message, chunk])
-    if (message.length <= 65_535) continue
-    // Throwing from the loop resets the stream. Wait for the next event loop turn first, because a reset while Node's
-    // HTTP/2 library (nghttp2) is still parsing the stream's data causes a use-after-free.
-    await nextTurn()
-    throw new Error('response is larger than a DNS message')
-  }
-  if (status !== 200) throw new Error(`http status ${status}`)
-  return message
-}
-
-class TimeoutError extends Error {
-  override readonly message = 'i/o timeout'
 }
 
 /** Converts an exception to a result. `wasCached: false` means that it is not attributed to a stale connection. */
