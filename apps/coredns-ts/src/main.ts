@@ -66,7 +66,8 @@ async function runAsPrimary(flags: CorednsFlags, log: DaemonLog): Promise<void> 
 }
 
 /**
- * Runs the server in this process, either as the only process or as a worker of `workerGroup`. Exits if the startup fails.
+ * Runs the server in this process, either as the only process or as a worker of `workerGroup`. Exits if the startup
+ * fails.
  */
 async function serveInProcess(flags: CorednsFlags, log: DaemonLog, workerGroup?: WorkerGroup): Promise<DaemonControl> {
   const fatal = (message: string): void => {
@@ -82,8 +83,8 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, workerGroup?:
       ...(workerGroup === undefined ? {} : { workerGroup }),
     })
     const { startupText, reload, errorBoundary } = serving
-    // An exception during startup exits the process. From here on, uncaught exceptions and rejections go to `errorBoundary`,
-    // which only logs and counts them.
+    // An exception during startup exits the process. From here on, uncaught exceptions and rejections go to
+    // `errorBoundary`, which only logs and counts them.
     process.on('uncaughtException', (cause) => errorBoundary.report('callback', cause))
     process.on('unhandledRejection', (cause) => errorBoundary.report('promise', cause))
     return { startupText, reload, shutDown: () => shutDownWithExitCode(serving) }
@@ -127,7 +128,7 @@ async function startWorkers(count: number, log: DaemonLog): Promise<DaemonContro
     if (typeof workersOrExitCode === 'object')
       void workersOrExitCode.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
   }
-  // The result is a handle on the workers, or the exit code of a worker that failed to start.
+  // An exit code is that of a worker that failed to start.
   const workersOrExitCode = await runWorkers(count, onWorkerLost)
   if (typeof workersOrExitCode === 'number') process.exit(workersOrExitCode)
   return workersOrExitCode

@@ -1,9 +1,9 @@
 // The top-level wiring of the daemon, called by main.ts and `startDnsServer`. It watches the cluster, builds a DNS
 // server from the Corefile, opens the ports, and rebuilds the server whenever the Corefile changes.
 //
-// An `CorefileInstance` is one loaded Corefile with its running plugins. The frontend owns the listening sockets, and serves
-// one instance at a time. The `-workers` flag starts several worker processes. Each of them runs `serve`, and talks to
-// the others through `options.workerGroup`, which is undefined in a single process.
+// A `CorefileInstance` is one loaded Corefile with its running plugins. The frontend owns the listening sockets, and
+// serves one instance at a time. The `-workers` flag starts several worker processes. Each of them runs `serve`, and
+// talks to the others through `options.workerGroup`, which is undefined in a single process.
 
 import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'

@@ -17,7 +17,7 @@ const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
  * with an error that names the plugin that failed to connect.
  *
  * @param plans - the server blocks of the Corefile
- * @param clusters - opens API server connections and watches, or reuses those that an earlier Corefile load opened
+ * @param clusterLease - opens API server connections and watches, or reuses those that an earlier Corefile load opened
  */
 export async function connectPlugins(
   plans: readonly ServerPlan[],

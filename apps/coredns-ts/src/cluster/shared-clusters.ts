@@ -3,9 +3,8 @@
 // not a Kubernetes Lease). A reload takes its lease before the old one is closed, so if it watches the same objects, it
 // starts with the existing data and sends no request to the API server.
 
-import { readFileSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
 import { type ClusterAccess, createZoneIndex, type Ports, type WatchRequest, type ZoneIndex } from '@kubewire/dns-core'
+import { readCredentialFiles } from './credential-files.ts'
 import type { ObjectWatch, PluginObjectSink, PluginResource } from './watch-objects.ts'
 
 /** Factories for connections and watches. `C` is the type of a connection. */
@@ -41,10 +40,14 @@ interface SharedIndex {
 }
 
 interface Connection<C> {
+  /** The access settings and the contents of their credential files, as JSON. */
   readonly key: string
   readonly cluster: C
+  /** The zone indexes, by what they watch. An index is in use while its `listenerLists` is not empty. */
   readonly indexes: Map<string, SharedIndex>
+  /** The watches of other plugins, by resource. A watch is in use while its `sinks` is not empty. */
   readonly objectWatches: Map<string, ObjectWatch>
+  /** The number of open leases that use this connection. */
   leaseCount: number
 }
 
@@ -71,7 +74,9 @@ function openLease<C extends { close(): Promise<void> }>(
   }
   return {
     async connect(access) {
-      if (leasedConnections.has(JSON.stringify(access))) return
+      const accessKey = JSON.stringify(access)
+      if (leasedConnections.has(accessKey)) return
+      // The key includes the credentials, so that a reload reconnects after they have changed.
       const key = JSON.stringify([access, readCredentialFiles(access)])
       const connection = connections.get(key) ?? {
         key,
@@ -82,7 +87,7 @@ function openLease<C extends { close(): Promise<void> }>(
       }
       connection.leaseCount++
       connections.set(key, connection)
-      leasedConnections.set(JSON.stringify(access), connection)
+      leasedConnections.set(accessKey, connection)
     },
     sharedIndex: (request, keepsZones) =>
       acquireSharedIndex(connectionOf(request.access), request, keepsZones, factories),
@@ -155,27 +160,5 @@ function subscribeToObjects<C>(
       objectWatches.delete(key)
       watch.close()
     },
-  }
-}
-
-/**
- * Returns the contents of the kubeconfig and certificate files, which a connection reads only once. They are part of
- * the connection's key, so a reload reconnects after one of them has changed.
- */
-function readCredentialFiles({ kubeconfig, tls }: ClusterAccess): readonly string[] {
-  if (kubeconfig === undefined) return Object.values(tls ?? {}).map(readTextOrEmpty)
-  const text = readTextOrEmpty(kubeconfig.file)
-  // Find the certificate and key paths that the kubeconfig refers to, in YAML or JSON.
-  const files = text.match(/(?<=(?:certificate-authority|client-certificate|client-key)"?: *["']?)[^\s"',}]+/g) ?? []
-  return [text, ...files.map((file) => readTextOrEmpty(resolve(dirname(kubeconfig.file), file)))]
-}
-
-function readTextOrEmpty(path: string): string {
-  try {
-    // The text is only compared, and latin1 preserves every byte.
-    return readFileSync(path, 'latin1')
-  } catch {
-    // The attempt to connect reports the unreadable file.
-    return ''
   }
 }

@@ -49,7 +49,6 @@ export async function loadExtension(file: string, deadlineMs = 10_000): Promise<
       modulesByHash.delete(hash)
       version.close()
     }
-    // `version.defaultExport` resolves to the module's default export.
     return { plugins: createPlugins(await version.defaultExport), hash, close }
   } catch (cause) {
     close()

@@ -47,9 +47,9 @@ export function createHttpRoutes(state: HttpState): readonly HttpRoute[] {
 }
 
 /**
- * Returns the names of the plugins that are not ready, and adds the ready ones to `onceReadyPlugins`. The `monitor` option of
- * the Corefile's first `ready` directive applies to all server blocks. With `until-ready`, the default, a plugin that
- * was ready once is not checked again.
+ * Returns the names of the plugins that are not ready, and adds the ready ones to `onceReadyPlugins`. The `monitor`
+ * option of the Corefile's first `ready` directive applies to all server blocks. With `until-ready`, the default, a
+ * plugin that was ready once is not checked again.
  */
 function findNotReadyPlugins({ blocks }: DnsServer, onceReadyPlugins: WeakSet<object>): readonly string[] {
   const config = blocks

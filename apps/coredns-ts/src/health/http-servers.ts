@@ -2,16 +2,12 @@
 // if its address, port and web configuration path are unchanged. The web configuration is the FILE of
 // `prometheus { tls FILE }`, which sets TLS, basic authentication, headers and a rate limit for scrapes.
 
-import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
+import type { Log } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
 import { readWebConfig } from '../metrics/web-config.ts'
-import { createHttpRoutes, type HttpRoute, type HttpState } from './http-routes.ts'
-import {
-  canonicalAddress,
-  type HttpSocketSpec,
-  resolveHttpSocketSpecs,
-  rethrowWithPluginNames,
-} from './http-socket-specs.ts'
+import { createHttpRoutes, type HttpState } from './http-routes.ts'
+import { type HttpSocketSpec, resolveHttpSocketSpecs } from './http-socket-specs.ts'
+import { type OpenHttpSocket, openHttpSocket } from './open-http-socket.ts'
 import { startHealthProbe } from './probe-health.ts'
 
 export interface HttpServers {
@@ -23,19 +19,6 @@ export interface HttpServers {
   switchTo(server: DnsServer, finishReload?: () => Promise<void>): Promise<void>
   close(): Promise<void>
 }
-
-interface OpenHttpSocket {
-  /** The socket's address and port, the plugins that it serves, and the path of its web configuration (`webConfigPath`). */
-  spec: HttpSocketSpec
-  /**
-   * Switches to the routes of a reloaded Corefile, and rereads the web configuration file.
-   */
-  update(spec: HttpSocketSpec): void
-  close(): Promise<void>
-}
-
-// How often the web configuration file is reread. CoreDNS reads it for every connection.
-const webConfigPollMs = 1000
 
 /** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
@@ -63,7 +46,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
       if (!openSockets.has(key)) openSockets.set(key, await openHttpSocket(spec, routes, log))
     }
   }
-  // Completes a switch: closes the unused sockets, updates the routes of the others, and measures the
+  // Completes a switch: closes the unused sockets, updates the plugins of the others, and measures the
   // `coredns_health_*` metrics if the `health` plugin is configured.
   const commit = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
     await closeWhere((_spec, key) => !specs.has(key))
@@ -100,47 +83,4 @@ function conflictsWith(existing: HttpSocketSpec, wanted: HttpSocketSpec): boolea
   if (existing.address === wanted.address) return existing.webConfigPath !== wanted.webConfigPath
   // An empty address is the wildcard, which overlaps every address on its port.
   return existing.address === '' || wanted.address === ''
-}
-
-/**
- * Opens one HTTP server. A route returns 404 unless its plugin is configured for the local address that the request
- * arrived on.
- */
-async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[], log: Log): Promise<OpenHttpSocket> {
-  const { address, port, webConfigPath } = spec
-  const webConfig = webConfigPath === undefined ? undefined : readWebConfig(webConfigPath)
-  const handlerOf =
-    ({ plugin, answer }: HttpRoute): EndpointHandler =>
-    ({ localAddress = '', headers }) => {
-      // A plugin is served if it is configured for the wildcard, this socket's address or the request's local address.
-      // `openSocket.spec` is read on each request, because a reload replaces it.
-      const addresses = ['', openSocket.spec.address, canonicalAddress(localAddress)]
-      const isServed = openSocket.spec.servedPlugins.some(
-        (route) => route.plugin === plugin && addresses.includes(route.address),
-      )
-      if (!isServed) return { status: 404, body: '404 page not found\n' }
-      // `guard` calls `answer` only if the request passes the rate limit and authentication.
-      return webConfig === undefined ? answer() : webConfig.guard(answer, headers.authorization)
-    }
-  const endpoints = await serveEndpoints({
-    address,
-    port,
-    log,
-    routes: Object.fromEntries(routes.map((route) => [route.path, handlerOf(route)])),
-    ...(webConfig?.tls && { tls: webConfig.tls }),
-  }).catch(rethrowWithPluginNames(spec.servedPlugins.map(({ plugin }) => plugin)))
-  const refresh = (): void => webConfig?.refresh(endpoints.setTls, log)
-  const timer = webConfig && setInterval(refresh, webConfigPollMs)
-  const openSocket: OpenHttpSocket = {
-    spec,
-    update(next) {
-      openSocket.spec = next
-      refresh()
-    },
-    close() {
-      clearInterval(timer)
-      return endpoints.close()
-    },
-  }
-  return openSocket
 }

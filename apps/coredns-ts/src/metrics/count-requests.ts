@@ -1,12 +1,12 @@
 // Records the `coredns_dns_*` request and response metrics of the `prometheus` plugin (CoreDNS plugin/metrics/vars
 // Report). The listeners call this for every query, so each time series is looked up once and then cached.
 //
-// The cache has one entry, called a group (`HotGroup`), for each combination of server block, plugin, response code and
-// query type. A group holds these label values and the time series that have them.
+// The cache has one entry for each label set: a combination of server block, plugin, response code and query type.
+// dns-core calls such an entry a group (`HotGroup`). It contains the label values and the time series that have them.
 //
-// A query is recorded in one of two ways. If it ran through the plugin chain, `countFinished` looks up its group. If it was
-// answered with a pre-encoded response (the cached bytes of an earlier reply), its group is already known, and the
-// listener calls `countInGroup` directly. The imported `Hot*` types are named after this fast path.
+// A query is recorded by one of two functions:
+// - `countFinished`, if it ran through the plugin chain. This looks up its group.
+// - `countInGroup`, if it got a pre-encoded response (the cached bytes of an earlier reply), which knows its group.
 
 import {
   type HotArrival,
@@ -94,7 +94,8 @@ export function createRequestCounter(store: MetricStore): RequestCounter {
     replyBytes,
     durationMs,
   ) => {
-    if (!group.facts.isMeasured) return
+    const serverBlock = group.facts
+    if (!serverBlock.isMeasured) return
     // `group.counters` is an untyped field reserved for this file. It holds the series by `QueryTransport.index`.
     group.counters ??= []
     const seriesByTransport = group.counters as GroupSeries[]
@@ -102,7 +103,7 @@ export function createRequestCounter(store: MetricStore): RequestCounter {
     seriesByTransport[queryTransport.index] = series
     series.requests.value++
     if (isDnssecOk) {
-      const { server, zone, view } = group.facts
+      const { server, zone, view } = serverBlock
       series.dnssecOk ??= seriesOf('coredns_dns_do_requests_total', [server, zone, view])
       series.dnssecOk.value++
     }
@@ -152,11 +153,11 @@ interface GroupSeries {
 }
 
 function createGroupSeries(
-  { facts, type, rcode, plugin }: HotGroup,
+  { facts: serverBlock, type, rcode, plugin }: HotGroup,
   { transport, family }: QueryTransport,
   seriesOf: (name: string, labels: readonly string[]) => TimeSeries,
 ): GroupSeries {
-  const { server, zone, view } = facts
+  const { server, zone, view } = serverBlock
   const protocol = transport === 'udp' ? 'udp' : 'tcp'
   // The `family` label is 1 for IPv4 and 2 for IPv6, as in CoreDNS.
   const labels = [server, zone, view, protocol, family === 4 ? '1' : '2', typeLabelOf(type)]

@@ -5,8 +5,8 @@
 import type { MetricDefinition, MetricsPort } from '@kubewire/dns-core'
 
 /**
- * One time series. For a histogram, `bucketCounts` has the non-cumulative count of each bucket, and `value` is the sum of the
- * observations.
+ * One time series. For a histogram, `bucketCounts` has the non-cumulative count of each bucket, and `value` is the sum
+ * of the observations.
  */
 export interface TimeSeries {
   value: number

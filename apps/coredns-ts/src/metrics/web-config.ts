@@ -18,7 +18,7 @@ interface KeyPair {
   readonly key: string
 }
 
-/** A PEM certificate and key, with the allowed TLS versions, ciphers and curves (`handshakeOptions`). */
+/** A PEM certificate and key, with the allowed TLS versions, ciphers and curves. */
 type ServerTls = KeyPair & WebSettings['handshakeOptions']
 
 const tooManyRequests: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
@@ -37,6 +37,14 @@ export interface WebConfig {
   guard(answer: () => Promise<EndpointReply>, authorization: string | undefined): Promise<EndpointReply>
 }
 
+/** The log messages of one reread of the file. */
+interface RefreshProblems {
+  /** Set if the certificate is unusable. The previous one stays in use. */
+  readonly warning: string | undefined
+  /** Set for any other problem. All scrapes are then denied. */
+  readonly error: string | undefined
+}
+
 /** Reads the file. Throws with the reason if the file, or the certificate that it names, cannot be used. */
 export function readWebConfig(path: string, nowMs: () => number = monotonicMs): WebConfig {
   const describe = (error: unknown): string => `plugin/prometheus: ${path}: ${(error as Error).message}`
@@ -49,10 +57,8 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
     throw new Error(describe(cause), { cause })
   }
   let tls = pair && { ...pair, ...settings.handshakeOptions }
-  // `unsupportedKeys` lists the keys of the file that this server cannot apply.
   let deniesAllScrapes = settings.unsupportedKeys.length > 0
-  // The messages of the previous refresh, which are not logged again. An empty string means that there was none.
-  const loggedMessages = { warn: '', error: '' }
+  const logNewProblems = createProblemLogger()
   const takeToken = createTokenBucket(nowMs)
   let authenticate = createBasicAuth(settings.passwordHashByUser, nowMs)
   const rereadSettings = (): void => {
@@ -64,35 +70,35 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
     const usesTls = tls !== undefined
     if (wantsTls !== usesTls) throw new Error('turning TLS on or off needs a restart')
   }
-  // Returns a warning if the certificate is unusable, and otherwise an empty string.
-  const rereadKeyPair = (): string => {
+  // Returns a warning if the certificate is unusable.
+  const rereadKeyPair = (): string | undefined => {
     try {
       pair = readKeyPair(settings, path, pair)
-      return ''
+      return undefined
     } catch (error) {
       return `${describe(error)}; keeping the current certificate`
+    }
+  }
+  const rereadAndApply = (applyTls: (tls: ServerTls) => void): RefreshProblems => {
+    let warning: string | undefined
+    try {
+      rereadSettings()
+      warning = rereadKeyPair()
+      const nextTls = pair && { ...pair, ...settings.handshakeOptions }
+      if (nextTls !== undefined && !deepEqual(nextTls, tls)) applyTls(nextTls)
+      tls = nextTls
+      if (settings.unsupportedKeys.length > 0) throw new Error(`cannot apply ${settings.unsupportedKeys.join(', ')}`)
+      return { warning, error: undefined }
+    } catch (cause) {
+      return { warning, error: `${describe(cause)}; denying all scrapes` }
     }
   }
   return {
     tls,
     refresh(applyTls, log) {
-      // An unusable certificate is a warning. Any other problem is an error, and denies all scrapes.
-      const messages = { warn: '', error: '' }
-      try {
-        rereadSettings()
-        messages.warn = rereadKeyPair()
-        const nextTls = pair && { ...pair, ...settings.handshakeOptions }
-        if (nextTls !== undefined && !deepEqual(nextTls, tls)) applyTls(nextTls)
-        tls = nextTls
-        if (settings.unsupportedKeys.length > 0) throw new Error(`cannot apply ${settings.unsupportedKeys.join(', ')}`)
-      } catch (error) {
-        messages.error = `${describe(error)}; denying all scrapes`
-      }
-      deniesAllScrapes = messages.error !== ''
-      for (const level of ['warn', 'error'] as const) {
-        if (messages[level] !== '' && messages[level] !== loggedMessages[level]) log[level](messages[level])
-        loggedMessages[level] = messages[level]
-      }
+      const problems = rereadAndApply(applyTls)
+      deniesAllScrapes = problems.error !== undefined
+      logNewProblems(problems, log)
     },
     async guard(answer, authorization) {
       if (deniesAllScrapes)
@@ -104,6 +110,18 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
       if (result !== 'accepted') return result === 'busy' ? tooManyRequests : unauthorized
       return { ...(await answer()), headers }
     },
+  }
+}
+
+/** Returns a function that logs each message unless its previous call had the same one. */
+function createProblemLogger(): (problems: RefreshProblems, log: Pick<Log, 'warn' | 'error'>) => void {
+  let previousWarning: string | undefined
+  let previousError: string | undefined
+  return ({ warning, error }, log) => {
+    if (warning !== undefined && warning !== previousWarning) log.warn(warning)
+    previousWarning = warning
+    if (error !== undefined && error !== previousError) log.error(error)
+    previousError = error
   }
 }
 

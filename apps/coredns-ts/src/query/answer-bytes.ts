@@ -36,8 +36,8 @@ export interface QueryHandler {
 /** The destination of the reply to one query. */
 export interface ReplyTarget {
   /**
-   * Sends one message of the reply. It may be called before `answerThroughPlugins` returns, or later. The buffer is reused, so
-   * the target must copy any bytes that it keeps.
+   * Sends one message of the reply. It may be called before `answerThroughPlugins` returns, or later. The buffer is
+   * reused, so the target must copy any bytes that it keeps.
    */
   sendMessage(reply: Uint8Array): void
   /** Awaited between the messages of a zone transfer. Resolves to false if the client has disconnected. */
@@ -142,14 +142,13 @@ function sendMessage({ query, target }: PendingQuery, reply: Reply): number {
  */
 async function sendTransfer(request: PendingQuery, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
   const { inFlight } = request.queryHandler
-  // `facts` identifies the server block that answered, for the metric labels.
-  const { replies, facts } = answer
+  const { replies, facts: serverBlock } = answer
   // A transfer that fits into one message needs no memory reservation.
   const reservedRecords = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
   const mayStart = reservedRecords === 0 || inFlight.tryReserveTransfer(reservedRecords)
   if (!mayStart) {
     const failureBytes = sendMessage(request, serverFailure)
-    countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, failureBytes)
+    countAnswer(request, { kind: 'reply', reply: serverFailure, facts: serverBlock, plugin: '' }, failureBytes)
     return
   }
   try {

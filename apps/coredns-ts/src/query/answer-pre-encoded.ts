@@ -12,11 +12,11 @@ let previousEndMs = 0
 
 /**
  * Copies the pre-encoded response to a query into `out`. Returns its length, or 0 if there is none or it does not fit,
- * in which case the caller runs the plugins through `answerBytes`.
+ * in which case the caller runs the plugins through `answerThroughPlugins`.
  *
  * @param bytes - a buffer whose first `requestBytes` bytes are the query
- * @param reusesEndTime - true if the previous query from the same socket read was just answered here. Its end time
- * then serves as this query's start time, which saves a clock read.
+ * @param reusesPreviousEndTime - true if the previous query from the same socket read was just answered here. Its end
+ * time then serves as this query's start time, which saves a clock read.
  * @param sender - provides the client's address, for responses that are valid only for some clients (`autopath`)
  */
 export function answerPreEncoded(
@@ -32,7 +32,7 @@ export function answerPreEncoded(
   const { preEncodedCache, requestCounter } = queryHandler
   const replyBytes = preEncodedCache.answer(bytes, requestBytes, queryTransport, out, sender)
   previousEndMs = performance.now()
-  // Queries without a pre-encoded response are timed and counted by `answerBytes`.
+  // Queries without a pre-encoded response are timed and counted by `answerThroughPlugins`.
   if (replyBytes === 0) return 0
   // `preEncodedCache.answer` has just set these two fields to the query's metric labels and its DNSSEC OK (DO) bit.
   const { answered: labels, isDnssecOk } = preEncodedCache
@@ -41,8 +41,9 @@ export function answerPreEncoded(
 }
 
 /**
- * Passes the query that `answerPreEncoded` has just answered to the `log` plugin. That call sets `preEncodedCache.logger` if
- * the plugin applies to the response. Otherwise there is nothing to log, and callers can skip this function.
+ * Passes the query that `answerPreEncoded` has just answered to the `log` plugin. That call sets
+ * `preEncodedCache.logger` if the plugin applies to the response. Otherwise there is nothing to log, and callers can
+ * skip this function.
  */
 export function logPreEncoded({ preEncodedCache }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
   const decoded = decodeQuery(bytes, arrival)

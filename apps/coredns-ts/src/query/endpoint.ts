@@ -49,10 +49,12 @@ export interface OpenEndpoint {
   close(): Promise<void>
 }
 
-/**
- * Groups listeners into endpoints. A key is `PROTOCOL PORT ADDRESS`, such as `udp 53 10.0.0.1`, with an empty address
- * for the wildcard, so keys are stable across reloads. Throws if two listeners need the same socket.
- */
+/** Returns a key that is stable across reloads, such as `udp 53 10.0.0.1`. The wildcard's `address` is empty. */
+export function endpointKey(network: ListenEndpoint['network'], port: number, address: string): string {
+  return `${network} ${port} ${address}`
+}
+
+/** Groups listeners into endpoints, by `endpointKey`. Throws if two listeners need the same socket. */
 export function buildListenEndpoints(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
   // A listener without `bind` addresses uses the wildcard. It sorts first, so that others can join its endpoint.
@@ -65,8 +67,8 @@ export function buildListenEndpoints(allHandlers: readonly ListenerHandler[]): M
     const networks: ListenEndpoint['network'][] = scheme === 'dns' ? ['udp', 'tcp'] : ['tcp']
     for (const network of networks) {
       for (const address of addresses) {
-        const key = `${network} ${port} ${address}`
-        const wildcardKey = `${network} ${port} `
+        const key = endpointKey(network, port, address)
+        const wildcardKey = endpointKey(network, port, '')
         const existing = endpoints.get(wildcardKey) ?? endpoints.get(key)
         if (existing?.handlersByAddress.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)

@@ -1,5 +1,5 @@
 // Tracks the unanswered queries of this process, so that shutdown can wait for them, and limits the memory of
-// concurrent zone transfers. `answerBytes` updates the counts.
+// concurrent zone transfers. `answerThroughPlugins` updates the counts.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { monotonicMs } from '../process/clock.ts'

@@ -75,7 +75,7 @@ export function createDaemonPorts(options: DaemonPortsOptions): Ports {
     localAddresses,
     hostName: hostname,
     // Records the metrics of a query that a plugin sent to this server internally, such as to resolve a CNAME target.
-    // `serverBlock` has the metric labels, and `plugin` names the plugin that wrote the response.
+    // `plugin` names the plugin that wrote the response.
     askedItself(query, serverBlock, { reply, plugin }, durationMs) {
       // As in CoreDNS, the size is 0 if the query was dropped or no plugin wrote the response.
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length

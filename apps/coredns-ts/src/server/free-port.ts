@@ -20,8 +20,8 @@ export async function findFreePort(): Promise<number> {
 }
 
 /**
- * Resolves when the latest `listenIfPortsUnused` call has finished. Each call waits for the previous one, so that no server
- * of this process can bind a port between another server's check and its bind.
+ * Resolves when the latest `listenIfPortsUnused` call has finished. Each call waits for the previous one, so that no
+ * server of this process can bind a port between another server's check and its bind.
  */
 let previousCall: Promise<unknown> = Promise.resolve()
 
@@ -38,8 +38,8 @@ export function listenIfPortsUnused({ listeners }: DnsServer, listen: () => Prom
 }
 
 /**
- * Binds a port without SO_REUSEPORT, releases it and returns its number. If `requestedPort` is 0, the kernel picks a TCP port.
- * The same UDP port is checked only for the scheme `dns`, because `tls` and `https` use TCP alone.
+ * Binds a port without SO_REUSEPORT, releases it and returns its number. If `requestedPort` is 0, the kernel picks a
+ * TCP port. The same UDP port is checked only for the scheme `dns`, because `tls` and `https` use TCP alone.
  */
 async function bindAndRelease(requestedPort: number, address: string | undefined, scheme: string): Promise<number> {
   const [tcp, udp] = [createServer(), createSocket(address?.includes(':') ? 'udp6' : 'udp4')]

@@ -1,5 +1,5 @@
-// Owns the DNS and HTTP listening sockets of the process, and tracks which loaded configuration (`CorefileInstance`) is served
-// on them. `serve` uses it to start, to switch configurations on reload, and to shut down.
+// Owns the DNS and HTTP listening sockets of the process, and tracks which loaded configuration (`CorefileInstance`) is
+// served on them. `serve` uses it to start, to switch configurations on reload, and to shut down.
 
 import type { HealthConfig } from '@kubewire/dns-core'
 import type { HttpState } from '../health/http-routes.ts'
@@ -43,8 +43,8 @@ export function createFrontend(
     server: initialInstance.server,
     isListening: false,
     isShuttingDown: false,
-    // `workerGroup` is defined if the `-workers` flag runs the server as several processes. `/metrics` and `/ready` then
-    // gather the state of all workers, whichever of them receives the request.
+    // `workerGroup` is defined if the `-workers` flag runs the server as several processes. `/metrics` and `/ready`
+    // then gather the state of all workers, whichever of them receives the request.
     metricsText:
       workerGroup === undefined
         ? services.metricsText
@@ -103,7 +103,8 @@ export function createFrontend(
     async switchTo(next) {
       // Reject a `bind` address that this machine does not have, before any socket changes.
       await checkBindAddresses(next.server)
-      // `httpServers.switchTo` opens the new HTTP sockets and then runs the callback. If that fails, it restores the old ones.
+      // `httpServers.switchTo` opens the new HTTP sockets and then runs the callback. If that fails, it restores the
+      // old ones.
       await httpServers.switchTo(next.server, () => activate(next))
     },
     async shutDown() {

@@ -1,33 +1,24 @@
-// Loads a Corefile into an `CorefileInstance`: its parsed server blocks (`ServerPlan`), API server connections and running
-// plugins. `serve` starts one at startup. A reload starts a second one alongside it, and closes the old one once the
-// new one is serving.
+// Loads a Corefile into a `CorefileInstance`: its parsed server blocks (`ServerPlan`), API server connections and
+// running plugins. `serve` starts one at startup. A reload starts a second one alongside it, and closes the old one
+// once the new one is serving.
 
-import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { isIP } from 'node:net'
-import type { Log } from '@kubewire/daemon-kit'
-import {
-  createDnsServer,
-  type DnsServer,
-  type ForwardConfig,
-  forwardHosts,
-  isKubernetes,
-  type TlsConfig,
-  type Upstream,
-} from '@kubewire/dns-core'
-import { printCorefileProblem, type ServerPlan, serverPlans } from '@kubewire/dns-core/corefile'
+import { createDnsServer, type DnsServer, type ForwardConfig, forwardHosts, type Upstream } from '@kubewire/dns-core'
+import { printCorefileProblem, type ServerPlan } from '@kubewire/dns-core/corefile'
 import { connectPlugins } from '../cluster/connect-plugins.ts'
 import type { ClusterLease } from '../cluster/shared-clusters.ts'
-import { type CorefileText, processEnvAndFiles } from '../config/corefile-files.ts'
+import type { CorefileText } from '../config/corefile-files.ts'
 import { type LoadedExtension, loadExtension } from '../config/extension-file.ts'
+import { hashPlans, planCorefile } from '../config/plan-corefile.ts'
 import { createPluginFiles, type PluginFiles } from '../config/plugin-files.ts'
 import type { MetricStore } from '../metrics/metric-store.ts'
-import { monotonicMs } from '../process/clock.ts'
 import type { DaemonLog } from '../process/daemon-log.ts'
-import { interfaceAddresses } from '../sockets/machine-addresses.ts'
 import { resolveHosts } from '../upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamServices } from '../upstream/upstream.ts'
 import { createDaemonPorts } from './daemon-ports.ts'
+import { findStartErrors } from './find-start-errors.ts'
+import { haveAllPluginsSynced, pollUntilSynced } from './wait-for-sync.ts'
+
+export { hashPlans, planCorefile } from '../config/plan-corefile.ts' // MOVED
 
 /** One loaded Corefile with its running plugins. It has no listening sockets, because those outlive a reload. */
 export interface CorefileInstance {
@@ -104,7 +95,7 @@ async function startPlugins(
   // A second client, without metrics, for the probes of the `loop` plugin.
   const loopProbeClient = createUpstreamClient(options)
   // The memory for caching is divided equally among the server blocks that have the `cache` directive.
-  const cacheCount = plans.filter(({ facts }) => facts.directives.includes('cache')).length
+  const cacheCount = plans.filter(({ facts: block }) => block.directives.includes('cache')).length
   let markListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
     markListening = resolve
@@ -143,7 +134,7 @@ async function startPlugins(
     files,
     extension,
     waitForSync: () => pollUntilSynced(server, log),
-    hasSynced: () => clusterPluginsOf(server).every(({ hasSynced }) => hasSynced()),
+    hasSynced: () => haveAllPluginsSynced(server),
     markListening,
     async close() {
       await closeExceptExtension()
@@ -158,116 +149,11 @@ export function pluginConfigsOf<C>(instance: CorefileInstance, name: string): C[
   return plugins.filter(({ definition }) => definition.name === name).map(({ config }) => config as C)
 }
 
-/**
- * Returns the errors that prevent startup. Reports only the first kind found: missing TLS files, invalid `bind`
- * arguments, or errors of the plugins.
- */
-function findStartErrors({ blocks }: DnsServer): string[] {
-  const tlsErrors = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingTlsFileErrors)
-  if (tlsErrors.length > 0) return tlsErrors
-  const invalidBinds = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddressOrInterface(text)))
-  if (invalidBinds.length > 0) return invalidBinds.map(invalidBindError)
-  const plugins = blocks.flatMap((block) => block.plugins)
-  return plugins.flatMap(({ name, plugin: { startError } }) =>
-    startError === undefined ? [] : [`plugin/${name}: ${startError}`],
-  )
-}
-
-/** Returns CoreDNS's error message if this is a `tls` plugin whose certificate, key or CA file does not exist. */
-function missingTlsFileErrors({ definition, config }: ServerPlan['plugins'][number]): string[] {
-  if (definition.name !== 'tls') return []
-  const { cert, key, ca } = config as TlsConfig
-  if (ca !== undefined && !existsSync(ca))
-    return [`plugin/tls: error reading ${ca}: open ${ca}: no such file or directory`]
-  const missing = [cert, key].find((file) => !existsSync(file))
-  return missing === undefined
-    ? []
-    : [`plugin/tls: could not load TLS cert: open ${missing}: no such file or directory`]
-}
-
-function isAddressOrInterface(text: string): boolean {
-  // Ignore an IPv6 zone, as in `fe80::1%eth0`.
-  return isIP(text.replace(/%.*$/, '')) !== 0 || interfaceAddresses(text) !== undefined
-}
-
-function invalidBindError(text: string): string {
-  return `plugin/bind: not a valid IP address or interface name: ${JSON.stringify(text)}`
-}
-
-/**
- * Parses a Corefile into server plans, using this process's environment variables and file system for `{$VAR}` and
- * `import`.
- */
-export function planCorefile(
-  { text, fileName }: CorefileText,
-  defaultPort: number,
-  extension?: LoadedExtension,
-): ReturnType<typeof serverPlans> {
-  return serverPlans(text, {
-    fileName,
-    // Relative paths are resolved against the working directory.
-    root: '',
-    defaultPort,
-    surroundings: processEnvAndFiles,
-    plugins: extension?.plugins,
-  })
-}
-
-/** Returns the SHA-512 of the keys and directives of all server blocks. */
-export function hashPlans(plans: readonly ServerPlan[]): string {
-  const value = plans.map(({ source }) => source)
-  return createHash('sha512').update(JSON.stringify(value)).digest('hex')
-}
-
 function forwardConfigs(plans: readonly ServerPlan[]): ForwardConfig[] {
   const plugins = plans.flatMap((plan) => plan.plugins)
   return plugins
     .filter(({ definition }) => definition.name === 'forward')
     .flatMap(({ config }) => config as readonly ForwardConfig[])
-}
-
-/** How long to wait for plugins other than `kubernetes`. It is the default of that plugin's `startup_timeout`. */
-const startupTimeoutMs = 5000
-
-/** A plugin that reads the cluster. */
-interface ClusterPlugin {
-  readonly name: string
-  /** How long the server waits for the plugin's initial lists. */
-  readonly timeoutMs: number
-  hasSynced(): boolean
-}
-
-function clusterPluginsOf({ blocks }: DnsServer): ClusterPlugin[] {
-  const clusterPlugins: ClusterPlugin[] = []
-  for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
-    if (isKubernetes(plugin)) {
-      clusterPlugins.push({
-        name,
-        timeoutMs: plugin.config.watch.startupTimeoutMs,
-        hasSynced: () => plugin.index.hasSynced(),
-      })
-    } else if (plugin.inputs !== undefined) {
-      // Other plugins have `inputs` only if they watch cluster objects.
-      clusterPlugins.push({ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced })
-    }
-  }
-  return clusterPlugins
-}
-
-/**
- * Waits until each plugin has synced or timed out. The timeouts run one after another. The polling and its log
- * line follow CoreDNS (plugin/kubernetes/kubernetes.go InitKubeCache).
- */
-async function pollUntilSynced(server: DnsServer, log: Log): Promise<void> {
-  for (const { name, timeoutMs, hasSynced } of clusterPluginsOf(server)) {
-    const deadlineMs = monotonicMs() + timeoutMs
-    for (let pollCount = 1; !hasSynced(); pollCount++) {
-      if (monotonicMs() >= deadlineMs) break
-      if (pollCount % 5 === 0) log.info(`plugin/${name}: waiting for Kubernetes API before starting server`)
-      // Most API servers respond within a few milliseconds, so the first three polls use a shorter delay.
-      await new Promise((resolve) => setTimeout(resolve, pollCount < 4 ? 20 : 100))
-    }
-  }
 }
 
 /**

@@ -7,33 +7,12 @@
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import type { Log } from '@kubewire/daemon-kit'
-import {
-  type DnsServer,
-  type ErrorBoundary,
-  HotAnswers,
-  type HttpsConfig,
-  type Listener,
-  type MemoryLimits,
-  type TimeoutsConfig,
-  type TlsConfig,
-} from '@kubewire/dns-core'
-import type { RequestCounter } from '../metrics/count-requests.ts'
-import type { MetricStore } from '../metrics/metric-store.ts'
-import type { QueryHandler } from '../query/answer-bytes.ts'
-import {
-  buildListenEndpoints,
-  type ListenEndpoint,
-  type ListenerHandler,
-  type OpenEndpoint,
-} from '../query/endpoint.ts'
-import type { InFlightQueries } from '../query/in-flight.ts'
-import type { StreamSocket } from '../sockets/stream-socket.ts'
-import { connectionLimitsOf, listenBounded, normalizeAddress } from '../streams/listen-bounded.ts'
-import { createHttpsAcceptor } from '../streams/listen-https.ts'
-import { createTcpAcceptor, type StreamListenerOptions } from '../streams/listen-tcp.ts'
-import { readClientAuthFingerprint } from '../streams/server-tls.ts'
-import { type ListenSocketOptions, listenUdp } from '../udp/listen-udp.ts'
+import { type DnsServer, HotAnswers } from '@kubewire/dns-core'
+import { buildListenEndpoints, endpointKey, type ListenEndpoint, type OpenEndpoint } from '../query/endpoint.ts'
+import type { StreamListenerOptions } from '../streams/listen-tcp.ts'
+import { listenUdp } from '../udp/listen-udp.ts'
+import { createListenerHandler, type ListenerServices } from './listener-handler.ts'
+import { openTcpEndpoint } from './open-tcp-endpoint.ts'
 
 /** The set of open DNS sockets. */
 export interface DnsSockets {
@@ -45,26 +24,9 @@ export interface DnsSockets {
   close(): Promise<void>
 }
 
-/** The process-wide services that all listeners share. */
-interface ListenerServices {
-  /** The UDP backend, and whether to check that a port is unused. */
-  readonly socketOptions: ListenSocketOptions
-  readonly requestCounter: RequestCounter
-  readonly metrics: MetricStore
-  readonly log: Log
-  /** Catches and logs unexpected exceptions, so that the server keeps running. */
-  readonly errorBoundary: ErrorBoundary
-  readonly memoryLimits: MemoryLimits
-  readonly inFlight: InFlightQueries
-}
-
-/** The default connection limit of an HTTPS listener (CoreDNS core/dnsserver/server_https.go). */
-const defaultHttpsConnections = 200
-
 /** Creates the set of sockets, which is empty until the first `switchTo`. */
 export function createDnsSockets(sharedServices: ListenerServices): DnsSockets {
-  // The open sockets, and the endpoints of the configuration that is being served. Both are keyed by `PROTOCOL PORT
-  // ADDRESS`, where the address of the wildcard is empty.
+  // The open sockets, and the endpoints of the configuration that is being served. Both are keyed by `endpointKey`.
   const openEndpoints = new Map<string, OpenEndpoint>()
   let activeEndpoints = new Map<string, ListenEndpoint>()
   const closeEndpoint = async (key: string): Promise<void> => {
@@ -110,8 +72,8 @@ export function createDnsSockets(sharedServices: ListenerServices): DnsSockets {
   }
   // A TCP connection can outlive a reload, so it looks up the current handler on every read.
   const queryHandlerAt: StreamListenerOptions['queryHandlerAt'] = ({ address, port }) => {
-    const wildcard = activeEndpoints.get(`tcp ${port} `)
-    const endpoint = wildcard ?? activeEndpoints.get(`tcp ${port} ${address}`)
+    const wildcard = activeEndpoints.get(endpointKey('tcp', port, ''))
+    const endpoint = wildcard ?? activeEndpoints.get(endpointKey('tcp', port, address))
     return endpoint?.handlerAt(address).queryHandler
   }
   return {
@@ -169,101 +131,4 @@ export async function checkBindAddresses({ listeners }: DnsServer): Promise<void
  */
 function overlaps(a: ListenEndpoint, b: ListenEndpoint): boolean {
   return a.network === b.network && a.port === b.port && (a.address === '' || b.address === '')
-}
-
-/**
- * Builds the connection handler and limits of one listener. Certificates are read here, so that a reload picks up
- * renewed ones, and fails on bad ones before any socket changes.
- */
-function createListenerHandler(
-  fallbackQueryHandler: QueryHandler,
-  queryHandlerAt: StreamListenerOptions['queryHandlerAt'],
-  { metrics, memoryLimits }: ListenerServices,
-): ListenerHandler {
-  const { listener } = fallbackQueryHandler
-  // COMPAT: without the `tls` plugin, a `tls://` or `https://` listener speaks plaintext, for use behind a proxy that
-  // terminates TLS.
-  const tls = listener.scheme === 'dns' ? undefined : pluginConfigOf<TlsConfig>(listener, 'tls')
-  const options: StreamListenerOptions = {
-    fallbackQueryHandler,
-    queryHandlerAt,
-    tls,
-    timeouts: pluginConfigOf<TimeoutsConfig>(listener, 'timeouts') ?? {},
-    bufferBudget: memoryLimits.streamBuffers,
-    // Counts a connection that is closed because the memory budget `bufferBudget` is used up.
-    onBudgetExceeded: () => metrics.add('kubewire_dns_shed_total', ['connection']),
-  }
-  // Identifies which clients may connect: the scheme and the TLS client authentication. A reload that changes it closes
-  // the listener's open connections (see `listenStreams`).
-  const clientAuthFingerprint = `${listener.scheme} ${readClientAuthFingerprint(tls)}`
-  const connectionLimit = tls === undefined ? memoryLimits.clientConnections : memoryLimits.tlsConnections
-  if (listener.scheme !== 'https')
-    return {
-      queryHandler: fallbackQueryHandler,
-      clientAuthFingerprint,
-      connectionLimits: connectionLimitsOf(connectionLimit),
-      accept: createTcpAcceptor(options),
-    }
-  // A `maxConnections` of 0 selects `connectionLimit`. A `maxStreams` of 0 selects the default HTTP/2 stream limit.
-  const { maxConnections = defaultHttpsConnections, maxStreams = 0 } =
-    pluginConfigOf<HttpsConfig>(listener, 'https') ?? {}
-  const countStatus = (status: number): void =>
-    metrics.add('coredns_dns_https_responses_total', [listenerNameOf(listener), String(status)])
-  return {
-    queryHandler: fallbackQueryHandler,
-    clientAuthFingerprint,
-    connectionLimits: connectionLimitsOf(maxConnections === 0 ? connectionLimit : maxConnections),
-    accept: createHttpsAcceptor(options, maxStreams, countStatus),
-  }
-}
-
-/** Opens the TCP socket of an endpoint, and passes each connection to the listener for its local address. */
-async function openTcpEndpoint(
-  initialEndpoint: ListenEndpoint,
-  { metrics, log, errorBoundary, socketOptions }: ListenerServices,
-): Promise<OpenEndpoint> {
-  let endpoint = initialEndpoint
-  // A wildcard socket can serve several listeners. `handlerAt('')` returns the wildcard's own listener or, on a socket
-  // for one address, the only listener.
-  const listenerName = (): string => listenerNameOf(endpoint.handlerAt('').queryHandler.listener)
-  const handlerFor = (socket: StreamSocket, owner: ListenEndpoint): ListenerHandler =>
-    owner.handlerAt(normalizeAddress(socket.localAddress ?? ''))
-  const accept = errorBoundary.guard(listenerName(), (socket: StreamSocket) =>
-    handlerFor(socket, endpoint).accept(socket),
-  )
-  const server = await listenBounded(
-    { ...initialEndpoint, listenTcp: socketOptions.backend.listenTcp },
-    initialEndpoint.handlerAt('').connectionLimits,
-    accept,
-    {
-      onRefused: (reason) => metrics.add('kubewire_connections_refused_total', [listenerName(), reason]),
-      onError: (error) =>
-        log.error(`Listener ${listenerName()} failed to accept a connection and keeps listening: ${error.message}`),
-    },
-  )
-  return {
-    update(next) {
-      // Close the connections that were admitted under a different scheme or different TLS client authentication.
-      for (const socket of server.connections()) {
-        if (handlerFor(socket, next).clientAuthFingerprint !== handlerFor(socket, endpoint).clientAuthFingerprint)
-          socket.destroy()
-      }
-      server.setLimits(next.handlerAt('').connectionLimits)
-      endpoint = next
-    },
-    close: server.close,
-  }
-}
-
-function listenerNameOf({ scheme, port }: Listener): string {
-  return `${scheme}://:${port}`
-}
-
-/** Returns the settings of the plugin `name` from the first of the listener's server blocks that has it. */
-function pluginConfigOf<C>(listener: Listener, name: string): C | undefined {
-  for (const { plan } of listener.blocks) {
-    const plugin = plan.plugins.find(({ definition }) => definition.name === name)
-    if (plugin !== undefined) return plugin.config as C
-  }
-  return undefined
 }

@@ -6,8 +6,9 @@ import type { Log } from '@kubewire/daemon-kit'
 import type { ReloadConfig } from '@kubewire/dns-core'
 import { type CorefileText, readCorefile } from '../config/corefile-files.ts'
 import { type LoadedExtension, readExtensionHash } from '../config/extension-file.ts'
+import { hashPlans, planCorefile } from '../config/plan-corefile.ts'
 import type { WorkerGroup } from '../workers/join-group.ts'
-import { type CorefileInstance, hashPlans, planCorefile, pluginConfigsOf } from './instance.ts'
+import { type CorefileInstance, pluginConfigsOf } from './instance.ts'
 
 export interface CorefileWatchOptions {
   /** The path of the Corefile, `stdin`, or the Corefile's text. Standard input is not polled. */
@@ -40,6 +41,28 @@ export interface CorefileWatch {
 /** The minimum delay before a valid Corefile that failed to load is tried again. */
 const retryMs = 10_000
 
+/** What one poll knows about the Corefile and the extension, and about this process. */
+interface PollResult {
+  readonly isFirstWorker: boolean
+  /** Whether the files differ from those of the previous poll or successful load, whichever came last. */
+  readonly hasChanged: boolean
+  readonly mayBeValid: boolean
+  /** Whether the files are those of the running configuration. */
+  readonly isServed: boolean
+  readonly sinceFailureMs: number | undefined
+}
+
+/**
+ * A reload is due in two cases:
+ * - The files have changed. Only the first worker reports this, on behalf of all.
+ * - This process failed to reload at least `retryMs` ago, and the files may be valid but are not being served.
+ */
+function isReloadDue({ isFirstWorker, hasChanged, mayBeValid, isServed, sinceFailureMs }: PollResult): boolean {
+  if (hasChanged && isFirstWorker) return true
+  const isRetryDue = sinceFailureMs !== undefined && sinceFailureMs >= retryMs
+  return isRetryDue && mayBeValid && !isServed
+}
+
 /** Creates a watch that calls `onChange` when a reload is due. With several workers it notifies the group instead. */
 export function createCorefileWatch(
   { conf, defaultPort, extensionPath = '', workerGroup, log, onUnreadable }: CorefileWatchOptions,
@@ -67,19 +90,16 @@ export function createCorefileWatch(
     const hasNewExtension = currentExtensionHash !== (loadedExtension?.hash ?? '')
     return { hash: corefileHash + currentExtensionHash, mayBeValid: problems.length === 0 || hasNewExtension }
   }
-  const isReloadDue = (): boolean => {
+  const filesNeedReload = (): boolean => {
     const { hash, mayBeValid } = inspectFiles()
-    const isNew = hash !== lastSeenHash
+    const hasChanged = hash !== lastSeenHash
     lastSeenHash = hash
-    // Only the first worker reports a new change. Any worker requests a retry after its own reload has failed.
-    if (isNew && isFirstWorker) return true
-    const isRetryDue = sinceFailureMs !== undefined && sinceFailureMs >= retryMs
-    return isRetryDue && mayBeValid && hash !== servedHash
+    return isReloadDue({ isFirstWorker, hasChanged, mayBeValid, isServed: hash === servedHash, sinceFailureMs })
   }
   const poll = (): void => {
     if (sinceFailureMs !== undefined) sinceFailureMs += pollIntervalMs ?? 0
     try {
-      if (!isReloadDue()) return
+      if (!filesNeedReload()) return
     } catch (error) {
       onUnreadable?.(error instanceof Error ? error.message : String(error))
       return
