@@ -1,9 +1,10 @@
 // Sends the same requests from the same clients to both sides of a diff (the old and the new configuration), and passes
-// each pair of answers to `classifyDifference`, which reports how they differ as findings. An entry point is an Ingress class or
-// Gateway that receives a request. Used by `diff` and `ingress compare`.
+// each pair of answers to `classifyDifference`, which reports how they differ as findings. An entry point is an Ingress
+// class or Gateway that receives a request. Used by `diff` and `ingress compare`.
 //
 // A network path (`AccessPath`) is one way from a client through an entry point, with the source ranges and credentials
-// that it requires. It is not a URL path. `evaluateClientAccess` gives the result for one client over a list of such paths.
+// that it requires. It is not a URL path. `evaluateClientAccess` gives the result for one client over a list of such
+// paths.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, sampleInternetAddress } from '../../engine/client.ts'
@@ -108,7 +109,10 @@ const pathsOfBothSides = ({ before, after }: EvaluatedRequest): readonly AccessP
   ...pathsOf(after),
 ]
 
-/** Returns the client's answers over the other scheme, with which `classifyDifference` recognizes a move to or from HTTPS. */
+/**
+ * Returns the client's answers over the other scheme, with which `classifyDifference` recognizes a move to or from
+ * HTTPS.
+ */
 function otherSchemeAnswers(
   request: SimulatedRequest,
   onAllSockets: readonly EvaluatedRequest[],
@@ -141,7 +145,7 @@ function compareRequest(
     const findings = classifyDifference(answers.oldAnswer, answers.newAnswer, { ...context, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...oldPaths, ...newPaths]
-    // A rule's `ruleId` identifies it. A rule outside this set answers at an entry point that is not compared here.
+    // A rule outside this set answers at an entry point that is not compared here.
     const comparedRules = new Set(paths.map(({ answer }) => answer.rule?.ruleId))
     const isAlsoServedElsewhere = pathsOfBothSides(sent).some(
       ({ answer: { rule } }) => rule && !comparedRules.has(rule.ruleId),
@@ -170,11 +174,22 @@ function pathsToCompare({ before, after }: EvaluatedRequest): readonly PathCompa
   const hasRemoved = comparisons.length < before.size
   const hasAdded = comparisons.length < after.size
   if (!hasRemoved && !hasAdded) return comparisons
-  // Added and removed entry points have no counterpart, so also compare all entry points together.
+  // Added and removed entry points have no counterpart, so also compare all entry points together. For example, if
+  // `Gateway shop/edge` replaces `class nginx`, the old paths of the class are compared with the new ones of the
+  // Gateway.
   const newPaths = pathsOf(after)
   comparisons.push({ oldPaths: pathsOf(before), newPaths, isEntryPointGone: false })
   if (hasAdded) return comparisons
-  // Entry points were only removed, so their clients may lose access. Check each, unless a remaining one replaces it.
+  return [...comparisons, ...comparisonsForRemovedEntryPoints(before, after, newPaths)]
+}
+
+/** The clients of a removed entry point may lose access, so each is checked unless a remaining one replaces it. */
+function comparisonsForRemovedEntryPoints(
+  before: PathsByEntryPoint,
+  after: PathsByEntryPoint,
+  newPaths: readonly AccessPath[],
+): readonly PathComparison[] {
+  const comparisons: PathComparison[] = []
   for (const [name, oldPaths] of before)
     if (!after.has(name) && !newPaths.some((path) => replacesRemovedPath(path, oldPaths)))
       comparisons.push({ oldPaths, newPaths, isEntryPointGone: true })
@@ -182,7 +197,7 @@ function pathsToCompare({ before, after }: EvaluatedRequest): readonly PathCompa
 }
 
 /**
- * Reports whether a network path through another entry point replaces one of the `removedPaths` ones. That entry point has a
+ * Reports whether a network path through another entry point replaces one of `removedPaths`. That entry point has a
  * different address, so it counts only if it looks like a migration. It must lead to the same Service, and its rule
  * must belong to a Gateway API route or have the same URL path.
  */

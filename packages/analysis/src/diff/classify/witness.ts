@@ -75,7 +75,7 @@ export function printRequest(request: SimulatedRequest): {
 /**
  * Returns an address for which `explain --from` gets the same result as the client, or `undefined` if none is found.
  * This is the client's own address, unless one of the network `paths` is reachable only from the private network.
- * `explainArgs` infers from the address whether a client is on that network, so the address must then agree with
+ * `explain` infers from the address whether a client is on that network, so the address must then agree with
  * `isOnPrivateNetwork`, and be in the same allowlists and denylists as the client's.
  */
 export function addressToExplain(

@@ -10,8 +10,7 @@ import type { ReachedBackend } from './answer.ts'
 
 /**
  * Resolves the Service and port that an Ingress or route rule refers to. `portRef` is the number or name of a Service
- * port or, as in ingress-nginx, its targetPort. In the result, `isPortMissing` means that the Service is known to lack that
- * port.
+ * port or, as in ingress-nginx, its targetPort.
  */
 export function resolveReachedBackend(
   input: Input,
@@ -26,7 +25,7 @@ export function resolveReachedBackend(
     ports.find((one) => String(one.port) === portText || one.name === portText) ??
     ports.find((one) => String(one.targetPort) === portText)
   // `servicePortsByKey` has each Service port with its endpoints, under a key such as `Service shop/web TCP 80`.
-  const callee = workloadIndexOf(input).servicePortsByKey.get(`Service ${key} ${protocol} ${servicePort?.port}`)
+  const indexedPort = workloadIndexOf(input).servicePortsByKey.get(`Service ${key} ${protocol} ${servicePort?.port}`)
   const portNumber = servicePort?.port ?? Number(portRef)
   // A port cannot be reported as absent if the Service is not in the input, lists no ports, or is an ExternalName.
   const hasKnownPorts = ports.length > 0 && externalName === undefined
@@ -34,7 +33,7 @@ export function resolveReachedBackend(
     service: externalName === undefined ? key : `${key} (${externalName})`,
     port: Number.isInteger(portNumber) ? String(portNumber) : undefined,
     isPortMissing: hasKnownPorts && portRef !== undefined && servicePort === undefined,
-    endpoints: callee === undefined ? [] : workloadPortsOf(callee),
+    endpoints: indexedPort === undefined ? [] : workloadPortsOf(indexedPort),
   }
 }
 
@@ -44,7 +43,6 @@ export function resolveReachedBackend(
  */
 export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = memoizeByIdentity(
   (input: Input) => {
-    // `podsByWorkload` has a Pod for each workload, by the workload's name.
     const { podsByWorkload, servicePortsByKey } = workloadIndexOf(input)
     const ports = new Map(
       [...podsByWorkload].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]),

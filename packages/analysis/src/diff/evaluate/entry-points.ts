@@ -2,37 +2,39 @@
 // the new input), and the network paths through each. A network path (`AccessPath`) has the result of a request, with
 // the source ranges and credentials that it requires. Called by access/requests.ts.
 //
-// An entry point is either simulated, or evaluated from the API specification alone ("specified"):
+// An entry point is either simulated, or evaluated from the API specification alone:
 //
-// - The Ingresses of ingress-nginx and of ingress-ts (Kubewire's controller) are simulated. Others are specified.
+// - The Ingresses of ingress-nginx and of ingress-ts (Kubewire's controller) are simulated. Others follow the
+//   specification.
 // - A managed Gateway is one that ingress-ts serves. It is simulated.
 // - A foreign Gateway belongs to another implementation. It is simulated with ingress-ts where possible.
-// - An assumed Gateway is one that routes refer to, but that is not in the input. It is specified.
+// - An assumed Gateway is one that routes refer to, but that is not in the input. It follows the specification.
 //
-// The simulation runs on a `Model`, the nginx servers and backends that a controller derives from its objects. The
-// controller's `translation` holds that model as `value`, along with the objects that it accepted and refused.
+// The simulation runs on a `Model`, the nginx servers and backends that a controller derives from its objects.
 
-import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
-import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
-import { classOf } from '@kubewire/kube-model/infer'
+import { keyOf, printRef } from '@kubewire/kube-model'
+import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Model, Server, SimulatedRequest } from '@kubewire/nginx-gen'
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import { type ControllerSimulation, simulateController, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import { prepareModelForSimulation, withDummyPassword } from '../../engine/auth-requirements.ts'
-import {
-  type IngressPathRule,
-  listIngressPathRules,
-  nginxAnnotationPrefix,
-  rankHostMatch,
-} from '../../engine/ingress-rules.ts'
+import { listIngressPathRules } from '../../engine/ingress-rules.ts'
 import { memoizeByIdentity } from '../../input/completeness.ts'
-import type { InferredController } from '../../input/find-controller.ts'
-import { gatewayRoutesOf } from '../../input/gateway-input.ts'
-import { resolveOtherGateways } from '../../input/spec-gateways.ts'
 import type { AccessPath } from './answer.ts'
+import { type RankedEntryPoint, routeRank, simulatedRank } from './host-ranks.ts'
+import { isServed, unservedObjects } from './served-objects.ts'
 import type { DiffSide } from './sides.ts'
 import { buildSimulatedAccessPaths } from './simulated-paths.ts'
-import { evaluateIngressesBySpec, evaluateRouteBySpec, ingressExposure } from './specified-paths.ts'
+import {
+  createSpecIngressEvaluator,
+  listenersFor,
+  type SpecResolvedGateway,
+  specGatewaysByHostname,
+} from './spec-entry-points.ts'
+import { evaluateRouteBySpec } from './specified-paths.ts'
+
+export { unservedObjects, unsimulatedIngresses } from './served-objects.ts' // MOVED
+export { specGatewaysByHostname } from './spec-entry-points.ts' // MOVED
 
 /** The network paths of a request, keyed by the name of the Ingress class or Gateway that they go through. */
 export type PathsByEntryPoint = ReadonlyMap<string, readonly AccessPath[]>
@@ -53,16 +55,6 @@ export interface EvaluationScope {
   readonly includesAllControllers: boolean
 }
 
-/** How specifically an entry point matches a host. The values agree with those of `rankHostMatch`. */
-const hostRanks = { exact: 0, wildcard: 1, anyHost: 2, unmatched: 3 }
-
-interface RankedEntryPoint {
-  readonly name: string
-  /** One of `hostRanks`. Public DNS is assumed to point at the entry point with the lowest rank. */
-  readonly rank: number
-  readonly paths: readonly AccessPath[]
-}
-
 /**
  * Returns a function that evaluates requests against `side`. `otherSide` is used for two decisions: whether an object
  * that `side` rejects was probably meant to be served, and whether a host belongs to an Ingress, so that its clients
@@ -77,7 +69,7 @@ export function createRequestEvaluator(
     side,
     prepareModel: memoizeByIdentity((model: Model) => prepareModelForSimulation(model, includesServer)),
   }
-  // `withDummyPassword` adds a dummy password, so that the simulation continues past basic authentication. If only the main
+  // The dummy password lets the simulation continue past basic authentication. If only the main
   // controller is evaluated, the result has a single entry point, whose name is empty.
   if (!includesAllControllers)
     return (request) => new Map([['', simulateMainController(simulator, withDummyPassword(request)).paths]])
@@ -156,8 +148,8 @@ function simulateIngressClass(simulator: Simulator, model: Model, request: Simul
 
 /**
  * Returns the entry point at the address that the main controller shares with its Gateways. The request is first tried
- * on `foreignGatewayModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway serves
- * the request. Otherwise the controller's own `model` decides.
+ * on `foreignGatewayModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway
+ * serves the request. Otherwise the controller's own `model` decides.
  */
 function simulateMainController(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
   const { model, foreignGatewayModel, foreignGateways } = simulator.side
@@ -190,6 +182,7 @@ function evaluateGateway(
   const isGatewayOrRouteIn = (names: ReadonlySet<string>): boolean =>
     names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
   if (isManaged) {
+    // If ingress-ts rejects an object that is assumed to work in the cluster, the specification's result is added.
     const asWritten = isGatewayOrRouteIn(assumedServedObjects)
       ? [{ ...entryPointFromSpec, name: `${name} as written` }]
       : []
@@ -202,127 +195,4 @@ function evaluateGateway(
 
 function classEntryPointName({ options }: Model): string {
   return `class ${options.ingressClass}`
-}
-
-function simulatedRank({ gatewayTrace, branches: [{ decision }] }: ControllerSimulation, host: string): number {
-  if (gatewayTrace !== undefined) return routeRank({ listeners: [gatewayTrace.listener] }, host)
-  const { server, location } = decision
-  if (server === undefined) return decision.kind === 'redirected' ? hostRanks.exact : hostRanks.unmatched
-  // `_` is nginx's catch-all server.
-  if (server.host === '_') return location === undefined ? hostRanks.unmatched : hostRanks.anyHost
-  return server.host === host || server.aliases.includes(host) ? hostRanks.exact : hostRanks.wildcard
-}
-
-const routeHostnames = memoizeByIdentity(
-  ({ routes, hostname }: ResolvedGateway['listeners'][number]): ReadonlySet<string> =>
-    new Set(routes.flatMap(({ hostnames }) => servedHostnames(hostnames, hostname))),
-)
-
-function routeRank({ listeners }: Pick<ResolvedGateway, 'listeners'>, host: string): number {
-  const name = coveringHostnames(host).find((one) => listeners.some((listener) => routeHostnames(listener).has(one)))
-  if (name === undefined) return hostRanks.unmatched
-  if (name === host) return hostRanks.exact
-  return name === anyHostname ? hostRanks.anyHost : hostRanks.wildcard
-}
-
-/**
- * Returns the Ingresses, routes and Gateways that are rejected or that deny every request. A real cluster may still
- * serve them, because manifests often contain placeholder values or omit the settings that make them acceptable.
- */
-export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = memoizeByIdentity((side: DiffSide) => {
-  const ofController = ({
-    translation: { accepted, refused, problems, value },
-  }: InferredController): readonly string[] => {
-    // `NGX_GATEWAY` is the code of the problems with Gateway API objects.
-    const denying = problems.filter(
-      ({ effect, code, severity }) => effect === 'denies' || (code === 'NGX_GATEWAY' && severity === 'error'),
-    )
-    // A ConfigMap that denies requests does so for every Ingress and Gateway of the controller.
-    const deniesAll = denying.some(({ object }) => object.kind === 'ConfigMap')
-    const all = [...accepted, ...(value.gateway?.resolution.gateways ?? []).map(({ ref }) => ref)]
-    return [...refused, ...denying.map(({ object }) => object), ...(deniesAll ? all : [])].map(printRef)
-  }
-  return new Set([side, ...side.otherControllers].flatMap(ofController))
-})
-
-/** The Ingresses, Gateways and routes that the simulated controllers process. `memoizeByIdentity` caches a function's results. */
-const processedObjects = memoizeByIdentity(
-  ({ translation, otherControllers, model }: DiffSide): ReadonlySet<string> => {
-    const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
-    const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)
-    return new Set([...accepted, ...[...gateways, ...routes].map(({ ref }) => ref)].map(printRef))
-  },
-)
-
-function isServed(side: DiffSide, name: string): boolean {
-  return processedObjects(side).has(name) && !unservedObjects(side).has(name)
-}
-
-/** Returns the Ingresses that no simulated controller selects. */
-export const unsimulatedIngresses: (side: DiffSide) => readonly Ingress[] = memoizeByIdentity((side: DiffSide) => {
-  const ignoredByEach = side.otherControllers.map(({ ignoredIngresses }) => new Set(ignoredIngresses.map(keyOf)))
-  return side.ignoredIngresses.filter((ingress) => ignoredByEach.every((ignored) => ignored.has(keyOf(ingress))))
-})
-
-/**
- * Returns a function that evaluates a request against the Ingresses that are not simulated: those of other classes, and
- * the rejected ones named in `assumedServedObjects`. Each class gives a public and an internal entry point, as needed.
- */
-function createSpecIngressEvaluator(
-  side: DiffSide,
-  assumedServedObjects: ReadonlySet<string>,
-): (request: SimulatedRequest) => readonly RankedEntryPoint[] {
-  const isAssumedServed = (ingress: Ingress): boolean => assumedServedObjects.has(printRef(refOf(ingress, 'Ingress')))
-  const ingresses = [...unsimulatedIngresses(side), ...[...side.snapshot.ingresses].filter(isAssumedServed)].filter(
-    ({ metadata }) => metadata?.annotations?.[`${nginxAnnotationPrefix}canary`] !== 'true',
-  )
-  const byHost = groupBy(listIngressPathRules(ingresses), ({ host }) => host)
-  const entryPointName = ({ ingress }: IngressPathRule): string => {
-    const exposure = ingressExposure(ingress).isInternal ? 'internal' : 'public'
-    return `class ${classOf(ingress) ?? ''} as written, ${exposure}`
-  }
-  return (request) => {
-    const rules = [request.host, request.host.replace(/^[^.]+/, '*'), ''].flatMap((host) => byHost.get(host) ?? [])
-    return [...groupBy(rules, entryPointName)].map(([name, classRules]) => ({
-      name,
-      rank: rankHostMatch(classRules[0]?.host ?? '', request.host) ?? hostRanks.unmatched,
-      paths: evaluateIngressesBySpec(side.input, classRules, request),
-    }))
-  }
-}
-
-/**
- * A Gateway resolved according to the Gateway API specification. `isAssumed` is true if routes refer to it but it is
- * not in the input.
- */
-export type SpecResolvedGateway = ResolvedGateway & { readonly isAssumed: boolean }
-
-/** Returns the Gateways of a side with their HTTP and HTTPS listeners, keyed by each hostname of their routes. */
-export const specGatewaysByHostname: (side: DiffSide) => ReadonlyMap<string, readonly SpecResolvedGateway[]> =
-  memoizeByIdentity(({ input: { snapshot } }: DiffSide) => {
-    const byHostname = new Map<string, SpecResolvedGateway[]>()
-    if (gatewayRoutesOf(snapshot).length === 0) return byHostname
-    // The second argument lists Gateways to skip, so `undefined` resolves all of them.
-    const { resolution, placeholderGatewayKeys } = resolveOtherGateways(snapshot, undefined)
-    for (const resolved of resolution.gateways) {
-      const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))
-      const gateway = { ...resolved, listeners, isAssumed: placeholderGatewayKeys.has(keyOf(resolved.object)) }
-      for (const name of new Set(listeners.flatMap((listener) => [...routeHostnames(listener)])))
-        byHostname.set(name, [...(byHostname.get(name) ?? []), gateway])
-    }
-    return byHostname
-  })
-
-/**
- * Returns the listeners that may receive a request. A Gateway that is not in the input (`isAssumed`) is treated as
- * serving only HTTPS on port 443.
- */
-function listenersFor(
-  { listeners, isAssumed }: SpecResolvedGateway,
-  { scheme, port, host }: SimulatedRequest,
-): ResolvedGateway['listeners'] {
-  if (isAssumed) return scheme === 'https' && port === 443 ? listeners : []
-  const onPort = listeners.filter(({ object }) => object.port === port && object.protocol.toLowerCase() === scheme)
-  const [best] = coveringHostnames(host).flatMap((name) => onPort.filter(({ hostname }) => hostname === name))
-  return best === undefined ? [] : [best]
 }

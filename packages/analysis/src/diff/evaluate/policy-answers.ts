@@ -1,6 +1,6 @@
-// Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `evaluatePoliciesAtBothEnds` checks both
-// ends of a connection to a Service port, and `createPodPolicyEvaluator` checks one end of any connection. Called by
-// access/connections.ts.
+// Evaluates NetworkPolicies for one side of a diff, which is the old or the new manifests. `evaluatePoliciesAtBothEnds`
+// checks both ends of a connection to a Service port, and `createPodPolicyEvaluator` checks one end of any connection.
+// Called by access/connections.ts.
 
 import { keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { type Callee, evaluatePolicyAccess } from '../../engine/connections.ts'
@@ -58,8 +58,9 @@ export interface PodPolicyEvaluator {
 }
 
 /**
- * Collects the policies that isolate the Pod under test (`podUnderTest`) on one side, with a function that evaluates a
- * connection against them. Each end of a connection has `peers`: its Pod or address on the old and on the new side.
+ * Collects the policies that isolate the Pod under test on one side, with a function that evaluates a
+ * connection against them. Each end of a connection has `peerBySide`: its Pod or address on the old and on the new
+ * side.
  *
  * @param sideIndex - 0 for the old side, 1 for the new one
  */
@@ -68,9 +69,9 @@ export function createPodPolicyEvaluator(
   sideIndex: 0 | 1,
   { podUnderTest, direction }: PolicyChecks,
 ): PodPolicyEvaluator {
-  const subjectPeer = podUnderTest.peerBySide[sideIndex]
-  const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
-  const policies = subjectPeer.kind === 'pod' ? context.policies.isolatingPoliciesOf(subjectPeer.pod, direction) : []
+  const testedPeer = podUnderTest.peerBySide[sideIndex]
+  const namespace = testedPeer.kind === 'pod' ? testedPeer.pod.namespace : ''
+  const policies = testedPeer.kind === 'pod' ? context.policies.isolatingPoliciesOf(testedPeer.pod, direction) : []
   const rules = policies.flatMap((policy) => policyRulesOf(policy, direction) ?? [])
   const answer = ({ otherEnd, protocol, portBySide }: PolicyConnection): AccessAnswer => {
     if (policies.length === 0) return answerByPolicyAccess.allowed
@@ -82,7 +83,7 @@ export function createPodPolicyEvaluator(
       ...context.policies.environment,
       ...(namespaceLabels && { namespaceLabels: () => namespaceLabels }),
     }
-    const peers = direction === 'ingress' ? { from: peer, to: subjectPeer } : { from: subjectPeer, to: peer }
+    const peers = direction === 'ingress' ? { from: peer, to: testedPeer } : { from: testedPeer, to: peer }
     const flow = { ...peers, protocol, port: portBySide[sideIndex] }
     const matches = rules.map((rule) =>
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),

@@ -17,9 +17,9 @@ import type { DiffSide } from './sides.ts'
 import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
 /**
- * A network path to an exposed port. It inherits `addressFilters`, the source ranges that a client must pass, and `answer`,
- * the result for a client that passes them. `subject` (such as `Service shop/web`) and `portLabel` together identify
- * the port on both sides.
+ * A network path to an exposed port. It inherits `addressFilters`, the source ranges that a client must pass, and
+ * `answer`, the result for a client that passes them. `subject` (such as `Service shop/web`) and `portLabel` together
+ * identify the port on both sides.
  */
 export interface ExposedPortPath extends AccessPath {
   readonly subject: string
@@ -148,7 +148,8 @@ function exposedStreamRoutePorts(input: Input): readonly ExposedPortPath[] {
   // the placeholders for Gateways that a route refers to but the input lacks.
   const { resolution, placeholderGatewayKeys } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
-    // `addressFilters` has the source ranges of the Gateway's load balancer, and `allowed` and `denied` those of its proxy.
+    // `addressFilters` has the source ranges of the Gateway's load balancer, and the two nginx lists those of its
+    // proxy.
     const { isInternal, addressFilters, nginxAllowlist, nginxDenylist, objects } = gatewayExposure(input, ref)
     return servedStreams({ listeners }, placeholderGatewayKeys.has(keyOf(object))).map(
       ({ route, listener, port, hostname, backend }) => {

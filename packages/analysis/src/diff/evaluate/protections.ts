@@ -4,7 +4,7 @@
 // A `Guard` may have these fields:
 //
 // - `id`: distinguishes guards that have the same name.
-// - `permissiveness`: a higher level is more permissive.
+// - `permissiveness`: the guard's level. A higher level is more permissive.
 // - `isImplicit`: a higher level is reported, but the guard's removal is not.
 // - `isReportedOnlyForRoutes`: its loss is reported only if a Gateway API route is involved.
 // - `parentGuardName`: its loss is not reported separately if this broader guard is lost too.

@@ -2,16 +2,8 @@
 // and Secrets, and the output of an Ingress converter has only Gateways and routes, so the same assumed objects are
 // added to both sides.
 
-import {
-  type ConfigMap,
-  groupBy,
-  type Ingress,
-  type KubeObject,
-  objectKey,
-  printRef,
-  type Service,
-} from '@kubewire/kube-model'
-import { gatewayKindOf, routeServices } from '@kubewire/kube-model/gateway'
+import { type ConfigMap, type Ingress, type KubeObject, printRef } from '@kubewire/kube-model'
+import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { appliedObjects, classOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import type { Model } from '@kubewire/nginx-gen'
@@ -24,12 +16,14 @@ import {
   inferMainController,
   otherNginxClasses,
 } from '../../input/find-controller.ts'
-import { gatewayRoutesOf } from '../../input/gateway-input.ts'
 import type { IngressOptions } from '../../input/ingress-input.ts'
 import type { Input } from '../../input/input.ts'
 import { buildAssumedSecrets } from '../../input/referenced-secrets.ts'
 import { toInput } from '../../input/to-input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
+import { assumedServices } from './assumed-services.ts'
+
+export { unknownPortsLabel } from './assumed-services.ts' // MOVED
 
 /**
  * One input of a diff, prepared for simulation. The inherited fields describe the main controller: the simulated
@@ -50,12 +44,6 @@ export interface DiffSide extends InferredController {
   /** The controllers of additional Ingress classes that appear to be ingress-nginx. */
   readonly otherControllers: readonly InferredController[]
 }
-
-/**
- * The label of an assumed Service that a rule refers to by port name. Its port numbers are unknown and cannot be
- * compared.
- */
-export const unknownPortsLabel = 'kubewire/unknown-ports'
 
 /**
  * Reports whether the diff is a migration between Ingress and Gateway API: there are Gateway API objects, and only one
@@ -85,7 +73,8 @@ export function prepareDiffSides(
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
   const assumedObjects: KubeObject[] = [...assumedServices(inputs), ...buildAssumedSecrets(inputs)]
   if (hasSnippet && !hasControllerConfigMap) assumedObjects.push(snippetEnablingConfigMap)
-  // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for example.
+  // `isAnalysedKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for
+  // example.
   if (isMigration)
     for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isAnalysedKind))))
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) assumedObjects.push(one)
@@ -106,8 +95,9 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
   // Of two objects with the same kind and name the last one counts, so the input's own objects override the added ones.
   const completed =
     assumedObjects.length === 0 ? input : toInput([...assumedObjects, ...input.objects.filter(isAnalysedKind)])
-  // `inferMainController` translates the objects into an nginx model. `initialController` shows which classes and Gateways
-  // are handled with the given options. `controller`, below, serves the Gateways of every class (`assumedClasses`).
+  // `inferMainController` translates the objects into an nginx model. `initialController` shows which classes and
+  // Gateways are handled with the given options. `controller`, below, serves the Gateways of every class
+  // (`assumedClasses`).
   const initialController = inferMainController(completed, options)
   const classes = options.ingressClass === undefined ? otherNginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.
@@ -118,10 +108,7 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
     ...(hasGatewayObjects(input) && { gateway: { ...offlineGatewayOptions, assumedClasses: ['*'] } }),
   }
   const controller = inferMainController(completed, flags)
-  const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
-    translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
-  const handledGateways = new Set(gatewaysOf(initialController))
-  const foreignGateways = new Set(gatewaysOf(controller).filter((name) => !handledGateways.has(name)))
+  const foreignGateways = findForeignGateways(initialController, controller)
   const model = controller.translation.value
   // Only the main controller takes the Ingresses without a class.
   const { watchWithoutClass: _takenByMain, ...otherControllerOptions } = options
@@ -141,6 +128,17 @@ function buildDiffSide(input: Input, assumedObjects: readonly KubeObject[], opti
   }
 }
 
+/** Returns the Gateways that the controller handles only once it is told to serve every GatewayClass. */
+function findForeignGateways(
+  asConfigured: InferredController,
+  servingAllClasses: InferredController,
+): ReadonlySet<string> {
+  const gatewaysOf = ({ translation }: InferredController): readonly string[] =>
+    translation.value.gateway?.resolution.gateways.map(({ ref }) => printRef(ref)) ?? []
+  const handledGateways = new Set(gatewaysOf(asConfigured))
+  return new Set(gatewaysOf(servingAllClasses).filter((name) => !handledGateways.has(name)))
+}
+
 // The controller ConfigMap that is assumed if the input has snippets but no ConfigMap. Without it an Ingress with a
 // snippet would be rejected, and changes to its protections would go unnoticed.
 const snippetEnablingConfigMap: ConfigMap = {
@@ -148,52 +146,4 @@ const snippetEnablingConfigMap: ConfigMap = {
   kind: 'ConfigMap',
   metadata: { namespace: 'ingress-nginx', name: 'ingress-nginx-controller' },
   data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
-}
-
-/** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
-function assumedServices(inputs: readonly Input[]): readonly Service[] {
-  const isInAnInput = ({ name, namespace }: ServiceReference): boolean =>
-    inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))
-  const unresolved = inputs.flatMap(serviceReferences).filter((reference) => !isInAnInput(reference))
-  const byService = groupBy(unresolved, ({ namespace, name }) => objectKey(namespace, name))
-  return [...byService].map(([key, references]) => placeholderService(key, references))
-}
-
-/** A backend of an Ingress or route. `port` is undefined if the backend gives no port number. */
-interface ServiceReference {
-  readonly namespace?: string | undefined
-  readonly name: string
-  readonly port?: number | undefined
-  readonly protocol: string
-}
-
-function serviceReferences({ snapshot }: Input): readonly ServiceReference[] {
-  const references: ServiceReference[] = []
-  for (const { metadata, spec } of snapshot.ingresses)
-    for (const { name = '', port } of backendServices(spec))
-      references.push({ namespace: metadata?.namespace, name, port: port?.number, protocol: 'TCP' })
-  for (const route of gatewayRoutesOf(snapshot))
-    for (const service of routeServices(route))
-      references.push({ ...service, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })
-  return references
-}
-
-function backendServices(spec: Ingress['spec']) {
-  const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
-  return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((backend) => backend?.service ?? [])
-}
-
-/** Returns a headless Service with every port number that the references give. `key` is `namespace/name`. */
-function placeholderService(key: string, references: readonly ServiceReference[]): Service {
-  const [namespace = '', name = ''] = key.split('/')
-  const ports = new Map<string, { readonly port: number; readonly protocol: string }>()
-  for (const { port, protocol } of references)
-    if (port !== undefined) ports.set(`${port}/${protocol}`, { port, protocol })
-  const hasUnknownPorts = references.some(({ port }) => port === undefined)
-  return {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: { namespace, name, labels: hasUnknownPorts ? { [unknownPortsLabel]: 'true' } : {} },
-    spec: { clusterIP: 'None', ports: [...ports.values()] },
-  }
 }
