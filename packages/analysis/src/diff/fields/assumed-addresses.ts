@@ -9,8 +9,7 @@ import type { Input } from '../../input/input.ts'
 
 /**
  * Returns the new input with the addresses in its Services and EndpointSlices remapped, so that each object keeps the
- * address that was assumed for it on the old side. Call it as `withOldAddresses(before)(after)`; `memoizeByIdentity` caches the
- * result for each pair of inputs.
+ * address that was assumed for it on the old side. The result is cached for each pair of inputs.
  */
 export const withStableAssumedAddresses: (before: Input) => (after: Input) => Input = memoizeByIdentity(
   (before: Input) =>

@@ -57,8 +57,8 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
 
 /** Returns one "effect", a path and a value for the diff to compare, for each field of the object's spec. */
 function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
-  // `effectPerField` descends only into objects, so convert each list to an object keyed by index. Listeners are keyed by
-  // name instead, so that reordering them is not a change, and each listener is compared whole, as one string.
+  // `effectPerField` descends only into objects, so convert each list to an object keyed by index. Listeners are keyed
+  // by name instead, so that reordering them is not a change, and each listener is compared whole, as one string.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }

@@ -95,15 +95,15 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
       [...paths].map((path): ObservedEffect => {
         const request = { scheme, host: name, path }
         const { trace, decision } = simulateIngressesOnly(model, request)
-        const { receivingBackends: servingBackends } = decision
+        const { receivingBackends } = decision
         // Describe each backend that may receive the request. The scheme is forced to `http`, because for `https`
         // `explainDataPlane` also describes the host's certificate, which would be repeated for every path.
-        const dataPlaneSteps = explainDataPlane(model, servingBackends, { ...request, scheme: 'http' })
+        const dataPlaneSteps = explainDataPlane(model, receivingBackends, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,
           question: `GET ${scheme}://${name}${path}`,
           answer: [
-            printHttpOutcome(model, trace.outcome, servingBackends),
+            printHttpOutcome(model, trace.outcome, receivingBackends),
             ...dataPlaneSteps.map(({ where, what }) => `${where}: ${what}`),
           ].join('; '),
         }

@@ -15,7 +15,8 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  */
 export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   return networkPolicies(objects).flatMap((policy) => {
-    // `policyRulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is omitted.
+    // `policyRulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is
+    // omitted.
     const rules = (['ingress', 'egress'] as const).map((direction) => [
       direction,
       policyRulesOf(policy, direction) && withSortedKeys(policy.spec?.[direction] ?? []),

@@ -3,35 +3,24 @@
 // one packet does not show: affinity, source ranges and traffic policies. Each result is an effect, which pairs a
 // packet or setting (`question`) with its outcome (`answer`).
 
-import { buildRuleset, type PortView, type ProxyOptions, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
+import { buildRuleset, type PortView, type ProxyOptions } from '@kubewire/iptables-gen'
 import {
   type ClusterSnapshot,
-  cidrOf,
   deepEqual,
-  familyBits,
-  type Ip,
   type IpFamily,
   keyOf,
-  parseIp,
   printRef,
   refOf,
   type Service,
   snapshotOf,
 } from '@kubewire/kube-model'
-import {
-  localAddresses,
-  nodeAddressCidrs,
-  type ProxySettings,
-  proxyOptionsOf,
-  selectedNodeOf,
-} from '../../input/proxy-input.ts'
+import { nodeAddressCidrs, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
 import { endpointDeterminingFields, endpointSlicesOf } from '../../input/slices-of.ts'
-import { summarizeOutcomes } from '../../layers/packet-summary.ts'
+import { vendorAnnotations } from '../../input/vendor-objects.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, effectPerField } from '../report/effect.ts'
 import { emptyListText, flattenValue } from '../report/flatten-value.ts'
-import { externalClientIp, servicePortAddresses } from '../samples/front-ends.ts'
-import { loadBalancerEffects } from '../uncompared/not-modelled.ts'
+import { chooseSimulatedNode, packetEffects, type SimulatedNode } from './packet-effects.ts'
 
 /**
  * Returns the changes for the Services that differ. All Services are compared if a ServiceCIDR differs, or a Node's
@@ -62,8 +51,8 @@ export function proxyChanges(
 }
 
 /**
- * Returns the effects of the Nodes and ServiceCIDRs. `effectPerField` makes one effect for each field of a nested value,
- * with the field's path as the question.
+ * Returns the effects of the Nodes and ServiceCIDRs. `effectPerField` makes one effect for each field of a nested
+ * value, with the field's path as the question.
  */
 function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readonly ObservedEffect[] {
   const nodes = [...snapshot.nodes].flatMap((node) => {
@@ -149,67 +138,6 @@ function ipFamilyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node:
   ]
 }
 
-/** Simulates a packet from each kind of client to each address of one Service port (`view`). */
-function packetEffects(
-  ruleset: Ruleset,
-  view: PortView,
-  { family, detector }: ProxyOptions,
-  node: SimulatedNode,
-): readonly ObservedEffect[] {
-  const { facts: servicePort } = view
-  const protocol = servicePort.protocol.toLowerCase()
-  // A packet from a Pod is simulated only if kube-proxy recognizes Pods by a CIDR, which then supplies the source.
-  const clients = [
-    ...(detector?.kind === 'cidr' ? [{ from: 'from a pod', source: detector.cidr.address }] : []),
-    { from: 'from outside', source: externalClientIp(family) },
-  ]
-  const effects: ObservedEffect[] = []
-  // `servicePortAddresses` returns the cluster, external and load balancer IPs, and the node port.
-  for (const { ip, port, name } of servicePortAddresses(view, node)) {
-    // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
-    const isForAnyClient = detector === undefined && ip === servicePort.clusterIp
-    for (const { from, source } of clients) {
-      const packet = { entry: 'arriving', protocol, source, destination: ip, destinationPort: port } as const
-      effects.push({
-        subject: printRef(servicePort.service),
-        question: `${protocol} to ${name} ${isForAnyClient ? 'from any client' : from}`,
-        answer: summarizeOutcomes(simulatePacket(ruleset, packet, node).outcomes),
-      })
-    }
-  }
-  return effects
-}
-
-/** The node on which packets are simulated. */
-interface SimulatedNode {
-  readonly ip: Ip | undefined
-  /** Names the node in the report, as in `node port 30080 of NAME`. */
-  readonly name: string
-  readonly localAddresses: ReturnType<typeof localAddresses>
-}
-
-const assumedNodeIps: { readonly [family in IpFamily]: string } = { 4: '192.0.2.254', 6: '2001:db8::fe' }
-
-/** Returns the node to simulate on. If the input has no node address in this IP family, one is assumed. */
-function chooseSimulatedNode(
-  snapshot: ClusterSnapshot,
-  settings: ProxySettings,
-  nodeIp: Ip | undefined,
-  family: IpFamily,
-): SimulatedNode {
-  const node = selectedNodeOf(snapshot, settings)
-  const knownAddresses = localAddresses(node)
-  if (nodeAddressCidrs(node).some((cidr) => cidr.family === family))
-    return { ip: nodeIp, name: nodeIp?.text ?? '', localAddresses: knownAddresses }
-  const ip = parseIp(assumedNodeIps[family])
-  const assumedAddresses = ip === undefined ? [] : [cidrOf(ip, familyBits(family))]
-  return {
-    ip,
-    name: node?.metadata?.name ?? 'a node without endpoints',
-    localAddresses: [...knownAddresses, ...assumedAddresses],
-  }
-}
-
 /**
  * The names under which a Service port's settings are reported. A setting that is not listed is reported under its
  * property name.
@@ -238,4 +166,19 @@ function portSettingEffects({ facts: servicePort }: PortView, family: IpFamily):
     // A default answer counts as equal to a missing one, so an added port does not list its disabled settings.
     isDefault: answer === 'false' || answer === emptyListText,
   }))
+}
+
+/**
+ * Returns effects for the fields and annotations of a LoadBalancer Service
+ * that the load balancer's controller reads.
+ */
+function loadBalancerEffects(service: Service): readonly ObservedEffect[] {
+  const { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges } = service.spec ?? {}
+  if (type !== 'LoadBalancer') return []
+  const annotations = Object.fromEntries(
+    vendorAnnotations(service).map((key) => [key, service.metadata?.annotations?.[key]]),
+  )
+  return effectPerField(printRef(refOf(service, 'Service')), {
+    'load balancer': { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges, annotations },
+  })
 }

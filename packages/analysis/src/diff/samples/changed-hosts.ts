@@ -44,8 +44,9 @@ const accessConfigMapKeys = Object.entries(settings).flatMap(([key, { access }])
 )
 
 /**
- * Returns what can affect access to any host: the flags, the values of `accessConfigMapKeys`, the number of the controller's
- * Services that hide client addresses (SNAT), and the aliases of the servers that may receive a request for any host.
+ * Returns what can affect access to any host: the flags, the values of `accessConfigMapKeys`, the number of the
+ * controller's Services that hide client addresses (SNAT), and the aliases of the servers that may receive a request
+ * for any host.
  */
 function globalState(input: Input, model: Model): unknown {
   // Omit the options `configMap` and `gateway`, because the objects that they refer to are compared by content instead.
@@ -65,7 +66,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
     if (hostStates === undefined) states.set(sampleHostnameOf(name), [state])
     else hostStates.push(state)
   }
-  // A callee is a Service port with its endpoints. Its `destinationName` has the form `Service shop/tea`.
+  // A Service port's `destinationName` has the form `Service shop/tea`.
   const portsByService = groupBy(
     workloadIndexOf(input).servicePortsByKey.values(),
     ({ destinationName }) => destinationName,

@@ -52,37 +52,37 @@ export function chooseConnectionChecks(
   if (changed.size === 0) return { checks: [], omittedUrlCount: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
   const requests = requestsByDistance(inputs, changed, namespaces)
-  const urlChecks = requests.slice(0, urlBudget).map(({ question }) => urlCheck(question))
+  const urlChecks = requests.slice(0, urlBudget).map(({ sampleRequest }) => urlCheck(sampleRequest))
+  const omitted = requests.slice(urlBudget).filter(({ distance }) => distance !== distanceFromChange.unrelated)
   return {
     checks: [...urlChecks, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
-    omittedUrlCount: requests.slice(urlBudget).filter(({ distance }) => distance !== distanceFromChange.unrelated)
-      .length,
+    omittedUrlCount: omitted.length,
   }
 }
 
 /**
  * Returns the distinct sample requests whose URL both sides publish, those closest to a changed object first. A
- * `Publication` is one backend of an Ingress or route rule. Its `question` is a sample request for that rule (not a
- * heading, as in `ConnectionCheck`), and `question.to` is the URL.
+ * `Publication` is one backend of an Ingress or route rule. Its `sampleRequest` matches that rule, and has the URL in
+ * `to`.
  */
 function requestsByDistance(
   [before, after]: readonly [Input, Input],
   changedObjects: ReadonlyMap<string, unknown>,
   changedNamespaces: ReadonlySet<string>,
-): readonly { readonly question: Publication['sampleRequest']; readonly distance: number }[] {
+): readonly { readonly sampleRequest: Publication['sampleRequest']; readonly distance: number }[] {
   const distanceOf = (refs: readonly ObjectRef[]): number => {
     if (refs.some((ref) => changedObjects.has(printRef(ref)))) return distanceFromChange.changed
     const isNear = refs.some(({ namespace = '' }) => changedNamespaces.has(namespace))
     return isNear ? distanceFromChange.sameNamespace : distanceFromChange.unrelated
   }
   const oldUrls = new Set(listPublications(before).map(({ sampleRequest }) => sampleRequest.to))
-  // An Ingress has publications for both HTTP and HTTPS. `isSecondaryScheme` marks the secondary one, such as HTTP for an
-  // Ingress with TLS.
+  // An Ingress has publications for both HTTP and HTTPS. The secondary one, such as HTTP for an Ingress with TLS, is
+  // skipped.
   const ranked = listPublications(after)
     .filter(({ sampleRequest, isSecondaryScheme }) => !isSecondaryScheme && oldUrls.has(sampleRequest.to))
-    .map(({ owner, service, sampleRequest }) => ({ question: sampleRequest, distance: distanceOf([owner, service]) }))
+    .map(({ owner, service, sampleRequest }) => ({ sampleRequest, distance: distanceOf([owner, service]) }))
     .sort((a, b) => a.distance - b.distance)
-  return uniqueByJsonKey(ranked, ({ question }) => question)
+  return uniqueByJsonKey(ranked, ({ sampleRequest }) => sampleRequest)
 }
 
 function urlCheck(request: Publication['sampleRequest']): ConnectionCheck {
@@ -126,7 +126,7 @@ function servicePortChecks(
 const anyPod = { kind: 'unseen', name: 'a Pod' } as const
 
 /**
- * Returns a plan, which is a list of steps for `explainArgs` to follow, for each endpoint of a Service port. Its one step
+ * Returns a plan, which is a list of steps for `explain` to follow, for each endpoint of a Service port. Its one step
  * checks the connection from `anyPod` to that endpoint. `splitTraffic` combines such plans as alternatives.
  */
 function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, protocol: string): readonly StepPlan[] {

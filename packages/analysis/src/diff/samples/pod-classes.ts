@@ -2,11 +2,14 @@
 // group of Pods that the policies' selectors distinguish. It uses workloads of the input where possible, and otherwise
 // a synthetic Pod with exactly the selected labels. Called by policy-checks.ts.
 
-import { type LabelSelector, type Labels, printRef } from '@kubewire/kube-model'
+import { type Labels, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../../input/pod-index.ts'
-import { type FlowEnd, type PolicyPeer, selectsLabels, typicalDnsPod } from '../../policy/network-policy.ts'
+import { type FlowEnd, type PolicyPeer, typicalDnsPod } from '../../policy/network-policy.ts'
 import { uniqueByJsonKey } from './clients.ts'
+import { type SampleNamespace, sampleLabelSets, sampleNamespaces, syntheticNamespaceName } from './selector-samples.ts'
 import type { WorkloadIndex } from './workloads.ts'
+
+export { sampleLabelSets } from './selector-samples.ts' // MOVED
 
 /** One end of a sample connection, such as a workload or a synthetic Pod. */
 export interface SampleConnectionEnd {
@@ -16,8 +19,8 @@ export interface SampleConnectionEnd {
   /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
   /**
-   * Set if the party stands for an arbitrary Pod in another namespace, or for Pods that the old policies excluded
-   * by `NotIn` or `DoesNotExist`. If only the new side admits such a party, `diff` reports a lost protection.
+   * Set if this end represents an arbitrary Pod in another namespace, or for Pods that the old policies excluded
+   * by `NotIn` or `DoesNotExist`. If only the new side admits such an end, `diff` reports a lost protection.
    */
   readonly wasMeantToBeDenied?: boolean
 }
@@ -25,15 +28,12 @@ export interface SampleConnectionEnd {
 /** The workloads of the old and the new side. Each side's `podsByWorkload` holds them by kind, namespace and name. */
 export type WorkloadSides = readonly [before: WorkloadIndex, after: WorkloadIndex]
 
-const namespaceNameLabel = 'kubernetes.io/metadata.name'
-/** The name of a synthetic namespace. No real namespace can have it. */
-const syntheticNamespaceName = '(another)'
 /** The maximum number of sample workloads per group and side. */
 const maxExamples = 5
 
 /**
- * Returns the party for a workload of the new side. On the old side, the workload's old version is used if there is
- * one.
+ * Returns the connection end for a workload of the new side. On the old side, the workload's old version is used if
+ * there is one.
  */
 export function workloadConnectionEnd([before]: WorkloadSides, pod: KnownPod): SampleConnectionEnd {
   const name = printRef(pod.ref)
@@ -47,7 +47,7 @@ export function workloadConnectionEnd([before]: WorkloadSides, pod: KnownPod): S
 }
 
 /**
- * Creates a party for a synthetic Pod with the given namespace and labels.
+ * Creates a connection end for a synthetic Pod with the given namespace and labels.
  *
  * @param portNames - the port names that the Pod declares, so that rules with named ports match it
  */
@@ -112,7 +112,7 @@ export function samplePeerPods(
     { ...syntheticPodEnd(syntheticNamespaceName, {}, portNames, {}), wasMeantToBeDenied: true },
     syntheticPodEnd(namespace, {}, portNames, isNamespaceKnown ? undefined : {}),
   ]
-  // Only the first party of each name is kept, so the excluded ones go first to keep their flag.
+  // Only the first end of each name is kept, so the excluded ones go first to keep their flag.
   const excluded = sampleEnds.filter(({ wasMeantToBeDenied }) => wasMeantToBeDenied)
   return uniqueByJsonKey([...arbitraryPods, ...excluded, ...sampleEnds], ({ name }) => name)
 }
@@ -173,66 +173,4 @@ function sampleEndsOfGroup(
 function isProperSubset(labels: Labels, superset: Labels): boolean {
   const keys = Object.keys(labels)
   return keys.length < Object.keys(superset).length && keys.every((key) => labels[key] === superset[key])
-}
-
-/** A sample namespace. */
-interface SampleNamespace {
-  readonly name: string
-  /** Set only for a synthetic namespace. */
-  readonly namespaceLabels?: Labels
-  /** Whether the selector excludes the namespace, by `NotIn` or `DoesNotExist`. */
-  readonly isExcludedBySelector: boolean
-}
-
-/**
- * Returns sample namespaces for a `namespaceSelector`: a matching Namespace of the input if there is one, and otherwise
- * a synthetic one.
- */
-function sampleNamespaces(
-  side: WorkloadIndex,
-  selector: LabelSelector | undefined,
-  policyNamespace: string,
-): readonly SampleNamespace[] {
-  if (selector === undefined) return [{ name: policyNamespace, isExcludedBySelector: false }]
-  return sampleLabelSets(selector).map(({ labels, isExcludedBySelector }) => {
-    const name = knownNamespaceWith(side, labels)
-    if (name !== undefined) return { name, isExcludedBySelector }
-    const { [namespaceNameLabel]: selectedName, ...otherLabels } = labels
-    return { name: selectedName ?? syntheticNamespaceName, namespaceLabels: otherLabels, isExcludedBySelector }
-  })
-}
-
-/**
- * Returns the name of the first Namespace of the input that has these labels. Returns `undefined` if `labels` is empty,
- * if no Namespace has them, or if the labels of that Namespace are not known.
- */
-function knownNamespaceWith({ context }: WorkloadIndex, labels: Labels): string | undefined {
-  if (Object.keys(labels).length === 0) return undefined
-  const namespace = [...context.snapshot.namespaces].find(({ metadata }) =>
-    selectsLabels({ matchLabels: labels }, { ...metadata?.labels, [namespaceNameLabel]: metadata?.name ?? '' }),
-  )
-  const name = namespace?.metadata?.name
-  return name !== undefined && context.policies.environment.namespaceLabels(name) !== undefined ? name : undefined
-}
-
-/**
- * Returns sample label sets for a selector: one that matches it, and one more for each value in its `matchExpressions`.
- * The sets for `NotIn` and `DoesNotExist` have the forbidden label, so they do not match, and are marked `isExcludedBySelector`.
- * `Exists` and `DoesNotExist` list no values, so the arbitrary value `any` is used.
- */
-export function sampleLabelSets({
-  matchLabels = {},
-  matchExpressions = [],
-}: LabelSelector = {}): readonly { readonly labels: Labels; readonly isExcludedBySelector: boolean }[] {
-  const isNegative = (operator: string | undefined): boolean => operator === 'NotIn' || operator === 'DoesNotExist'
-  const base: Record<string, string> = { ...matchLabels }
-  for (const { key = '', operator, values } of matchExpressions)
-    if (!isNegative(operator)) base[key] ??= values?.[0] ?? 'any'
-  const variants = matchExpressions.flatMap(({ key = '', operator, values }) =>
-    (values?.length ? values : ['any']).map((value) => ({
-      labels: { ...base, [key]: value },
-      isExcludedBySelector: isNegative(operator),
-    })),
-  )
-  return [{ labels: base, isExcludedBySelector: false }, ...variants]
 }

@@ -1,12 +1,11 @@
 // Chooses the sample connections for comparing the NetworkPolicies of one workload in two inputs (the old and the new
-// side): one for each combination of Pod group or address range and port that the policies distinguish. A `SampleConnectionEnd` is
-// one end of a connection, and its `peers` are the Pod or address that represents it on the old and on the new side.
-// A workload is covered even if it has no Service.
+// side): one for each combination of Pod group or address range and port that the policies distinguish. A
+// `SampleConnectionEnd` is one end of a connection, and its `peerBySide` has the Pod or address that represents it on
+// the old and on the new side. A workload is covered even if it has no Service.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { rangesContain } from '../../engine/client.ts'
 import { peerOf } from '../../engine/explain-context.ts'
-import { declaredPorts } from '../../input/pod-index.ts'
 import {
   type Direction,
   type FlowEnd,
@@ -23,16 +22,17 @@ import {
   type WorkloadSides,
   workloadConnectionEnd,
 } from './pod-classes.ts'
+import { portsToCheck, sampleRulePorts } from './sample-ports.ts'
 import { policyRelevantState } from './service-pairs.ts'
 
-/** The connections to check in one direction for the Pod under test, `subject`. */
+/** The connections to check in one direction for the Pod under test. */
 export interface PolicyChecks {
   readonly podUnderTest: SampleConnectionEnd
   readonly direction: Direction
   readonly connections: readonly PolicyConnection[]
 }
 
-/** A connection between the Pod under test and another party. */
+/** A connection between the Pod under test and another Pod or an address. */
 export interface PolicyConnection {
   readonly otherEnd: SampleConnectionEnd
   readonly protocol: string
@@ -53,18 +53,18 @@ export function choosePolicyChecks(sides: WorkloadSides): readonly PolicyChecks[
   const addChecks = (podUnderTest: SampleConnectionEnd, direction: Direction): void => {
     checks.push({ podUnderTest, direction, connections: sampleConnections(sides, podUnderTest, direction) })
   }
-  // `podsByWorkload` maps the name of each workload to a Pod that represents it.
   for (const [name, newPod] of after.podsByWorkload) {
     const oldPod = before.podsByWorkload.get(name)
     if (oldPod === undefined) continue
     for (const direction of directions) {
       // `policyRelevantState` has the Pod's labels and ports, and the policies that select it.
-      const oldProfile = policyRelevantState(before, peerOf(oldPod), direction)
-      const newProfile = policyRelevantState(after, peerOf(newPod), direction)
-      if (!deepEqual(oldProfile, newProfile)) addChecks(workloadConnectionEnd(sides, newPod), direction)
+      const oldState = policyRelevantState(before, peerOf(oldPod), direction)
+      const newState = policyRelevantState(after, peerOf(newPod), direction)
+      if (!deepEqual(oldState, newState)) addChecks(workloadConnectionEnd(sides, newPod), direction)
     }
   }
-  for (const subject of syntheticPodsUnderTest(sides)) for (const direction of directions) addChecks(subject, direction)
+  for (const podUnderTest of syntheticPodsUnderTest(sides))
+    for (const direction of directions) addChecks(podUnderTest, direction)
   return checks
 }
 
@@ -81,7 +81,7 @@ function syntheticPodsUnderTest(sides: WorkloadSides): readonly SampleConnection
       (policy) => !deepEqual(oldPolicies?.get(keyOf(policy))?.spec, newPolicies?.get(keyOf(policy))?.spec),
     ),
   )
-  const subjects = changed.flatMap((policy) => {
+  const syntheticPods = changed.flatMap((policy) => {
     const { namespace = 'default' } = policy.metadata ?? {}
     const selector = policy.spec?.podSelector ?? {}
     if (sides.some(({ context }) => context.pods.select(namespace, selector).length > 0)) return []
@@ -90,24 +90,24 @@ function syntheticPodsUnderTest(sides: WorkloadSides): readonly SampleConnection
     const names = portNames(versions.flatMap((one) => policyRulesOf(one, 'ingress') ?? []))
     return sampleLabelSets(selector).map(({ labels }) => syntheticPodEnd(namespace, labels, names))
   })
-  return uniqueByJsonKey(subjects, ({ name }) => name)
+  return uniqueByJsonKey(syntheticPods, ({ name }) => name)
 }
 
 function sampleConnections(
   sides: WorkloadSides,
-  subject: SampleConnectionEnd,
+  podUnderTest: SampleConnectionEnd,
   direction: Direction,
 ): readonly PolicyConnection[] {
   const [oldRules = [], newRules = []] = sides.map(({ context }, sideIndex) => {
-    const peer = subject.peerBySide[sideIndex]
+    const peer = podUnderTest.peerBySide[sideIndex]
     const policies = peer?.kind === 'pod' ? context.policies.isolatingPoliciesOf(peer.pod, direction) : []
     return policies.flatMap((policy) => policyRulesOf(policy, direction) ?? [])
   })
   const rules = [...oldRules, ...newRules]
   const peers = rules.flatMap((rule) => rule.peers)
   const oldPeers = oldRules.flatMap((rule) => rule.peers)
-  const [subjectPeer] = subject.peerBySide
-  const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
+  const [testedPeer] = podUnderTest.peerBySide
+  const namespace = testedPeer.kind === 'pod' ? testedPeer.pod.namespace : ''
   // The opposite ends: a sample from each group of Pods and of addresses that the rules distinguish.
   const otherEnds = [
     ...samplePeerPods(sides, namespace, peers, oldPeers, portNames(rules)),
@@ -115,9 +115,9 @@ function sampleConnections(
   ]
   const rulePorts = sampleRulePorts(rules)
   return otherEnds
-    .filter(({ name }) => name !== subject.name)
+    .filter(({ name }) => name !== podUnderTest.name)
     .flatMap((otherEnd) =>
-      portsToCheck(direction === 'ingress' ? subject : otherEnd, rulePorts).map((port) => ({ otherEnd, ...port })),
+      portsToCheck(direction === 'ingress' ? podUnderTest : otherEnd, rulePorts).map((port) => ({ otherEnd, ...port })),
     )
 }
 
@@ -129,8 +129,8 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
 /**
  * Returns one address from each group that the `ipBlock` peers distinguish.
  *
- * `wasMeantToBeDenied` marks an address that was not meant to be allowed: it is in an `except` of the old side, or outside
- * every block that is narrower than `/0`. If only the new side admits such an address, `diff` reports a lost
+ * `wasMeantToBeDenied` marks an address that was not meant to be allowed: it is in an `except` of the old side, or
+ * outside every block that is narrower than `/0`. If only the new side admits such an address, `diff` reports a lost
  * protection.
  */
 function samplePeerAddresses(
@@ -148,63 +148,4 @@ function samplePeerAddresses(
       wasMeantToBeDenied: rangesContain(excepted, address) || !rangesContain(specificCidrs, address),
     }
   })
-}
-
-interface Port {
-  readonly protocol: string
-  readonly port: number
-}
-
-/**
- * Returns one port from each group of port numbers that the rules treat alike, including the ports that they do not
- * list.
- */
-function sampleRulePorts(rules: readonly PolicyRule[]): readonly Port[] {
-  const ranges = rules
-    .flatMap(({ ports }) => ports)
-    .flatMap(({ protocol, port, endPort }) =>
-      typeof port === 'number' ? { protocol: protocol || 'TCP', first: port, last: endPort ?? port } : [],
-    )
-  // The first port of each range and the ports just outside it.
-  const candidates = [
-    ...ranges.map(({ protocol, first }) => ({ protocol, port: first })),
-    // Port 80 is a candidate for the ports that no rule lists.
-    ...['TCP', 'UDP', 'SCTP'].map((protocol) => ({ protocol, port: 80 })),
-    ...ranges.flatMap(({ protocol, first, last }) => [last + 1, first - 1].map((port) => ({ protocol, port }))),
-  ]
-  const validPorts = candidates.filter(({ port }) => port > 0 && port < 65_536)
-  // The rules treat two ports of one protocol alike if the same ranges contain them.
-  const groupKeyOf = ({ protocol, port }: Port): unknown => [
-    protocol,
-    ranges.map((range) => range.protocol === protocol && range.first <= port && port <= range.last),
-  ]
-  return uniqueByJsonKey(validPorts, groupKeyOf)
-}
-
-/**
- * Returns the ports to check on a destination: its declared ports first, then those in `rulePorts`. A port whose number
- * changed is checked with its old number on the old side and its new number on the new side.
- */
-function portsToCheck(
-  { peerBySide }: SampleConnectionEnd,
-  rulePorts: readonly Port[],
-): readonly Omit<PolicyConnection, 'otherEnd'>[] {
-  const [oldPorts = [], newPorts = []] = peerBySide.map((peer) => (peer.kind === 'pod' ? declaredPorts(peer.pod) : []))
-  const isIn = (ports: readonly Port[], { protocol, port }: Port): boolean =>
-    ports.some((one) => one.protocol === protocol && one.port === port)
-  const added = newPorts.filter((one) => !isIn(oldPorts, one))
-  const renumbered = oldPorts
-    .filter((one) => !isIn(newPorts, one))
-    .flatMap((from) => {
-      const to = added.find(({ name, protocol }) => name === from.name && protocol === from.protocol)
-      return to === undefined ? [] : { from, to }
-    })
-  const renumberedPorts = renumbered.flatMap(({ from, to }) => [from, to])
-  const allPorts = uniqueByJsonKey([...newPorts, ...oldPorts, ...rulePorts], ({ protocol, port }) => [protocol, port])
-  return [
-    ...renumbered.map(({ from, to }) => ({ protocol: to.protocol, portBySide: [from.port, to.port] as const })),
-    ...allPorts
-      .filter((one) => !isIn(renumberedPorts, one))
-      .map(({ protocol, port }) => ({ protocol, portBySide: [port, port] as const })),
-  ]
 }

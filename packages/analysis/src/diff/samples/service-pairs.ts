@@ -1,7 +1,6 @@
-// Chooses the connections from workloads (clients) to Service ports (callees) that a change of NetworkPolicies or
-// labels may affect. A `WorkloadIndex` value has the clients, callees and policies of one side of the diff: the old or the
-// new input. Clients and callees from the input are paired only if they exist on both sides. A "partner" of a changed
-// client is a callee that it is paired with, and vice versa.
+// Chooses the connections from workloads (clients) to Service ports that a change of NetworkPolicies or labels may
+// affect. A `WorkloadIndex` has the clients, Service ports and policies of one side of the diff: the old or the new
+// input. Clients and Service ports from the input are paired only if they exist on both sides.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { dnsAndInternetCallees } from '../../engine/connections.ts'
@@ -18,11 +17,12 @@ export const otherNamespacesClient = 'Pods of other namespaces'
 const minPairsPerChangedEnd = 10
 
 /**
- * Returns the pairs in which at least one end has changed. If the pairs had to be sampled, `limit` is the number of
- * partners taken for each changed end.
+ * Returns the pairs in which at least one end has changed. `maxPairsPerChangedEnd` is set only if some pairs had to be
+ * omitted.
  *
  * @param pairBudget - the approximate limit on the number of pairs, which otherwise grows quadratically. Each changed
- * end may take an equal share of it, or `minPairsPerChangedEnd` if that is more. Partners from its own namespace are preferred.
+ * end may take an equal share of it, or `minPairsPerChangedEnd` if that is more. Pairs within its own namespace are
+ * preferred.
  */
 export function chooseServiceClientPairs(
   before: WorkloadIndex,

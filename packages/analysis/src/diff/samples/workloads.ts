@@ -10,11 +10,13 @@ import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import type { KnownPod } from '../../input/pod-index.ts'
 
-/** The workloads (`podsByWorkload`) and Service ports (`servicePortsByKey`) of one input, by name. */
+/** The workloads and Service ports of one input. */
 export interface WorkloadIndex {
   /** The state with which connections in this input are simulated. */
   readonly context: ExplainContext
+  /** A Pod that represents each workload, by a name such as `Deployment shop/web`. */
   readonly podsByWorkload: ReadonlyMap<string, KnownPod>
+  /** Each Service port with its endpoints, by a key such as `Service shop/web TCP 80`. */
   readonly servicePortsByKey: ReadonlyMap<string, Callee>
 }
 

@@ -57,8 +57,7 @@ export function applicationSettingChanges(
       'the effect of changed ConfigMaps on their applications',
       changedConfigMaps.map(({ name }) => name).sort(),
     ),
-    // `suggestedHarmlessPaths` would suggest settings that the user could tell `diff` to ignore. None of these is suggested, because
-    // they may control access.
+    // The user is not advised to ignore any of these settings, because they may control access.
     suggestedHarmlessPaths: [],
   }
 }

@@ -38,8 +38,8 @@ function unmodelledKind(text: string): string | undefined {
 
 /**
  * Classifies the changed templates that have no output in `after` or, if they were removed, in `before`. The result's
- * `mayAffectAccess` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. `suggestedHarmlessPaths`, for
- * changed fields, is always empty.
+ * `mayAffectAccess` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. Templates
+ * are compared as a whole, so `suggestedHarmlessPaths` is always empty.
  */
 export function classifyChangedTemplates(
   before: Input['templates'] = [],

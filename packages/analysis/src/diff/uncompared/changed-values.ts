@@ -20,8 +20,8 @@ export interface ChangedValues {
   /** The entries in which only harmless values changed. */
   readonly harmless: readonly string[]
   /**
-   * Suggested `diff.harmlessValues` patterns for the changed values in `mayAffectAccess`, except those that appear to affect
-   * access.
+   * Suggested `diff.harmlessValues` patterns for the changed values in `mayAffectAccess`, except those that appear to
+   * affect access.
    */
   readonly suggestedHarmlessPaths: readonly string[]
 }
@@ -37,13 +37,13 @@ export function titledListLines(title: string, names: readonly string[]): readon
 /**
  * Compares two lists by name, and returns which entries were added, removed or changed.
  *
- * @param harmless - path suffixes whose changes are harmless, in which `*` matches any text: `image.tag`,
+ * @param harmlessPatterns - path suffixes whose changes are harmless, in which `*` matches any text: `image.tag`,
  * `resources.limits.*`
  */
 export function compareDigests(
   before: readonly NamedDigests[],
   after: readonly NamedDigests[],
-  harmless: readonly string[] = [],
+  harmlessPatterns: readonly string[] = [],
 ): ChangedValues {
   const oldByName = groupBy(before, ([name]) => name)
   const newByName = groupBy(after, ([name]) => name)
@@ -58,7 +58,7 @@ export function compareDigests(
     if (paths.length === 0) continue
     // The empty path represents the whole content, which can never be declared harmless.
     const nonHarmlessPaths = paths.filter(
-      (path) => path === '' || !harmless.some((pattern) => matchesPathSuffix(path, pattern)),
+      (path) => path === '' || !harmlessPatterns.some((pattern) => matchesPathSuffix(path, pattern)),
     )
     const isHarmless = nonHarmlessPaths.length === 0
     const shownPaths = withWildcardIndexes(isHarmless ? paths : nonHarmlessPaths)

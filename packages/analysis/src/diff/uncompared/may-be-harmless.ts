@@ -1,6 +1,7 @@
 // Guesses from its name whether a Helm value or object field may affect which clients can reach a workload.
 // `kubewire diff` ignores changes to the values that users list under `diff.harmlessValues` in kubewire.yaml. It
-// suggests a value for that list only if `canSuggestAsHarmless` accepts it, although users may add any value themselves.
+// suggests a value for that list only if `canSuggestAsHarmless` accepts it, although users may add any value
+// themselves.
 
 import { annotations, settings } from '@kubewire/nginx-gen'
 
@@ -20,8 +21,8 @@ export function looksLikeAccessControl(path: string): boolean {
 }
 
 /**
- * Words that hint at access control, but are too common for `looksLikeAccessControl` to rely on. They are enough to keep a path
- * from being suggested as harmless. `(?<!pull)polic` matches `networkPolicy`, but not `imagePullPolicy`.
+ * Words that hint at access control, but are too common for `looksLikeAccessControl` to rely on. They are enough to
+ * keep a path from being suggested as harmless. `(?<!pull)polic` matches `networkPolicy`, but not `imagePullPolicy`.
  */
 const weakAccessWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i

@@ -1,12 +1,11 @@
-// Helpers with which `diff` detects changes that Kubewire has no model for, such as the objects of other products and
-// the Service fields that a cloud load balancer reads.
+// Finds the objects that were added, removed or changed between two inputs, by comparing their whole content. `diff`
+// uses this to name changes whose effect Kubewire has no model for, such as those to the objects of other products.
 
-import { type KubeObject, printRef, refOf, type Service } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-objects.ts'
-import { effectPerField, type ObservedEffect } from '../report/effect.ts'
+import { trafficAnnotations } from '../../input/vendor-objects.ts'
 import { compareDigests, type NamedDigests } from './changed-values.ts'
 
 /** An object's name and content. A name occurs several times if the input defines the object more than once. */
@@ -47,19 +46,4 @@ export function describeChangedObjects(
   const versions = ({ objects }: Input): readonly NamedContent[] =>
     objects.filter(isWanted).map((object) => [printObjectRef(object), comparableContentOf(object)])
   return describeChangedNames(versions(before), versions(after))
-}
-
-/**
- * Returns effects (paths and values for `diff` to compare) for the fields and annotations of a LoadBalancer Service
- * that the load balancer's controller reads.
- */
-export function loadBalancerEffects(service: Service): readonly ObservedEffect[] {
-  const { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges } = service.spec ?? {}
-  if (type !== 'LoadBalancer') return []
-  const annotations = Object.fromEntries(
-    vendorAnnotations(service).map((key) => [key, service.metadata?.annotations?.[key]]),
-  )
-  return effectPerField(printRef(refOf(service, 'Service')), {
-    'load balancer': { type, loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges, annotations },
-  })
 }

@@ -26,14 +26,14 @@ export interface ObjectValues {
 export function compareObjectValues(
   before: readonly ObjectValues[],
   after: readonly ObjectValues[],
-  harmless: readonly string[] | undefined,
+  harmlessPatterns: readonly string[] | undefined,
 ): ChangedValues {
   const removed = onlyIn(before, after)
   const added = onlyIn(after, before)
-  const [removedIds, addedIds] = [new Set(removed.map(renameDetectionKey)), new Set(added.map(renameDetectionKey))]
+  const [removedKeys, addedKeys] = [new Set(removed.map(renameDetectionKey)), new Set(added.map(renameDetectionKey))]
   const renamed = new Set(
     [...removed, ...added].filter(
-      (one) => removedIds.has(renameDetectionKey(one)) && addedIds.has(renameDetectionKey(one)),
+      (one) => removedKeys.has(renameDetectionKey(one)) && addedKeys.has(renameDetectionKey(one)),
     ),
   )
   const isNotRenamed = (one: ObjectValues): boolean => !renamed.has(one)
@@ -42,7 +42,7 @@ export function compareObjectValues(
   return compareDigests(
     [...before.filter(isNotRenamed).map(withValues), ...added.filter(isNotRenamed).map(withoutValues)],
     [...after.filter(isNotRenamed).map(withValues), ...removed.filter(isNotRenamed).map(withoutValues)],
-    harmless,
+    harmlessPatterns,
   )
 }
 
@@ -75,7 +75,8 @@ const tuningAnnotationPattern =
 export function vendorAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>
     objects
-      // `isAnalysedKind` checks the API group, which excludes unrelated kinds of the same name, such as a Knative Service.
+      // `isAnalysedKind` checks the API group, which excludes unrelated kinds of the same name, such as a Knative
+      // Service.
       .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isAnalysedKind(object))
       .map((object) => ({ object, values: comparedVendorAnnotations(object) }))
   return compareObjectValues(valuesOf(before), valuesOf(after), before.harmlessValues)
@@ -83,7 +84,8 @@ export function vendorAnnotationChanges(before: Input, after: Input): ChangedVal
 
 /**
  * Returns the annotations to compare. ingress-nginx's annotations on an Ingress are skipped, because they are
- * simulated. Those that match `tuningAnnotationPattern` are skipped too, unless they contain `auth` or belong to external-dns.
+ * simulated. Those that match `tuningAnnotationPattern` are skipped too, unless they contain `auth` or belong to
+ * external-dns.
  */
 function comparedVendorAnnotations(object: KubeObject): ObjectValues['values'] {
   const { annotations = {} } = object.metadata ?? {}

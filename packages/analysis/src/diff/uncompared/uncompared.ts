@@ -1,11 +1,10 @@
 // Finds differences between two inputs that may affect networking but that Kubewire has no model for, such as custom
 // resources and unrendered charts. `diff` lists them as not compared, so that it never reports "no difference" when it
-// cannot know. In the result, `mayAffectAccess` has the changes that may affect access, and `harmless` those that are taken
-// not to. `suggestedHarmlessPaths` suggests changed values, such as `image.tag`, for the user to list under `diff.harmlessValues` in
-// kubewire.yaml.
-import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
-import { podTemplateOf } from '@kubewire/kube-model/infer'
-import { isAnalysedKind } from '../../input/api-versions.ts'
+// cannot know. In the result, `mayAffectAccess` has the changes that may affect access, and `harmless` those that are
+// taken not to. `suggestedHarmlessPaths` suggests changed values, such as `image.tag`, for the user to list under
+// `diff.harmlessValues` in kubewire.yaml.
+
+import type { KubeObject } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '../../input/completeness.ts'
 import { leafDigests } from '../../input/digest.ts'
 import { printObjectRef } from '../../input/environments.ts'
@@ -13,10 +12,13 @@ import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { classifyChangedTemplates } from './changed-templates.ts'
 import { type ChangedValues, compareDigests, type NamedDigests, titledListLines } from './changed-values.ts'
-import { proxyDirectivePattern, proxyNamePattern } from './known-proxies.ts'
-import { comparableContentOf, type NamedContent, toWholeContentDigest } from './not-modelled.ts'
+import { proxySettings } from './known-proxies.ts'
+import { comparableContentOf, toWholeContentDigest } from './not-modelled.ts'
 import { vendorAnnotationChanges } from './object-values.ts'
 import { nameWithoutVersion } from './remote-bases.ts'
+import { labelsUsedBySelectors } from './selected-labels.ts'
+
+export { configuresProxy, nameWithoutKustomizeHash } from './known-proxies.ts' // MOVED
 
 /**
  * The parts of an input that are compared as text and not simulated, keyed by their title in the report. Each function
@@ -28,7 +30,7 @@ const digestCollectorsByTitle: {
 } = {
   'objects of other APIs': ({ objects }) =>
     objects.filter(hasUnsimulatedEffect).map((one) => {
-      // Another product's networking resource, such as an Istio policy, gets no suggestions in `suggestedHarmlessPaths`.
+      // Another product's networking resource, such as an Istio policy, has no value that is suggested as harmless.
       const decidesAccess = isVendorNetworking(one)
       return [printObjectRef(one), leafDigests(comparableContentOf(one)), decidesAccess]
     }),
@@ -48,7 +50,8 @@ const uncomparedBetween = memoizeByIdentity((before: Input) =>
 )
 
 /**
- * Returns the result of `findUncomparedChanges`. It is cached, because the DNS, proxy and ingress comparisons each need it.
+ * Returns the result of `findUncomparedChanges`. It is cached, because the DNS, proxy and ingress comparisons each need
+ * it.
  */
 export function cachedUncomparedChanges([before, after]: readonly [Input, Input]): ChangedValues {
   return uncomparedBetween(before)(after)
@@ -123,11 +126,6 @@ export function describeUnrenderedChanges([before, after]: readonly [
   }
 }
 
-/** Returns the name of a ConfigMap without the content hash that kustomize appends. */
-export function nameWithoutKustomizeHash(object: KubeObject): string {
-  return printObjectRef(object).replace(/-[2-9bcdfghkmt]{10}$/, '')
-}
-
 /**
  * Splits an input into the objects that can be compared with a cluster, because their kind and namespace were listed
  * there, and the rest, including everything unrendered.
@@ -138,62 +136,4 @@ function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly 
     { ...input, objects: input.objects.filter(wasListed), skipped: [] },
     { ...input, objects: input.objects.filter((object) => !wasListed(object)) },
   ]
-}
-
-/**
- * Returns the object's configuration if it belongs to a proxy or network plugin, as recognized by a name, an image or
- * typical directives.
- */
-function proxySettings(object: KubeObject): readonly NamedContent[] {
-  // `isAnalysedKind` accepts only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is not
-  // one of them.
-  if (!isAnalysedKind(object) || object.kind === 'Pod') return []
-  if (object.kind === 'ConfigMap')
-    return configuresProxy(object as ConfigMap) ? [[nameWithoutKustomizeHash(object), comparableContentOf(object)]] : []
-  const { containers = [], initContainers = [] } = podTemplateOf(object)?.spec ?? {}
-  const isProxy = proxyNamePattern.test(object.metadata?.name ?? '')
-  // If the workload is named after a proxy, all of its containers count.
-  const settings = [...containers, ...initContainers]
-    .filter(({ name, image }) => isProxy || proxyNamePattern.test(`${name} ${image}`))
-    .map(({ command, args, env }) => [command, args, env])
-  return settings.length > 0 ? [[printObjectRef(object), settings]] : []
-}
-
-/** Reports whether a ConfigMap appears to configure a proxy or network plugin. */
-export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
-  // The ConfigMaps of ingress-nginx and of ingress-ts, Kubewire's own controller, are compared by simulation instead.
-  if (/ingress-(?:nginx|ts)/.test(name)) return false
-  // A dashboard is often named after the proxy that it monitors.
-  return (
-    (proxyNamePattern.test(name) && !name.includes('dashboard')) ||
-    Object.values(data).some((text) => proxyDirectivePattern.test(text))
-  )
-}
-
-const meshLabel = /istio|linkerd|kuma\.io|cilium/
-
-/**
- * Returns the labels of Namespaces and Pod templates that a service mesh or a vendor's policy may select by, and the
- * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
- */
-function labelsUsedBySelectors(
-  objects: readonly KubeObject[],
-  allObjects: readonly KubeObject[],
-): readonly NamedContent[] {
-  // The formats of vendor policies are unknown, so every word in a policy counts as a possible label key.
-  const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
-    new Set(policies.flatMap((one) => JSON.stringify(comparableContentOf(one)).split(/[^\w./-]+/)))
-  const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))
-  const networkPolicyKeys = keysIn(allObjects.filter(({ kind }) => kind === 'NetworkPolicy'))
-  return objects.flatMap((object): readonly NamedContent[] => {
-    if (object.kind === 'Pod') return []
-    const isNamespace = object.kind === 'Namespace'
-    const { labels = {}, annotations = {} } = (isNamespace ? object : podTemplateOf(object))?.metadata ?? {}
-    const maySelectBy = (key: string): boolean =>
-      meshLabel.test(key) || vendorPolicyKeys.has(key) || (isNamespace && networkPolicyKeys.has(key))
-    return [
-      ...Object.entries(labels).filter(([key]) => maySelectBy(key)),
-      ...Object.entries(annotations).filter(([key]) => meshLabel.test(key)),
-    ].map(([key, value]) => [`${printObjectRef(object)} ${key}`, value])
-  })
 }

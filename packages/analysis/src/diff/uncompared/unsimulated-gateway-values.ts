@@ -1,0 +1,100 @@
+// Picks the fields of Gateway API objects that can affect access, but whose effect the sample requests of
+// `kubewire diff` do not show. `coverage` says which objects those requests exercised. Called by unsimulated.ts.
+//
+// Each value is keyed by a field path or annotation name, and is only tested for equality between the old and the new
+// input. `undefined` means that it need not be compared.
+
+import type { KubeObject } from '@kubewire/kube-model'
+import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import { isAllowlistKey } from '../../input/access.ts'
+import { gatewayRoutesOf } from '../../input/gateway-input.ts'
+import type { Input } from '../../input/input.ts'
+import type { ObjectValues } from './object-values.ts'
+import type { RequestCoverage } from './request-coverage.ts'
+import { accessImpactByAnnotation, accessImpactBySetting, unsimulatedValues } from './unsimulated-values.ts'
+
+/** The filter types whose effect on access the sample requests show. */
+const simulatedFilters = ['RequestRedirect', 'CORS']
+
+/** Returns the values to compare for each Gateway, route and BackendTLSPolicy. */
+export function gatewayApiValues(input: Input, coverage: RequestCoverage): readonly ObjectValues[] {
+  const snapshot: GatewaySnapshot = input.snapshot
+  const policies = input.objects.filter(({ kind }) => kind === 'BackendTLSPolicy')
+  return [
+    ...[...(snapshot.gateways ?? [])].map((gateway) => gatewayValues(input, gateway, coverage)),
+    ...gatewayRoutesOf(snapshot).map((route) => routeValues(input, route, coverage)),
+    ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
+  ]
+}
+
+/**
+ * Returns the unsimulated values of the ConfigMap that a Gateway or route (`owner`) refers to. Its keys are the names
+ * of ingress-nginx annotations and settings.
+ */
+function referencedConfigMapValues(
+  input: Input,
+  owner: KubeObject,
+  reference: { readonly kind?: string; readonly name: string } | undefined,
+  coverage: RequestCoverage,
+): ObjectValues['values'] {
+  const configMap =
+    reference?.kind === 'ConfigMap'
+      ? input.snapshot.configMaps.get(reference.name, owner.metadata?.namespace)
+      : undefined
+  // `isAllowlistKey` recognizes the other names of source range allowlists, such as `load-balancer-source-ranges`.
+  const accessImpactOf = (key: string): string | undefined =>
+    accessImpactByAnnotation.get(key) ??
+    accessImpactBySetting.get(key) ??
+    (isAllowlistKey(key) ? 'simulated' : undefined)
+  return unsimulatedValues(
+    input,
+    owner,
+    Object.entries(configMap?.data ?? {}),
+    accessImpactOf,
+    coverage.isUntested(owner),
+  )
+}
+
+function gatewayValues(input: Input, object: Gateway, coverage: RequestCoverage): ObjectValues {
+  const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
+  const { default: common, perPort = [] } = tls?.frontend ?? {}
+  const caBundles = [common, ...perPort.map((one) => one.tls)]
+    .flatMap((one) => one?.validation?.caCertificateRefs ?? [])
+    .map(({ name, namespace = object.metadata?.namespace }) => input.snapshot.configMaps.get(name, namespace)?.data)
+  const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
+  const values = {
+    ...referencedConfigMapValues(input, object, infrastructure?.parametersRef, coverage),
+    'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
+    'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
+    'spec.addresses': addresses,
+    'spec.tls': tls && [tls, caBundles],
+    'spec.infrastructure.annotations': infrastructure?.annotations,
+    // A ConfigMap is compared by its contents instead, through `referencedConfigMapValues` above.
+    'spec.infrastructure.parametersRef':
+      infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
+    'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
+  }
+  return { object, values }
+}
+
+/** Each filter is compared together with its rule's `matches`, so that moving it to another rule is a change. */
+function routeValues(input: Input, object: GatewayRoute, coverage: RequestCoverage): ObjectValues {
+  const { rules = [] } = object.spec ?? {}
+  const values: Record<string, unknown[]> = {}
+  const add = (path: string, value: unknown): void => {
+    values[path] = [...(values[path] ?? []), value]
+  }
+  for (const { matches, filters = [], backendRefs = [] } of rules)
+    for (const filter of [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]) {
+      // A rewrite of only the path is simulated too.
+      const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
+      if (filter.extensionRef?.kind === 'ConfigMap')
+        for (const [key, value] of Object.entries(
+          referencedConfigMapValues(input, object, filter.extensionRef, coverage),
+        ))
+          add(key, [matches, value])
+      else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
+    }
+  if (coverage.hasUnreachedRule(object)) add('spec.rules', rules)
+  return { object, values }
+}
