@@ -6,8 +6,8 @@
 // value, or one sample request with its result. `diffEffects` lists the effects that differ between the sides.
 //
 // Some changes, such as an application's own settings, cannot be simulated. The helpers that find them return two
-// lists: `mayAffectAccess` for those that may affect access, and `harmless` for the rest. The report mentions both under
-// `notCompared`, but only `mayAffectAccess` sets `hasUncomparedChanges`.
+// lists: `mayAffectAccess` for those that may affect access, and `harmless` for the rest. The report mentions both
+// under `notCompared`, but only `mayAffectAccess` sets `hasUncomparedChanges`.
 
 import type { Corefile } from '../input/cluster-dns.ts'
 import { printCountAndNames } from '../input/describe-skipped.ts'
@@ -20,7 +20,9 @@ import { networkPolicyEntries } from './access/connections.ts'
 import { type AccessEntry, changesInSection } from './access/entry.ts'
 import { externalPortEntries } from './access/ports.ts'
 import { compareRequests, requestAccessEntries } from './access/requests.ts'
-import { buildIngressDiff, diffDns, diffProxy, policiesNotCompared } from './diff.ts'
+import { diffDns, diffProxy } from './diff.ts'
+import { buildIngressDiff } from './diff-ingress.ts'
+import { type DiffResult, policiesNotCompared } from './diff-result.ts'
 import { buildEnvironmentPairs } from './environment-pairs.ts'
 import { prepareDiffSides } from './evaluate/sides.ts'
 import { podDnsSettingEffects, policyEffects } from './fields/policy-effects.ts'
@@ -49,7 +51,7 @@ export function diff(
   } = {},
 ): NetworkDiff {
   const inputs = [toInput(before), toInput(after)] as const
-  const { uncertainties, ...mainResult } = compareInputPair(inputs, options)
+  const { uncertainties: mainUncertainties, ...mainResult } = compareInputPair(inputs, options)
   // If several directories, such as overlays, define one object, the first comparison sees only the last definition. So
   // each such directory (an environment) that changed is compared separately, and the changes that were not yet
   // reported are added. `uncoveredObjects` lists the changed objects that get no such comparison.
@@ -70,7 +72,7 @@ export function diff(
   const uncomparedChanges = [
     ...new Set([
       ...uncoveredLines,
-      ...uncertainties,
+      ...mainUncertainties,
       ...cachedUncomparedChanges(inputs).mayAffectAccess,
       ...environmentUncertainties,
     ]),
@@ -117,8 +119,6 @@ function compareInputPair(
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
   ]
-  // The parts of the new input that could not be rendered, such as remote charts, and that the old input lacks.
-  const newUnrendered = unrenderedOnlyIn(after, before)
   const externalEntries = [...externalPortEntries(sides), ...requestAccessEntries(inputs, requests.findings)]
   const connections = networkPolicyEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
@@ -128,44 +128,20 @@ function compareInputPair(
     ...withoutReportedUrls(endToEnd.entries, externalEntries),
   ]
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
-  const doubtful = changesInSection(entries, 'doubtful').map((change) =>
+  const newUnrendered = unrenderedOnlyIn(after, before)
+  const possibleCuts = changesInSection(entries, 'doubtful').map((change) =>
     withUnrenderedCaveat(change, 'after', newUnrendered),
   )
   const unsimulated = unsimulatedChanges(sides, requests.matchedRuleIds)
-  const oldUnrendered = unrenderedOnlyIn(before, after)
-  const sections = {
-    exposed: changesInSection(entries, 'exposed').map((change) =>
-      withUnrenderedCaveat(change, 'before', oldUnrendered),
-    ),
-    lostProtections: changesInSection(entries, 'lostProtections'),
-    cut: changesInSection(entries, 'cut'),
-    opened: changesInSection(entries, 'opened'),
-    changes: [
-      ...doubtful.map((change) => ({
-        ...change,
-        after: change.after ?? 'unknown: something that is not evaluated may serve it',
-      })),
-      ...changesInSection(entries, 'changes'),
-      // `dnsConfig` and `hostAliases`. The second argument limits them to the workloads that both sides have.
-      ...diffEffects(podDnsSettingEffects(before, after), podDnsSettingEffects(after, before)),
-      ...diffEffects(policyEffects(before), policyEffects(after)),
-      // Lost protections already have their own section.
-      ...componentResults.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
-    ],
-  }
+  const sections = buildSections(inputs, entries, possibleCuts, componentResults)
   // The changed settings of the applications themselves, as opposed to those of the cluster's network.
   const applications = applicationSettingChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
   const uncertainties = [
-    ...describePossibleCuts(doubtful),
+    ...describePossibleCuts(possibleCuts),
     ...unsimulated.mayAffectAccess,
     ...applications.mayAffectAccess,
   ]
-  // The separate Ingress, proxy and DNS diffs list NetworkPolicies as not compared. This function does compare them, so
-  // that line is removed.
-  const policyLines = policiesNotCompared(inputs)
-  const componentsNotCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
-    (line) => !policyLines.includes(line),
-  )
+  const componentsNotCompared = notComparedByComponents(inputs, componentResults)
   // The changed Helm values to suggest for `diff.harmlessValues` in kubewire.yaml. If a protection is lost, a changed
   // value may be the cause, so none is suggested.
   const suggestedValues =
@@ -188,9 +164,52 @@ function compareInputPair(
   }
 }
 
-function describePossibleCuts(doubtful: readonly EffectChange[]): readonly string[] {
-  if (doubtful.length === 0) return []
-  const subjects = doubtful.map(({ subject }) => subject)
+/** Sorts the changes of access (`entries`) into the sections of the report, and lists all others under `changes`. */
+function buildSections(
+  [before, after]: readonly [Input, Input],
+  entries: readonly AccessEntry[],
+  possibleCuts: readonly EffectChange[],
+  componentResults: readonly DiffResult[],
+): Pick<NetworkDiff, (typeof diffSectionNames)[number]> {
+  const oldUnrendered = unrenderedOnlyIn(before, after)
+  return {
+    exposed: changesInSection(entries, 'exposed').map((change) =>
+      withUnrenderedCaveat(change, 'before', oldUnrendered),
+    ),
+    lostProtections: changesInSection(entries, 'lostProtections'),
+    cut: changesInSection(entries, 'cut'),
+    opened: changesInSection(entries, 'opened'),
+    changes: [
+      ...possibleCuts.map((change) => ({
+        ...change,
+        after: change.after ?? 'unknown: something that is not evaluated may serve it',
+      })),
+      ...changesInSection(entries, 'changes'),
+      // `dnsConfig` and `hostAliases`. The second argument limits them to the workloads that both sides have.
+      ...diffEffects(podDnsSettingEffects(before, after), podDnsSettingEffects(after, before)),
+      ...diffEffects(policyEffects(before), policyEffects(after)),
+      // Lost protections already have their own section.
+      ...componentResults.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
+    ],
+  }
+}
+
+/**
+ * Returns what the Ingress, proxy and DNS diffs could not compare. Their line about NetworkPolicies is removed, because
+ * `diff` does compare those.
+ */
+function notComparedByComponents(
+  inputs: readonly [Input, Input],
+  componentResults: readonly DiffResult[],
+): readonly string[] {
+  const policyLines = policiesNotCompared(inputs)
+  const lines = new Set(componentResults.flatMap((part) => part.notCompared))
+  return [...lines].filter((line) => !policyLines.includes(line))
+}
+
+function describePossibleCuts(possibleCuts: readonly EffectChange[]): readonly string[] {
+  if (possibleCuts.length === 0) return []
+  const subjects = possibleCuts.map(({ subject }) => subject)
   return [`connections that may be cut (see the other changes): ${printCountAndNames(subjects, 20)}`]
 }
 

@@ -57,9 +57,9 @@ export function buildEnvironmentPairs([before, after]: readonly [Input, Input]):
       uncoveredObjects.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
-    // `buildEnvironmentInput` combines this directory with those that are deployed with it. A directory that defines one of the
-    // same objects is taken to belong to another environment. Namespaces do not count, because directories of one
-    // environment may share them.
+    // `buildEnvironmentInput` combines this directory with those that are deployed with it. A directory that defines
+    // one of the same objects is taken to belong to another environment. Namespaces do not count, because directories
+    // of one environment may share them.
     const defined = [...multiplyDefinedIn(oldDirectory), ...multiplyDefinedIn(newDirectory)].map(([name]) => name)
     const conflictingNames = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
     const oldEnvironment = buildEnvironmentInput(before, oldDirectory, directoriesDefining(before, conflictingNames))

@@ -12,7 +12,7 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 
-/** Returns the `liveObjects` objects, with those of `fileObjects` added or replacing their live versions. */
+/** Returns the live objects, with those of the files added or replacing their live versions. */
 export function simulateKubectlApply(
   liveObjects: readonly KubeObject[],
   fileObjects: readonly KubeObject[],

@@ -8,10 +8,12 @@
 // The result also lists the input whose effect could not be compared (`notCompared`). Of those entries, the changed
 // ones are in `uncomparedChanges` or, if accepted, in `acceptedUncompared`.
 
-import { groupBy, printProblem } from '@kubewire/kube-model'
+import { printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
-import { type EffectChange, printChanges } from './effect.ts'
+import type { EffectChange } from './effect.ts'
+import { groupByEdit, type LabelledChange, mergeAcrossEnvironments, printEnvironments } from './merge-changes.ts'
 import { failingSections, type NetworkDiff } from './network-diff.ts'
+import { printChanges } from './print-changes.ts'
 import { uncomparedSentence } from './uncompared-sentence.ts'
 
 const sectionLabels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
@@ -26,8 +28,6 @@ const failureReasons: { readonly [section: string]: string } = {
 }
 const maxSentences = 10
 const maxCharacters = 250
-
-type LabelledChange = EffectChange & { readonly label: string }
 
 /**
  * Returns the comment as Markdown for GitHub and GitLab. `failOn` lists the sections that fail the check; by default
@@ -100,12 +100,10 @@ function printDetails(
 }
 
 /**
- * Returns one sentence for each edit. A single edit can produce entries in several sections, and in several
- * environments with different hosts and namespaces, so these are merged.
+ * Returns one sentence for each edit to the manifests, which may have caused several entries.
  */
 function sentencePerEdit(entries: readonly LabelledChange[]): readonly string[] {
-  const byEdit = groupBy(mergeByRequest(entries), editKeyOf)
-  return [...byEdit.values()].map(describeEdit)
+  return groupByEdit(entries).map(describeEdit)
 }
 
 /** Describes the first entry of an edit, with the environments of all entries and the number of other hosts. */
@@ -117,29 +115,6 @@ function describeEdit(entries: readonly LabelledChange[]): string {
   const noun = otherHosts === 1 ? 'host' : 'hosts'
   const otherHostsSuffix = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
   return `- **${first.label}**${environmentSuffix}: ${truncateAndEscape(describeChange(first))}${otherHostsSuffix}.\n`
-}
-
-/** Merges the entries that the same example request (`witness`) demonstrates, and joins their labels. */
-function mergeByRequest(entries: readonly LabelledChange[]): readonly LabelledChange[] {
-  const byRequest = groupBy(entries, ({ environment, subject, question, url, witness }) => {
-    // A request that gets the same answer before and after does not identify the change, so `question` must match too.
-    const hasSameAnswers = witness?.before === witness?.after
-    return JSON.stringify([environment, url ?? subject, witness, hasSameAnswers ? question : undefined])
-  })
-  return [...byRequest.values()].map((group) => {
-    const label = [...new Set(group.map((entry) => entry.label))].join(', ')
-    return { ...(group[0] as LabelledChange), label }
-  })
-}
-
-/**
- * Returns a key for grouping the entries that result from the same edit. They must have the same label and question.
- * Entries with a URL and known changed fields must also share those fields, and others their subject and results.
- * Namespaces are removed from the fields: `Ingress shop/web spec.tls` becomes `Ingress web spec.tls`.
- */
-function editKeyOf({ label, subject, question, before, after, url, witness }: LabelledChange): string {
-  const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
-  return JSON.stringify([label, question, fields || [subject, before, after]])
 }
 
 /** Describes a change in one sentence, without a full stop. */
@@ -168,21 +143,6 @@ function printWitness(change: LabelledChange): string {
   ]
   const head = escapeMarkdown(`${label}${environment ? ` in ${environment}` : ''}: ${describeChange(change)}`)
   return `- ${head}\n${parts.map((part) => `  - ${part}\n`).join('')}`
-}
-
-/** Merges the changes that are the same in several environments into one that names all of them. */
-function mergeAcrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
-  // The example requests are dropped, so that a difference in them does not prevent a merge.
-  const withoutWitnesses = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
-  const groups = groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
-  return [...groups.values()].map((group) => {
-    const first = group[0] as EffectChange
-    return first.environment ? { ...first, environment: printEnvironments(group) } : first
-  })
-}
-
-function printEnvironments(changes: readonly EffectChange[]): string {
-  return [...new Set(changes.flatMap(({ environment }) => environment ?? []))].join(', ')
 }
 
 function truncateAndEscape(text: string): string {

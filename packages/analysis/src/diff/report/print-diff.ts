@@ -3,8 +3,8 @@
 
 import { escapeLine } from '@kubewire/kube-model'
 import { printJson } from '../../report/escape.ts'
-import { printChanges } from './effect.ts'
 import { diffSectionNames, diffSectionTitles, type NetworkDiff } from './network-diff.ts'
+import { printChanges } from './print-changes.ts'
 import { printPullRequestComment } from './print-comment.ts'
 
 /**

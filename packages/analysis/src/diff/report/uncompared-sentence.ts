@@ -24,27 +24,41 @@ const reasonByTitle = new Map([
   ],
 ])
 
+/** `in ENVIRONMENTS: REST` */
+const environmentPrefix = /^in ([\w./, -]+): (.*)$/s
+/** `TITLE: COUNT (ITEMS)` */
+const titledList = /^([^:]+): \d+ \((.*)\)$/s
+/** The first letter of a first word that has only lower-case letters. A name such as `values.yaml` does not match. */
+const lowerCaseInitial = /^[a-z](?=[a-z]* )/
+/**
+ * ` (changed) [PATHS]`. PATHS may contain brackets, so it ends only at a `]` that is followed by the next item or the
+ * end of the list.
+ */
+const changedWithPaths = / \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g
+
 /**
  * Converts a line of the form `TITLE: COUNT (ITEMS)`, optionally preceded by `in ENVIRONMENTS: `, into sentences. For
  * example, `objects of other APIs that differ: 1 (Widget shop/a (added))` becomes `Widget shop/a was added. Kubewire
  * does not evaluate this API.` A line of another form keeps its wording, and is only punctuated as a sentence.
  */
 export function uncomparedSentence(line: string): string {
-  const [, environments, rest = line] = /^in ([\w./, -]+): (.*)$/s.exec(line) ?? []
-  const [, title, list] = /^([^:]+): \d+ \((.*)\)$/s.exec(rest) ?? []
-  // Only a first word made of lower-case letters is capitalized, so a name such as `values.yaml` stays as it is.
+  const [, environments, rest = line] = environmentPrefix.exec(line) ?? []
+  const [, title, list] = titledList.exec(rest) ?? []
   const startSentence = (text: string): string =>
-    environments ? `In ${environments}, ${text}` : text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
+    environments ? `In ${environments}, ${text}` : text.replace(lowerCaseInitial, (letter) => letter.toUpperCase())
   if (title === undefined || list === undefined) return `${startSentence(rest).replace(/\.$/, '')}.`
-  // For example, `NAME (changed) [PATHS]` becomes `NAME changed in PATHS`, and `NAME (added)` becomes `NAME was added`.
-  // PATHS may contain brackets, so it ends only at a `]` that is followed by the next item or the end of the list.
-  const items = list
-    .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
-    .replaceAll(' (changed)', ' changed')
-    .replaceAll(/ \((added|removed)\)/g, ' was $1')
+  const items = withVerbs(list)
   const reason = reasonByTitle.get(title)
   if (reason === undefined) return `${startSentence(title)}: ${items}.`
   // If nothing was replaced, the items are bare names and still need a verb.
   const change = items === list ? `${items} changed` : items
   return `${environments ? startSentence(change) : change}. ${reason}.`
+}
+
+/** Turns `NAME (changed) [PATHS]` into `NAME changed in PATHS`, `NAME (added)` into `NAME was added`, and so on. */
+function withVerbs(list: string): string {
+  return list
+    .replaceAll(changedWithPaths, ' changed in $1')
+    .replaceAll(' (changed)', ' changed')
+    .replaceAll(/ \((added|removed)\)/g, ' was $1')
 }
