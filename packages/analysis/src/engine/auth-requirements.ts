@@ -1,5 +1,5 @@
 // Derives the authentication requirements of a request from its nginx simulation, or from an HTTPRoute's filters.
-// Shared by `diff` and `explain`.
+// It also prepares the simulation, so that a request reaches every check. Shared by `diff` and `explain`.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { RouteFilter } from '@kubewire/kube-model/gateway'
@@ -20,7 +20,8 @@ export interface RequestAccessControls extends AuthPolicy {
 
 /**
  * Extracts the access controls from the result of simulating a request in nginx. To reach every check, the simulation
- * needs a model (the controller's configuration) from `prepareModelForSimulation` and a request from `withDummyPassword`.
+ * needs a model (the controller's configuration) from `prepareModelForSimulation` and a request from
+ * `withDummyPassword`.
  *
  * @param gateway - How a Gateway routed the request. Absent for an Ingress.
  */
@@ -30,14 +31,12 @@ export function extractAccessControls(
   { trace, decision, features = model.plain, target }: RequestBranch,
   gateway?: GatewayTrace,
 ): RequestAccessControls {
-  // The path is needed for the ConfigMap setting `no-auth-locations`, which exempts paths from authentication. For an
-  // Ingress, it is that of the innermost nginx location, without the `^` of a regex. It can differ from the rule's: the
-  // Prefix path `/a` has the locations `/a` and `/a/`. A Gateway route has its path in `$location_path`.
-  const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
+  // The path is needed for the ConfigMap setting `no-auth-locations`, which exempts paths from authentication.
+  // A Gateway route has its path in the nginx variable `$location_path`.
+  const path = gateway ? trace.variables['location_path'] : innermostLocationPath(trace)
   // `features` has the annotation values of the matched rule. `model.plain` has those of an Ingress without
   // annotations.
   const protections = protectionsOf(model, features, path ?? '', target)
-  const { passwords, authUrl, satisfiesAny } = protections
   const clientAuth = decision.server?.clientAuth?.kind === 'verify' ? decision.server.clientAuth : undefined
   // A Gateway listener's client certificate validation takes precedence over the Ingress annotations.
   const validation = gateway?.port.clientValidation
@@ -49,6 +48,24 @@ export function extractAccessControls(
   const checksCertificate = clientAuth?.matchCn !== undefined || (certificateMode === 'on' && scheme === 'https')
   if (checksCertificate && !traceEvents.has('passthrough'))
     requirements.push({ kind: 'client certificate', accepts: ['a certificate'] })
+  requirements.push(...credentialRequirements(traceEvents, protections))
+  return { requirements, satisfiesAny: protections.satisfiesAny, protections, certificateMode }
+}
+
+/**
+ * Returns the path of the innermost nginx location, without the `^` of a regex. It can differ from that of the Ingress
+ * rule: the Prefix path `/a` has the locations `/a` and `/a/`.
+ */
+function innermostLocationPath({ location }: RequestBranch['trace']): string | undefined {
+  return location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
+}
+
+/** Returns the requirements of basic and external authentication, given the events that the simulation recorded. */
+function credentialRequirements(
+  traceEvents: ReadonlySet<RequestBranch['trace']['steps'][number]['fact']>,
+  { passwords, authUrl }: Protections,
+): readonly AuthRequirement[] {
+  const requirements: AuthRequirement[] = []
   // The trace records only the one access check that decided the request, so any recorded check means that all
   // configured checks apply. None is recorded if the client's address alone admits it, or if a snippet disables the
   // checks.
@@ -60,7 +77,7 @@ export function extractAccessControls(
     requirements.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
   if (traceEvents.has('needs-subrequest') || (isChecked && authUrl !== undefined))
     requirements.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })
-  return { requirements, satisfiesAny, protections, certificateMode }
+  return requirements
 }
 
 /**
@@ -86,9 +103,9 @@ export function withDummyPassword(request: SimulatedRequest): SimulatedRequest {
 const anyCommonName = '.*'
 
 /**
- * Returns a copy of the model in which a simulated request can reach its backend. Every backend that passes `getsEndpoint`
- * gets an endpoint, and any certificate name is accepted. Only the servers that pass `includesServer` are kept, because the
- * simulation renders every server of the model.
+ * Returns a copy of the model in which a simulated request can reach its backend. Every backend that passes
+ * `getsEndpoint` gets an endpoint, and any certificate name is accepted. Only the servers that pass `includesServer`
+ * are kept, because the simulation renders every server of the model.
  */
 export function prepareModelForSimulation(
   model: Model,

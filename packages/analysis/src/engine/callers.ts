@@ -1,4 +1,4 @@
-// For each port of a Service, lists the clients (`CallerGroup`) that may connect under NetworkPolicy. If a namespace has
+// For each port of a Service, lists the clients that may connect under NetworkPolicy. If a namespace has
 // several workloads and all get the same result, they are listed as one group.
 //
 // The input is a set of manifests, or the objects of a cluster. It need not contain Pods, so a `KnownPod` can also be

@@ -13,8 +13,8 @@ type SnapshotAndObjects = Pick<Input, 'snapshot' | 'objects'>
 
 /**
  * Groups the LoadBalancer and NodePort Services by what they expose. The key is like `Gateway shop/edge` for a Gateway,
- * `controller` for the ingress controller, or `other` for anything else. Called as `exposedServices(input)(options)`;
- * each `memoizeByIdentity` caches its result by its argument.
+ * `controller` for the ingress controller, or `other` for anything else. The result is cached for each input and set of
+ * controller options.
  */
 const exposedServicesByTarget = memoizeByIdentity(({ snapshot, objects }: SnapshotAndObjects) =>
   memoizeByIdentity(({ ingressClass }: Model['options']) => {

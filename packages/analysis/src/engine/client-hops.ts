@@ -1,6 +1,6 @@
 // Checks a client's address and credentials against nginx's access controls, and reports the result as hops (steps of
-// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `failingHop` and `unknownHop` build a hop that does
-// not pass, from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and
+// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `failingHop` and `unknownHop` build a hop
+// that does not pass, from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and
 // `credentials` are undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
@@ -60,7 +60,7 @@ export function accessControlHops(
   request: WebRequest,
   fieldOf: FieldLocator,
 ): readonly Hop[] {
-  const { clientIp, credentials } = request
+  const { clientIp } = request
   const { allowed, denied } = access.protections
   // An allowlist with `0.0.0.0/0` (`::/0` for an IPv6 client) restricts nothing, so the denylist is reported instead.
   const hasAllowList = allowed.length > 0 && !allowsWholeIpFamily(allowed, clientIp)
@@ -70,18 +70,21 @@ export function accessControlHops(
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
     const unknownAddressHop = unknownHop('route', { ...rangesField, what, fix: 'pass it with --from ADDRESS' })
-    const unmet = credentials && unmetRequirement(access, credentials)
-    // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
-    // failure. It never replaces a client certificate.
-    const addressMayReplaceCredentials =
-      access.satisfiesAny && allowed.length > 0 && unmet?.kind !== 'client certificate'
-    return addressMayReplaceCredentials && credentials
-      ? [{ ...unknownAddressHop, needsLogin: true }]
-      : [unknownAddressHop, ...auth]
+    if (addressMayReplaceCredentials(access, request)) return [{ ...unknownAddressHop, needsLogin: true }]
+    return [unknownAddressHop, ...auth]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
   return [failingHop('route', { ...rangesField, what, fix: "allow the client's range" }), ...auth]
+}
+
+/**
+ * With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
+ * failure. It never replaces a client certificate. Returns false if the client's credentials are not known.
+ */
+function addressMayReplaceCredentials(access: RequestAccessControls, { credentials }: WebRequest): boolean {
+  if (!credentials || !access.satisfiesAny || access.protections.allowed.length === 0) return false
+  return unmetRequirement(access, credentials)?.kind !== 'client certificate'
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */
