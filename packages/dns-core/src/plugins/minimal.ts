@@ -2,7 +2,7 @@
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { replyOutcome, whenResolved } from '../message/outcome.ts'
-import { classifyReply } from './cache/cache-item.ts'
+import { classifyReply } from './cache/reply-rules.ts'
 
 export const minimal: PluginDefinition<null> = definePlugin({
   name: 'minimal',
@@ -16,7 +16,7 @@ export const minimal: PluginDefinition<null> = definePlugin({
     handle(query, context) {
       // Run the later plugins, and edit their outcome, which may or may not be a promise.
       return whenResolved(context.next(query), (outcome) => {
-        // Negative answers, delegations and errors are not of the class `success`, and keep all their sections.
+        // Negative answers, delegations and errors are not of the kind `success`, and keep all their sections.
         if (outcome.kind !== 'reply' || classifyReply(query, outcome.reply) !== 'success') return outcome
         // COMPAT: CoreDNS also removes the OPT record that a later plugin attached, since it is in the additional
         // section. Here that record is stored in three separate fields, which are omitted from `rest`.

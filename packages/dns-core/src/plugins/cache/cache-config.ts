@@ -44,7 +44,10 @@ export interface CacheConfig {
   readonly servfailTtlSeconds: number
   /** Whether a cached reply keeps its full TTL instead of counting down (`keepttl`). */
   readonly keepsTtl: boolean
-  /** An entry with `minHits` hits, at most `maxHitGapMs` apart, is refreshed when `remainingTtlPercent` of its TTL remains. */
+  /**
+   * An entry with `minHits` hits, at most `maxHitGapMs` apart, is refreshed when `remainingTtlPercent` of its TTL
+   * remains.
+   */
   readonly prefetch?: { readonly minHits: number; readonly maxHitGapMs: number; readonly remainingTtlPercent: number }
   readonly serveStale?: ServeStale
   /** `serve_stale_policy prefer_positive`: a stale success is served in preference to a denial. */

@@ -1,6 +1,6 @@
 // The storage of the cache plugin: a success cache and a denial cache (NXDOMAIN, NODATA and failures). A stored reply
 // is an *item*, which is found by two kinds of key:
-// - Its cache key (`key`) identifies the DNS question. Both caches may have an item for the same key.
+// - Its cache key identifies the DNS question. Both caches may have an item for the same key.
 // - Its eviction keys name the Services or addresses that it depends on, so that a cluster change evicts only the
 //   affected items. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
 
@@ -17,7 +17,7 @@ import { RecentChanges } from './recent-changes.ts'
 
 type CacheType = 'success' | 'denial'
 
-/** Returns which of the two caches stores a class of replies. */
+/** Returns which of the two caches stores a kind of reply. */
 export function cacheTypeOf(replyKind: CacheItem['replyKind']): CacheType {
   return replyKind === 'success' || replyKind === 'delegation' ? 'success' : 'denial'
 }
@@ -47,14 +47,14 @@ export class CacheStore {
     return this.queues[cacheType].size
   }
 
-  /** Reports whether a reply may be stored. `disabledZones` has the zones of the Corefile's `disable` property. */
+  /** Reports whether the name is outside the zones for which `disable` turns off caching of this kind of reply. */
   isCachingEnabled(replyKind: CacheItem['replyKind'], name: Name): boolean {
     return longestMatchingZone(this.config[cacheTypeOf(replyKind)].disabledZones, foldName(name)) === undefined
   }
 
-  /** Returns the item of a key even if it has expired, preferring a denial. */
-  peek(key: string): CacheItem | undefined {
-    return this.queues.denial.get(key) ?? this.queues.success.get(key)
+  /** Returns the item of a cache key even if it has expired, preferring a denial. */
+  peek(cacheKey: string): CacheItem | undefined {
+    return this.queues.denial.get(cacheKey) ?? this.queues.success.get(cacheKey)
   }
 
   /**
@@ -62,7 +62,7 @@ export class CacheStore {
    * caches have such an item, the denial wins, except in two cases: it is a SERVFAIL, or stale items are allowed
    * and `prefersPositive` is set (`serve_stale_policy prefer_positive`).
    */
-  get(key: string, nowMs: number, maxStaleMs: number, prefersPositive: boolean): CacheItem | undefined {
+  get(cacheKey: string, nowMs: number, maxStaleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const unlessTooStale = (item: CacheItem | undefined): CacheItem | undefined => {
       if (item === undefined) return undefined
       const secondsLeft = remainingTtlSeconds(item, nowMs)
@@ -70,8 +70,8 @@ export class CacheStore {
       const staleSeconds = -secondsLeft
       return staleSeconds < maxStaleMs / 1000 ? item : undefined
     }
-    const success = unlessTooStale(this.queues.success.get(key))
-    const denial = unlessTooStale(this.queues.denial.get(key))
+    const success = unlessTooStale(this.queues.success.get(cacheKey))
+    const denial = unlessTooStale(this.queues.denial.get(cacheKey))
     if (success === undefined || denial === undefined) return success ?? denial
     if (prefersPositive && maxStaleMs > 0) return success
     return denial.rcode === rcode.SERVFAIL ? success : denial
@@ -97,15 +97,15 @@ export class CacheStore {
    * the same key. Returns the number of old items that were evicted to stay within the capacity and the memory limit.
    */
   set(item: CacheItem, evictionKeys: readonly string[], replacesDenial: boolean): number {
-    const { key } = item
+    const cacheKey = item.key
     const cacheType = cacheTypeOf(item.replyKind)
     const queue = this.queues[cacheType]
-    this.remove(cacheType, key)
+    this.remove(cacheType, cacheKey)
     // The other cache may have an item for this key, which `get` might no longer choose. The server can keep a reply's
     // encoded bytes and resend them without calling `get`, so `markSuperseded` tells it to discard those bytes.
-    const itemInOtherCache = this.peek(key)
+    const itemInOtherCache = this.peek(cacheKey)
     if (itemInOtherCache !== undefined) markSuperseded(itemInOtherCache)
-    if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
+    if (cacheType === 'success' && replacesDenial) this.remove('denial', cacheKey)
     for (const evictionKey of evictionKeys) this.addEvictionKey(item, evictionKey)
     queue.add(item)
     let evicted = 0
@@ -117,8 +117,8 @@ export class CacheStore {
   }
 
   /**
-   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `onEvicted` receives the
-   * number of cache keys removed, if there are any.
+   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `onEvicted` receives
+   * the number of cache keys removed, if there are any.
    */
   evictOnClusterChanges(
     plugin: KubernetesPlugin,
@@ -138,17 +138,17 @@ export class CacheStore {
   }
 
   /** Removes an item from one cache, and reports whether it was there. */
-  private remove(cacheType: CacheType, key: string): boolean {
-    const item = this.queues[cacheType].get(key)
+  private remove(cacheType: CacheType, cacheKey: string): boolean {
+    const item = this.queues[cacheType].get(cacheKey)
     if (item === undefined) return false
     markSuperseded(item)
     this.queues[cacheType].delete(item)
     for (const evictionKey of item.evictionKeys) {
-      // Keep the key in the index if the item in the other cache has the same eviction key.
-      if (this.peek(key)?.evictionKeys.includes(evictionKey)) continue
-      const keys = this.cacheKeysByEvictionKey.get(evictionKey)
-      keys?.delete(key)
-      if (keys?.size === 0) this.cacheKeysByEvictionKey.delete(evictionKey)
+      // Keep the cache key in the index if the item in the other cache has the same eviction key.
+      if (this.peek(cacheKey)?.evictionKeys.includes(evictionKey)) continue
+      const cacheKeys = this.cacheKeysByEvictionKey.get(evictionKey)
+      cacheKeys?.delete(cacheKey)
+      if (cacheKeys?.size === 0) this.cacheKeysByEvictionKey.delete(evictionKey)
     }
     return true
   }
@@ -174,9 +174,9 @@ export class CacheStore {
     let evictedKeyCount = 0
     for (const evictionKey of changedKeys) {
       this.recentChanges.recordChange(evictionKey)
-      for (const key of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
-        const removedSuccess = this.remove('success', key)
-        const removedDenial = this.remove('denial', key)
+      for (const cacheKey of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
+        const removedSuccess = this.remove('success', cacheKey)
+        const removedDenial = this.remove('denial', cacheKey)
         if (removedSuccess || removedDenial) evictedKeyCount++
       }
       this.cacheKeysByEvictionKey.delete(evictionKey)

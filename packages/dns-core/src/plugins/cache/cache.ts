@@ -2,15 +2,15 @@
 // - An entry is evicted as soon as cluster data that it depends on changes. An *eviction key*, such as
 //   `NAMESPACE/SERVICE`, names such data.
 // - The server may keep the bytes of a response (a *pre-encoded response*) and resend them without running the plugin
-//   chain. It does so for the kubernetes plugin's answers, and for cache hits while an `ItemResendPermit` allows it.
+//   chain. It does so for the kubernetes plugin's answers, and for cache hits while serve-item.ts permits it.
 //
 // This file looks up the query. serve-item.ts handles a hit, and query-and-store.ts a miss.
 //
 // `ports` is the plugin's interface to the clock, timers and metrics. `context.answeredBy` carries information about
-// the current reply between the plugins and the server. `whenReady` is `then` for a value that may not be a promise.
+// the current reply between the plugins and the server.
 
 import { findCoveringAncestor } from '../../chain/covering-ancestor.ts'
-import type { Context, Plugin } from '../../chain/plugin.ts'
+import type { Plugin, ServerFacts } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
 import { foldName, isAnyZoneAtOrBelow, longestMatchingZone } from '../../message/name.ts'
@@ -91,11 +91,17 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
 }
 
 /** Reports whether this is an A or AAAA query below a cluster name that the kubernetes plugin knows not to exist. */
-function isBelowMissingName(name: string, type: number, server: Context['server']): boolean {
-  // Both fields hold the kubernetes plugin's cluster data, if its responses may be pre-encoded: `hot` for the queries
-  // of clients, and `searched` for those that `autopath` generates.
-  const cluster = server.hot ?? server.searched
+function isBelowMissingName(name: string, type: number, server: ServerFacts): boolean {
+  const cluster = clusterDataOf(server)
   return cluster !== undefined && findCoveringAncestor(name, type, cluster) !== undefined
+}
+
+/**
+ * Returns the kubernetes plugin's cluster data, if its responses may be pre-encoded. The server has it in `hot` for the
+ * queries of clients, and in `searched` for those that `autopath` generates.
+ */
+function clusterDataOf(server: ServerFacts): ServerFacts['hot' | 'searched'] {
+  return server.hot ?? server.searched
 }
 
 /** Returns a compact key: one character each for the type, the class, and the DO and CD bits, followed by the name. */

@@ -50,6 +50,7 @@ export class ItemQueue {
 }
 
 function estimateItemBytes({ key, packedReply, evictionKeys }: CacheItem): number {
-  // The key is counted at two bytes per character. `packedReply` is the response in wire format, one byte per character.
+  // The key is counted at two bytes per character. `packedReply` is the response in wire format, one byte per
+  // character.
   return itemOverheadBytes + 2 * key.length + packedReply.length + evictionKeyBytes * evictionKeys.length
 }

@@ -9,27 +9,34 @@ import { targetOf } from '../../message/record.ts'
 import { rcode } from '../../message/record-types.ts'
 import { emptyReply, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
+import { createCacheItem } from './cache-item.ts'
+import { type CacheState, metricLabelsWithType } from './cache-state.ts'
+import { cacheTypeOf } from './cache-store.ts'
+import { packReply } from './packed-reply.ts'
 import {
   type ClassifiedReply,
   classifyReply,
   computeCacheTtl,
-  createCacheItem,
   isDefinitiveAnswer,
   isPositiveAnswer,
   isStorable,
   withoutOpt,
   withUniformTtl,
-} from './cache-item.ts'
-import { type CacheState, metricLabelsWithType } from './cache-state.ts'
-import { cacheTypeOf } from './cache-store.ts'
-import { packReply } from './packed-reply.ts'
+} from './reply-rules.ts'
 
 /**
- * The reason for querying the later plugins:
- * - `bypass`: the reply will not be stored.
- * - `miss`: the cache has no entry.
- * - `verify`: a stale entry is verified before it is served.
- * - `prefetch`, `serveStale`: an entry is refreshed in the background.
+ * The reason for querying the later plugins. It decides which replies are stored, and whether a stored success removes
+ * the denial (such as NXDOMAIN) that the cache has for the same query:
+ *
+ * | reason     | occasion                                        | stores                 | removes the denial    |
+ * | ---------- | ----------------------------------------------- | ---------------------- | --------------------- |
+ * | `bypass`   | the reply is not worth caching                  | nothing                | no                    |
+ * | `miss`     | the cache has no item                           | any storable reply     | no                    |
+ * | `prefetch` | a fresh item is refreshed in the background     | any storable reply     | yes                   |
+ * | `stale`    | an expired item is refreshed in the background  | NOERROR and NXDOMAIN   | yes                   |
+ * | `verify`   | an expired item is checked before it is served  | NOERROR and NXDOMAIN   | if it has a timeout   |
+ *
+ * `serve_stale_policy prefer_positive` changes the last two columns; see `shouldStore` and `replacesDenial`.
  */
 type QueryReason = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
@@ -116,6 +123,7 @@ function storeReply(
   const { reply, replyKind } = classified
   if (!store.isCachingEnabled(replyKind, query.name)) return
   context.answeredBy.isCacheable = true
+  // `received` is the upstream's response, if `forward` produced the reply.
   const { received, aliases = [] } = context.answeredBy
   const evictionKeys = evictionKeysOf(state, query, reply, aliases)
   if (evictionKeys.some((evictionKey) => store.recentChanges.hasChangedSince(evictionKey, changeCountAtQuery))) return
@@ -133,7 +141,10 @@ function storeReply(
   ports.metrics.set('coredns_cache_entries', metricLabelsWithType(state, context, 'denial'), store.size('denial'))
 }
 
-/** Returns the eviction keys of a reply. `aliases` are the names that later plugins looked up to build it. */
+/**
+ * Returns the eviction keys of a reply, which name the cluster data that it depends on, such as `NAMESPACE/SERVICE`.
+ * `aliases` are the names that later plugins looked up to build it.
+ */
 function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: readonly Name[]): string[] {
   const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
   const watchingPlugins = state.watchingPlugins.filter((watchingPlugin) => watchingPlugin.mayAffect(query, aliases))

@@ -4,8 +4,8 @@
 const maxKeys = 4096
 
 /**
- * Remembers when each eviction key last changed. The cache reads `changeCount` before it passes a query on, and gives that
- * value to `hasChangedSince` when the reply arrives.
+ * Remembers when each eviction key last changed. The cache reads `changeCount` before it passes a query on, and gives
+ * that value to `hasChangedSince` when the reply arrives.
  */
 export class RecentChanges {
   /** A logical clock that is incremented on every change. */

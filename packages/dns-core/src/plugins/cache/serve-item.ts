@@ -1,15 +1,15 @@
-// Answers a query from a cached item, for cache.ts. Implements `prefetch` and `serve_stale`, and decides how long the
-// server may resend a hit as a pre-encoded response.
+// Answers a query from a cached item, for cache.ts. Implements `prefetch`, which refreshes a popular item before it
+// expires, and `serve_stale`, which serves an expired item while it is refreshed.
 
-import type { Context, ResendPermit } from '../../chain/plugin.ts'
+import type { Context } from '../../chain/plugin.ts'
 import { type Eventually, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import type { Reply } from '../../message/reply.ts'
-import type { CacheConfig } from './cache-config.ts'
-import { type CacheItem, remainingTtlSeconds, replacesStale, withUniformTtl } from './cache-item.ts'
-import { type CacheState, cacheMetricLabels, metricLabelsWithType } from './cache-state.ts'
-import { cacheTypeOf } from './cache-store.ts'
+import { type CacheItem, countHit, isNearExpiry, remainingTtlSeconds } from './cache-item.ts'
+import { type CacheState, cacheMetricLabels } from './cache-state.ts'
+import { allowResend } from './item-resend-permit.ts'
 import { queryAndStore } from './query-and-store.ts'
+import { replacesStale, withUniformTtl } from './reply-rules.ts'
 
 /** Answers from a cached item, and starts a refresh if it is stale or due for a prefetch. */
 export function serveItem(
@@ -28,16 +28,21 @@ export function serveItem(
     const remainingTtl = isStale ? (config.serveStale?.ttlSeconds ?? 0) : secondsLeft
     return replyOutcome(withUniformTtl(query, reply, config.keepsTtl ? item.ttlSeconds : remainingTtl))
   }
-  if (secondsLeft > 0) {
-    countHit(config, item, nowMs)
-    // Near its expiry, an item's hits must pass through this function, so that one can start the prefetch.
-    if (!isNearExpiry(config, item, secondsLeft)) allowResend(state, item, context)
-    else if (item.recentHitCount >= (config.prefetch?.minHits ?? 0))
-      refreshInBackground(state, item, query, context, 'prefetch')
+  const isFresh = secondsLeft > 0
+  if (!isFresh) {
+    if (config.serveStale?.mode === 'verify') return verifyThenServe(state, item, query, context, serveStored)
+    refreshInBackground(state, item, query, context, 'stale')
     return serveStored()
   }
-  if (config.serveStale?.mode === 'verify') return verifyThenServe(state, item, query, context, serveStored)
-  refreshInBackground(state, item, query, context, 'stale')
+  countHit(config, item, nowMs)
+  if (!isNearExpiry(config, item, secondsLeft)) {
+    // The server may resend this response without running the plugins. Near the expiry it may not, because a hit must
+    // then pass through this function to start the prefetch.
+    allowResend(state, item, context)
+    return serveStored()
+  }
+  const isPopular = item.recentHitCount >= (config.prefetch?.minHits ?? 0)
+  if (isPopular) refreshInBackground(state, item, query, context, 'prefetch')
   return serveStored()
 }
 
@@ -99,66 +104,4 @@ function endRefresh(state: CacheState, item: CacheItem, query: Query, outcome: O
   const isReplaced = outcome.kind === 'reply' && replacesStale(query, outcome.reply, state.config.prefersPositive)
   if (!isReplaced && recheckMs > 0) item.nextRefreshAtMs = state.ports.nowMs() + recheckMs
   return isReplaced
-}
-
-/** Allows the server to resend this hit as a pre-encoded response. */
-function allowResend(state: CacheState, item: CacheItem, context: Context): void {
-  if (item.isSuperseded) return
-  item.resendPermit ??= new ItemResendPermit(state, item, context)
-  context.answeredBy.repeat = item.resendPermit
-}
-
-/** Allows answering from an item without the chain, until it expires, is superseded, or may be due for a prefetch. */
-class ItemResendPermit implements ResendPermit {
-  private readonly state: CacheState
-  private readonly item: CacheItem
-  private readonly requestCounter: { value: number }
-  private readonly hitCounter: { value: number }
-  private endListeners: readonly ((permit: ResendPermit) => void)[] = []
-
-  constructor(state: CacheState, item: CacheItem, context: Context) {
-    const { metrics } = state.ports
-    this.state = state
-    this.item = item
-    this.requestCounter = metrics.counter('coredns_cache_requests_total', cacheMetricLabels(state, context))
-    this.hitCounter = metrics.counter(
-      'coredns_cache_hits_total',
-      metricLabelsWithType(state, context, cacheTypeOf(item.replyKind)),
-    )
-  }
-
-  /** Counts a hit and returns the TTL to send, or `undefined` if the query must go through the chain. */
-  take(): number | undefined {
-    const { item } = this
-    const { config, ports } = this.state
-    const nowMs = ports.nowMs()
-    const secondsLeft = remainingTtlSeconds(item, nowMs)
-    if (secondsLeft <= 0 || item.isSuperseded || isNearExpiry(config, item, secondsLeft)) return undefined
-    countHit(config, item, nowMs)
-    this.requestCounter.value++
-    this.hitCounter.value++
-    return config.keepsTtl ? item.ttlSeconds : secondsLeft
-  }
-
-  /** Registers a listener for `end`, which is called when the item is replaced or evicted. */
-  onEnd(listener: (permit: ResendPermit) => void): void {
-    if (!this.endListeners.includes(listener)) this.endListeners = this.endListeners.concat(listener)
-  }
-
-  end(): void {
-    for (const listener of this.endListeners) listener(this)
-  }
-}
-
-/** Counts a hit toward the `prefetch` threshold. The count restarts after more than `maxHitGapMs` without a hit. */
-function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): void {
-  if (prefetch === undefined || prefetch.minHits <= 0) return
-  item.recentHitCount = nowMs - item.lastHitAtMs > prefetch.maxHitGapMs ? 1 : item.recentHitCount + 1
-  item.lastHitAtMs = nowMs
-}
-
-/** Reports whether an item's remaining TTL is within the prefetch percentage. */
-function isNearExpiry({ prefetch }: CacheConfig, item: CacheItem, secondsLeft: number): boolean {
-  if (prefetch === undefined || prefetch.minHits <= 0) return false
-  return secondsLeft <= Math.ceil((prefetch.remainingTtlPercent / 100) * item.ttlSeconds)
 }

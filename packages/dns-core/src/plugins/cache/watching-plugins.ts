@@ -14,8 +14,8 @@ export interface WatchingPlugin {
 }
 
 /**
- * Returns the block's plugins that watch objects, and calls `evictDependents` with a plugin's eviction key whenever its answers
- * may have changed. `plugins` must be in the order in which they handle a query.
+ * Returns the block's plugins that watch objects, and calls `evictDependents` with a plugin's eviction key whenever its
+ * answers may have changed. `plugins` must be in the order in which they handle a query.
  */
 export function subscribeToWatchingPlugins(
   plugins: readonly NamedPlugin[],
