@@ -1,11 +1,11 @@
-// Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
+// Parses the `forward` directive, for forward.ts (CoreDNS plugin/forward/setup.go).
 // The syntax is `forward FROM TO... { PROPERTIES }`. `input.fail` rejects the Corefile, and `input.failPlain` does so
 // without a file position. Neither throws, so parsing continues with a default. COMPAT marks behaviour that exists only
 // to match CoreDNS.
 
 import { printGoDuration } from '@kubewire/kube-model'
-import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
-import type { ExchangeOptions, Upstream } from '../../chain/ports.ts'
+import type { ConfigureInput } from '../../chain/plugin-definition.ts'
+import type { ExchangeOptions } from '../../chain/ports.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { parseZones } from '../../corefile/zones.ts'
 import { parseGoIp } from '../../kube/go-ip.ts'
@@ -13,6 +13,9 @@ import type { Name } from '../../message/name.ts'
 import { rcode } from '../../message/record-types.ts'
 import { parseRcodeMnemonic } from '../shared/mnemonics.ts'
 import { parseIntegerOrError, pathAtRoot, readDurationArgument, readIntegerArgument } from '../shared/zone-arguments.ts'
+import { parseUpstream, upstreamHostNameOf } from './upstream-address.ts'
+
+export { parseUpstream } from './upstream-address.ts' // MOVED
 
 /** How the next upstream is chosen. */
 export type ForwardPolicy = 'random' | 'round_robin' | 'sequential'
@@ -58,102 +61,8 @@ export interface ForwardConfig {
   readonly method: 'GET' | 'POST'
 }
 
-const unlimited = Number.POSITIVE_INFINITY
-
-/**
- * The properties of a `forward` block, with their minimum and maximum number of arguments. With
- * `readsExtraArgumentAsProperty`, an extra argument is reported as an unknown property, as in CoreDNS.
- */
-export const forwardProperties: { readonly [name: string]: PropertySpec } = {
-  except: { min: 1, max: unlimited, syntax: 'ZONES...', summary: 'Names that are not forwarded.' },
-  force_tcp: { min: 0, max: 0, syntax: '', summary: 'Always uses TCP to the upstream.' },
-  prefer_udp: { min: 0, max: 0, syntax: '', summary: 'Tries UDP first, even for queries received over TCP.' },
-  expire: { min: 1, max: 1, syntax: 'DURATION', summary: 'Idle time after which a connection is closed, default 10s.' },
-  max_age: { min: 1, max: 1, syntax: 'DURATION', summary: 'Age after which a connection is no longer reused.' },
-  max_fails: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'N',
-    summary: 'Failed health checks in a row before an upstream is unhealthy, default 2.',
-  },
-  max_connect_attempts: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'N',
-    summary: 'Attempts for one query, default two per upstream.',
-  },
-  max_idle_conns: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'N',
-    summary: 'Idle connections kept, 0 without limit.',
-  },
-  read_timeout: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'DURATION',
-    summary: 'Timeout for one upstream response, default 2s.',
-  },
-  tls: { min: 0, max: 3, syntax: '[CERT KEY [CA]]', summary: 'TLS to upstreams with tls://.' },
-  tls_servername: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'NAME',
-    summary: 'Name in the certificate of the upstream.',
-  },
-  policy: { min: 1, max: 1, syntax: 'random|round_robin|sequential', summary: 'Order of upstreams.' },
-  health_check: {
-    min: 1,
-    max: 4,
-    syntax: 'DURATION [no_rec] [domain NAME]',
-    summary: 'Interval of health checks, default 0.5s.',
-  },
-  max_concurrent: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'N',
-    summary: 'Maximum concurrent queries; further ones get REFUSED.',
-  },
-  next: {
-    min: 1,
-    max: unlimited,
-    syntax: 'RCODE...',
-    summary: 'Response codes that pass the query to the next forward directive.',
-  },
-  next_on_nodata: { min: 0, max: 0, syntax: '', summary: 'NODATA passes the query to the next forward directive.' },
-  failfast_all_unhealthy_upstreams: {
-    min: 0,
-    max: 0,
-    syntax: '',
-    summary: 'Answers SERVFAIL immediately when all upstreams are unhealthy.',
-  },
-  failover: {
-    min: 1,
-    max: unlimited,
-    syntax: 'RCODE...',
-    summary: 'Response codes after which the next upstream is tried.',
-  },
-  resolver: { min: 1, max: unlimited, syntax: 'IP...', summary: 'Servers that resolve host names of upstreams.' },
-  source_address: {
-    min: 1,
-    max: 1,
-    readsExtraArgumentAsProperty: true,
-    syntax: 'IP',
-    summary: 'Address queries are sent from.',
-  },
-  doh_method: { min: 1, max: 1, syntax: 'GET|POST', summary: 'HTTP method for https:// upstreams.' },
-}
-
 /** The maximum number of upstreams in one directive. */
 const maxUpstreams = 15
-
-const defaultPorts = { dns: 53, tls: 853, https: 443 }
 
 /** Returns an input whose `fail` omits the file position. */
 function withoutPositions(input: ConfigureInput): ConfigureInput {
@@ -218,52 +127,6 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
 }
 
 /**
- * Parses a TO argument that is an IP address with an optional scheme and port. Returns `undefined` for anything else,
- * such as a file or a host name.
- */
-export function parseUpstream(text: string): Upstream | undefined {
-  // A TLS server name follows a `%`, before the port and any closing bracket. Move it to the end, so that the address
-  // and port can be parsed together: `[::1%dns.example]:853` becomes `[::1]:853%dns.example`.
-  const reordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
-  // `[SCHEME://]HOST[:PORT][%SERVER_NAME]`
-  const [, scheme = 'dns', hostAndPort = '', serverName] =
-    /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(reordered) ?? []
-  if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined
-  const { host, portText } = splitHostAndPort(hostAndPort)
-  const address = parseGoIp(host)
-  if (address === undefined) return undefined
-  const port = portText === undefined ? defaultPorts[scheme] : Number(portText)
-  return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
-}
-
-/** Splits `[IPV6]:PORT` or `IPV4:PORT`. The port is optional, and an IPv6 address without brackets cannot have one. */
-function splitHostAndPort(text: string): { host: string; portText: string | undefined } {
-  const match = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(text) ?? /^([0-9.]+)(?::([0-9]+))?$/.exec(text)
-  return { host: match?.[1] ?? text, portText: match?.[2] }
-}
-
-/** Returns the host name in a TO argument, or `undefined` for an IP address or other text, such as an absolute path. */
-export function upstreamHostNameOf(to: string): string | undefined {
-  const host = /^(?:[a-z0-9]+:\/\/)?([A-Za-z0-9_.-]+)(?::[0-9]+)?(?:%[^%]+)?$/.exec(to)?.[1]
-  return host === undefined || parseUpstream(to) !== undefined ? undefined : host
-}
-
-/**
- * Returns the upstream for a TO argument whose `host` resolved to `address`. For TLS and HTTPS, `serverName` is the
- * name to verify in the certificate, unless the argument has its own `%SERVER_NAME`.
- */
-export function buildResolvedUpstream(
-  to: string,
-  host: string,
-  address: string,
-  serverName: string,
-): Upstream | undefined {
-  const literal = address.includes(':') ? `[${address}]` : address
-  const upstream = parseUpstream(to.replace(host, literal))
-  return upstream === undefined || upstream.transport === 'dns' ? upstream : { serverName, ...upstream }
-}
-
-/**
  * Returns the upstream host names that must be resolved before a `forward` directive starts, each with the resolvers to
  * use.
  */
@@ -298,10 +161,10 @@ function parseDohMethod(input: ConfigureInput, token: DirectiveToken | undefined
   return token?.text === 'GET' ? 'GET' : 'POST'
 }
 
-function parsePolicy(input: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
+function parsePolicy(inputWithPosition: ConfigureInput, token: DirectiveToken | undefined): ForwardPolicy {
   const text = token?.text ?? 'random'
   if (text === 'random' || text === 'round_robin' || text === 'sequential') return text
-  if (token !== undefined) input.fail(`unknown policy '${text}'`, token)
+  if (token !== undefined) inputWithPosition.fail(`unknown policy '${text}'`, token)
   return 'random'
 }
 
@@ -324,16 +187,16 @@ function parseHealthCheck(
 }
 
 function parseHealthCheckDomain(
-  input: ConfigureInput,
+  inputWithPosition: ConfigureInput,
   keyword: DirectiveToken,
   name: DirectiveToken | undefined,
 ): Name {
   if (name === undefined) {
-    input.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
+    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
     return '.'
   }
   const zone = parseZones(name.text)?.[0]
-  if (zone === undefined) input.failPlain(`health_check: invalid domain name ${name.text}`)
+  if (zone === undefined) inputWithPosition.failPlain(`health_check: invalid domain name ${name.text}`)
   return zone ?? '.'
 }
 

@@ -13,16 +13,11 @@ import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
 import { nameserversOf } from '../shared/resolv-conf.ts'
 import { pathAtRoot } from '../shared/zone-arguments.ts'
-import {
-  buildResolvedUpstream,
-  configureForward,
-  type ForwardConfig,
-  forwardProperties,
-  parseUpstream,
-  upstreamHostNameOf,
-} from './forward-config.ts'
-import { queryDeadlineMs } from './query-upstreams.ts'
+import { configureForward, type ForwardConfig } from './forward-config.ts'
+import { forwardProperties } from './forward-properties.ts'
+import { queryDeadlineMs, type UpstreamAttempt } from './query-upstreams.ts'
 import { SharedExchanges } from './shared-exchanges.ts'
+import { buildResolvedUpstream, parseUpstream, upstreamHostNameOf } from './upstream-address.ts'
 import { createMonitoredUpstream } from './upstream-health.ts'
 
 export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin({
@@ -121,35 +116,45 @@ function forwardByFirstMatch(
   }
   forwarder.concurrentQueries++
   return forwarder.exchanges.send(query, context.acceptsEncoded === true).then(
-    ({ result, upstream }): Eventually<Outcome> => {
+    (attempt): Eventually<Outcome> => {
       forwarder.concurrentQueries--
-      if (result.kind === 'outOfMemory') {
-        ports.metrics.add('kubewire_dns_shed_total', ['query'])
-        return failOutcome(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
-      }
-      if (upstream !== undefined && hasMetadataLabels(context.metadata))
+      const { result, upstream } = attempt
+      if (result.kind !== 'outOfMemory' && upstream !== undefined && hasMetadataLabels(context.metadata))
         context.metadata.set('forward/upstream', () => upstream.hostPort)
-      // The upstream's response was for a different question.
-      if (result.kind === 'mismatch') return replyOutcome({ ...emptyReply, rcode: rcode.FORMERR })
-      // `unreached` lets the diagnostic command `dns explain` name the upstreams that could not be reached.
-      if (result.kind === 'error')
-        return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
-      if (index + 1 < forwarders.length && passesToNextDirective(config, result.reply)) {
+      const hasNextDirective = index + 1 < forwarders.length
+      if (result.kind === 'reply' && hasNextDirective && passesToNextDirective(config, result.reply))
         return forwardByFirstMatch(forwarders, index + 1, query, context)
-      }
-      // Lets the cache store the received bytes without encoding the reply again.
-      context.answeredBy.received = result
-      // To save decoding, the records may stay in wire format if the earlier plugins accept that (`acceptsEncoded`).
-      // The upstream's question must also have the client's letter case, because compressed names in the records point
-      // into the question.
-      const canRelay = context.acceptsEncoded && result.question?.name === query.name
-      return replyOutcome(canRelay ? result.reply : withDecodedRecords(result.reply))
+      return outcomeOfAttempt(forwarder, attempt, query, context)
     },
     (cause: unknown) => {
       forwarder.concurrentQueries--
       throw cause
     },
   )
+}
+
+/** Converts the upstream's reply, or the reason why there is none, to the plugin's outcome. */
+function outcomeOfAttempt(
+  { config, ports }: Forwarder,
+  { result }: UpstreamAttempt,
+  query: Query,
+  context: Context,
+): Outcome {
+  if (result.kind === 'outOfMemory') {
+    ports.metrics.add('kubewire_dns_shed_total', ['query'])
+    return failOutcome(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
+  }
+  // The upstream's response was for a different question.
+  if (result.kind === 'mismatch') return replyOutcome({ ...emptyReply, rcode: rcode.FORMERR })
+  // `unreached` lets the diagnostic command `dns explain` name the upstreams that could not be reached.
+  if (result.kind === 'error') return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
+  // Lets the cache store the received bytes without encoding the reply again.
+  context.answeredBy.received = result
+  // To save decoding, the records may stay in wire format if the earlier plugins accept that (`acceptsEncoded`). The
+  // upstream's question must also have the client's letter case, because compressed names in the records point into the
+  // question.
+  const canRelay = context.acceptsEncoded && result.question?.name === query.name
+  return replyOutcome(canRelay ? result.reply : withDecodedRecords(result.reply))
 }
 
 /** Reports whether the query already has metadata labels, which shows that the `metadata` plugin collects them. */

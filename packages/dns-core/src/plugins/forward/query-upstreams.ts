@@ -20,7 +20,7 @@ export interface UpstreamGroup {
 
 /**
  * The result of an attempt, and the upstream that it went to. `mismatch` is a response to a different question (RFC
- * 5452 §9.1). `outOfMemoryAttempt` means that the memory budget had no room for the query at any upstream.
+ * 5452 §9.1). `outOfMemory` means that the memory budget had no room for the query at any upstream.
  */
 export interface UpstreamAttempt {
   readonly result: ExchangeResult | { readonly kind: 'mismatch' } | { readonly kind: 'outOfMemory' }
@@ -73,8 +73,7 @@ export async function queryUpstreams(
   // These two are reset for each round, which is one pass over all upstreams.
   let downCount = 0
   let outOfMemoryCount = 0
-  // The amount that the query takes from the memory budget while it waits.
-  const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + ednsOptionBytes * (query.edns?.options.length ?? 0)
+  const reservedBytes = estimatePendingBytes(query)
   let lastAttempt = noHealthyUpstreamAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxFailedAttempts; i++) {
     const positionInRound = i % upstreams.length
@@ -136,6 +135,11 @@ export async function queryUpstreams(
     if (failovers >= upstreams.length) break
   }
   return lastAttempt
+}
+
+/** Returns the amount that a query takes from the memory budget while it waits. */
+function estimatePendingBytes({ sizeBytes, edns }: Query): number {
+  return pendingQueryBytes + 2 * sizeBytes + ednsOptionBytes * (edns?.options.length ?? 0)
 }
 
 /** Returns the number of failed exchanges after which a query gives up. `max_connect_attempts 0` means no limit. */

@@ -1,6 +1,8 @@
-// Merges identical concurrent queries of the `forward` plugin into one upstream exchange. A query can join an exchange
-// only during its first 100 ms. If there is no reply by then, one more exchange is started for the queries that joined,
-// so that they need not wait for the timeout of a lost packet.
+// Merges identical concurrent queries of the `forward` plugin, so that only the first is sent upstream. An *exchange*
+// in this file is all the work for that first query, including its retries and failover to other upstreams.
+//
+// A query can join an exchange only during its first 100 ms. If there is no reply by then, one more exchange is started
+// for the queries that joined, so that they need not wait for the timeout of a lost packet.
 
 import type { Query } from '../../message/query.ts'
 import { opcode, rrType } from '../../message/record-types.ts'
@@ -15,10 +17,7 @@ const joinWindowMs = 100
 /** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
-/**
- * One call of `queryUpstreams`, which may try several upstreams. Its result is an `UpstreamAttempt`: the reply or error, and
- * the upstream that it came from.
- */
+/** One call of `queryUpstreams`. Its result is the reply or error, with the upstream that it came from. */
 interface Exchange {
   readonly startMs: number
   /** The upstream that is currently being queried. `queryUpstreams` sets it. */
@@ -53,6 +52,8 @@ export class SharedExchanges {
     const joinedResult = runningExchange && this.tryJoinExchange(runningExchange, startMs, query, acceptsEncoded)
     if (joinedResult !== undefined) return joinedResult
     const exchange: Exchange = { startMs, upstream: undefined, firstResult: undefined, joinedResult: undefined }
+    // `queryUpstreams` keeps `exchange.upstream` up to date, so that a joining query reserves memory with that
+    // upstream.
     const result = queryUpstreams(group, query, acceptsEncoded, exchange)
     if (key === undefined) return result
     exchange.firstResult = result
@@ -77,8 +78,9 @@ export class SharedExchanges {
     const { firstResult, upstream } = exchange
     const windowLeftMs = exchange.startMs + joinWindowMs - nowMs
     if (windowLeftMs <= 0 || firstResult === undefined || upstream === undefined) return undefined
-    // `upstream.memoryAccount` is set if the server limits the memory of waiting queries. A joined query then reserves its
-    // share. If that reservation is later evicted to make room for other queries, the query ends with `outOfMemoryAttempt`.
+    // `upstream.memoryAccount` is set if the server limits the memory of waiting queries. A joined query then reserves
+    // its share. If that reservation is later evicted to make room for other queries, the query ends with
+    // `outOfMemoryAttempt`.
     const reservation = upstream.memoryAccount?.claim(joinedQueryBytes)
     if (upstream.memoryAccount !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])

@@ -18,8 +18,8 @@ export interface MonitoredUpstream {
   /** The memory account of the queries that wait for this upstream. Absent if there is no memory limit. */
   readonly memoryAccount: FairHolder | undefined
   /**
-   * Sends a query, and reserves `reservedBytes` of memory while it waits. Resolves to `undefined` if the reservation fails or
-   * is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
+   * Sends a query, and reserves `reservedBytes` of memory while it waits. Resolves to `undefined` if the reservation
+   * fails or is evicted. With `acceptsEncoded`, the reply's records may stay in wire format.
    */
   exchange(
     query: Query,
@@ -39,17 +39,17 @@ export interface MonitoredUpstream {
 /** An outage is logged after this many health checks fail in a row. Fewer failures may just be packet loss. */
 const outageThreshold = 3
 
+/** Wraps an upstream. `options` are the exchange options that all queries of its `forward` directive share. */
 export function createMonitoredUpstream(
   upstream: Upstream,
   config: ForwardConfig,
   ports: Ports,
   options: ExchangeOptions,
 ): MonitoredUpstream {
-  const { healthCheck, tlsServerName } = config
+  const { tlsServerName } = config
   // An upstream's own server name takes precedence over `tls_servername`.
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
   const hostPort = joinHostPort(upstream.address, upstream.port)
-  const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
   const variantsFor = ({ useTcp }: { useTcp: boolean }) => ({
     decoded: { ...options, useTcp, acceptsEncoded: false },
@@ -58,7 +58,40 @@ export function createMonitoredUpstream(
   const udpOptions = variantsFor({ useTcp: false })
   const tcpOptions = variantsFor({ useTcp: true })
   const memoryAccount = ports.pendingQueries?.holder()
-  let replyCount = 0
+  const exchangeWithinBudget = memoryAccount && createBudgetedExchange(target, memoryAccount, ports)
+  return {
+    hostPort,
+    memoryAccount,
+    exchange(query, useTcp, acceptsEncoded, reservedBytes) {
+      const variants = useTcp ? tcpOptions : udpOptions
+      const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
+      if (exchangeWithinBudget === undefined) return ports.exchange(target, query, exchangeOptions)
+      return exchangeWithinBudget(query, exchangeOptions, reservedBytes)
+    },
+    recordLatency(rcode, durationMs) {
+      ports.metrics.observe(
+        'coredns_proxy_request_duration_seconds',
+        ['forward', hostPort, rcodeName(rcode)],
+        durationMs / 1000,
+      )
+    },
+    ...createHealthChecker({ target, hostPort, memoryAccount, options }, config, ports),
+  }
+}
+
+/** The upstream that a health checker probes. */
+interface ProbedUpstream extends Pick<MonitoredUpstream, 'hostPort' | 'memoryAccount'> {
+  readonly target: Upstream
+  readonly options: ExchangeOptions
+}
+
+function createHealthChecker(
+  { target, hostPort, memoryAccount, options }: ProbedUpstream,
+  config: ForwardConfig,
+  ports: Ports,
+): Pick<MonitoredUpstream, 'isDown' | 'startProbing' | 'close'> {
+  const { healthCheck } = config
+  const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   let failedProbes = 0
   let isProbing = false
   let isClosed = false
@@ -87,13 +120,33 @@ export function createMonitoredUpstream(
       )
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', hostPort])
   }
-  // Runs an exchange while holding a reservation of `reservedBytes` in the upstream's account.
-  const exchangeWithinBudget = (
-    account: FairHolder,
-    reservedBytes: number,
-    query: Query,
-    exchangeOptions: ExchangeOptions,
-  ) =>
+  return {
+    isDown: () => config.maxFails > 0 && failedProbes > config.maxFails,
+    startProbing() {
+      if (isProbing || isClosed) return
+      isProbing = true
+      void probeOnce()
+    },
+    close() {
+      isClosed = true
+      cancelNextProbe()
+    },
+  }
+}
+
+type BudgetedExchange = (
+  query: Query,
+  options: ExchangeOptions,
+  reservedBytes: number,
+) => Promise<ExchangeResult | undefined>
+
+/**
+ * Returns a function that runs an exchange while it holds a reservation of `reservedBytes` in the upstream's account.
+ * Its result is `undefined` if the reservation fails or is evicted.
+ */
+function createBudgetedExchange(target: Upstream, account: FairHolder, ports: Ports): BudgetedExchange {
+  let replyCount = 0
+  return (query, exchangeOptions, reservedBytes) =>
     new Promise<ExchangeResult | undefined>((resolve, reject) => {
       const reservation = account.claim(reservedBytes)
       if (reservation === undefined) return resolve(undefined)
@@ -123,31 +176,4 @@ export function createMonitoredUpstream(
         onException(cause)
       }
     })
-  return {
-    hostPort,
-    memoryAccount,
-    exchange(query, useTcp, acceptsEncoded, reservedBytes) {
-      const variants = useTcp ? tcpOptions : udpOptions
-      const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
-      if (memoryAccount === undefined) return ports.exchange(target, query, exchangeOptions)
-      return exchangeWithinBudget(memoryAccount, reservedBytes, query, exchangeOptions)
-    },
-    recordLatency(rcode, durationMs) {
-      ports.metrics.observe(
-        'coredns_proxy_request_duration_seconds',
-        ['forward', hostPort, rcodeName(rcode)],
-        durationMs / 1000,
-      )
-    },
-    isDown: () => config.maxFails > 0 && failedProbes > config.maxFails,
-    startProbing() {
-      if (isProbing || isClosed) return
-      isProbing = true
-      void probeOnce()
-    },
-    close() {
-      isClosed = true
-      cancelNextProbe()
-    },
-  }
 }
