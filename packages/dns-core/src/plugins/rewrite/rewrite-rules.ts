@@ -61,6 +61,12 @@ export interface RewriteRule {
   apply(query: Query, metadata: MetadataLabels): RuleEffect | undefined
 }
 
+/** Reports whether a text has the form `PLUGIN/NAME` of a metadata label, a per-query value that a plugin provides. */
+export function isMetadataLabel(text: string): boolean {
+  const slash = text.indexOf('/')
+  return slash > 0 && slash < text.length - 1
+}
+
 /**
  * Applies the edits to a reply, last rule first, so that successive rewrites of a query are undone in turn (CoreDNS
  * plugin/rewrite/reverter.go). It skips `cname` edits. The caller applies those, because the new target must be
@@ -86,7 +92,7 @@ export function applyReplyEdits(reply: Reply, replyEdits: readonly ReplyEdit[]):
 }
 
 /**
- * Returns the DO bit after a rule. COMPAT: the bit is stored in the OPT record's TTL field, which CoreDNS's TTL rules
+ * Returns the DO bit after an edit. COMPAT: the bit is stored in the OPT record's TTL field, which CoreDNS's TTL rules
  * clamp like any other TTL. For example, a maximum TTL of 30 lowers the field from 0x8000 to 30, which clears the bit.
  */
 function clampDnssecOk(dnssecOk: boolean | undefined, replyEdit: ReplyEdit): boolean | undefined {

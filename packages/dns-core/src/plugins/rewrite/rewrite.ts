@@ -44,7 +44,9 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
   }),
 })
 
-/** Reports whether a rule might match a name that ends in `suffix`. Without a `requiredNameSuffix`, it may match any. */
+/**
+ * Reports whether a rule might match a name that ends in `suffix`. Without a `requiredNameSuffix`, it may match any.
+ */
 function mayMatchBelow({ requiredNameSuffix }: RewriteRule, suffix: string): boolean {
   if (requiredNameSuffix === undefined) return true
   return suffix.endsWith(requiredNameSuffix) || requiredNameSuffix.endsWith(suffix)
@@ -70,10 +72,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     if (hasStopped) break
   }
   if (rewrittenQuery !== query) {
-    rewrittenQuery = {
-      ...rewrittenQuery,
-      sizeBytes: query.sizeBytes + estimateQuerySizeBytes(rewrittenQuery) - estimateQuerySizeBytes(query),
-    }
+    rewrittenQuery = withUpdatedSize(rewrittenQuery, query)
     // `answeredBy` passes information back to earlier plugins, such as `log`.
     context.answeredBy.rewritten = rewrittenQuery
   }
@@ -81,23 +80,43 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
   // COMPAT: a matching `stop` rule counts as an edit, so a failure becomes a reply below even if nothing is changed.
   const editsReply = replyEdits.length > 0 || optionsToRevert.length > 0 || hasStopped
   if (!editsReply && echoedOptions === undefined) return context.next(rewrittenQuery)
-  // `whenResolved` waits for the later plugins if they return a promise. Their outcome is a `reply`, a `stream` of replies
-  // (a zone transfer), `fail` (only an rcode), `drop` (send nothing), or `next` (no plugin answered).
+  // `whenResolved` waits for the later plugins if they return a promise.
   return whenResolved(context.next(rewrittenQuery), (outcome) => {
-    if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
-    if (outcome.kind === 'stream') {
-      return { kind: 'stream', replies: outcome.replies.map((reply) => applyReplyEdits(reply, replyEdits)) }
-    }
     if (outcome.kind === 'fail' && !editsReply) {
       return echoedOptions === undefined ? outcome : { ...outcome, repeatedOptions: echoedOptions }
     }
-    // Convert a failure to a reply, so that `rcode` rules apply to it.
-    const reply =
-      outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
-    return whenResolved(rewriteCnameTarget(reply, replyEdits, rewrittenQuery, context), (resolvedReply) =>
-      replyOutcome(withEchoedOptions(applyReplyEdits(resolvedReply, replyEdits), echoedOptions, query, rewrittenQuery)),
-    )
+    return editOutcome(outcome, replyEdits, echoedOptions, query, rewrittenQuery, context)
   })
+}
+
+/** Adjusts the size of a rewritten query by the bytes that the rules added to `original` or removed from it. */
+function withUpdatedSize(rewrittenQuery: Query, original: Query): Query {
+  const sizeBytes = original.sizeBytes + estimateQuerySizeBytes(rewrittenQuery) - estimateQuerySizeBytes(original)
+  return { ...rewrittenQuery, sizeBytes }
+}
+
+/**
+ * Applies the reply edits to the outcome of the later plugins. That is a `reply`, a `stream` of replies (a zone
+ * transfer), `fail` (only an rcode), `drop` (send nothing), or `next` (no plugin answered).
+ */
+function editOutcome(
+  outcome: Outcome,
+  replyEdits: readonly ReplyEdit[],
+  echoedOptions: readonly EdnsOption[] | undefined,
+  query: Query,
+  rewrittenQuery: Query,
+  context: Context,
+): Eventually<Outcome> {
+  if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
+  if (outcome.kind === 'stream') {
+    return { kind: 'stream', replies: outcome.replies.map((reply) => applyReplyEdits(reply, replyEdits)) }
+  }
+  // Convert a failure to a reply, so that `rcode` rules apply to it.
+  const reply =
+    outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
+  return whenResolved(rewriteCnameTarget(reply, replyEdits, rewrittenQuery, context), (resolvedReply) =>
+    replyOutcome(withEchoedOptions(applyReplyEdits(resolvedReply, replyEdits), echoedOptions, query, rewrittenQuery)),
+  )
 }
 
 /**
