@@ -20,22 +20,26 @@ export interface Reply {
   readonly authority: readonly DnsRecord[]
   /** The additional section, excluding the OPT record. */
   readonly additional: readonly DnsRecord[]
-  /**
-   * EDNS options from a plugin or an upstream. If set, the reply has its own OPT record, which is sent even to clients
-   * without EDNS.
-   */
+
+  // A reply may have its own OPT record, which the next three fields describe. It has one if `ednsOptions` is set.
+
+  /** The options of the own OPT record, from a plugin or an upstream. It is sent even to clients without EDNS. */
   readonly ednsOptions?: readonly EdnsOption[]
   /**
-   * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO
-   * in an OPT record that a plugin creates, so `extendedErrorFields` below and the `nsid` plugin set this field.
+   * Whether the own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO in an OPT
+   * record that a plugin creates, so `extendedErrorFields` below and the `nsid` plugin set this field.
    */
   readonly saysDnssecOk?: boolean
-  /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
+  /** The UDP size that the own OPT record advertises to clients without EDNS. */
   readonly ednsSize?: number
+
+  // The next two fields adjust what the response otherwise takes from the query's OPT record.
+
   /** The query's options to echo if the reply has no OPT record of its own. The `rewrite` plugin sets them. */
   readonly repeatedOptions?: readonly EdnsOption[]
   /** A UDP size below the query's, which the reply advertises and must fit. The `bufsize` plugin sets it. */
   readonly udpSize?: number
+
   /**
    * The records in wire format, which saves decoding an upstream's response. If set, `answer`, `authority` and
    * `additional` are empty. Only plugins and callers that opt in with their `acceptsEncoded` flag receive such replies.

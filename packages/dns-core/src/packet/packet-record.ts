@@ -48,7 +48,7 @@ function convertViaWireFormat(record: Answer): DnsRecord | undefined {
 }
 
 /**
- * Reports whether `decoded` preserves `given`. It ignores letter case, and allows for what decoding does: adding
+ * Reports whether `decoded` preserves `original`. It ignores letter case, and allows for what decoding does: adding
  * defaults, dropping the final dot of a name, sorting lists of types, and returning TXT data as a list of Buffers.
  */
 function survivesRoundTrip(original: unknown, decoded: unknown): boolean {

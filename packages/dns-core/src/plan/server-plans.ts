@@ -10,6 +10,7 @@ import { type Corefile, type CorefileSurroundings, parseCorefile } from '../core
 import { parseBlockKey } from '../corefile/zones.ts'
 import { unsupportedPlugins } from '../plugins/registry.ts'
 import { checkDirectives, didYouMeanSuffix } from './check-directives.ts'
+import { duplicateZoneProblems } from './duplicate-zones.ts'
 import { orderPlugins } from './order-plugins.ts'
 
 /** One plugin of a block with its configuration. */
@@ -64,7 +65,7 @@ export function serverPlans(text: string, options: PlanOptions): ServerPlans {
   // All available plugins, built-in and custom, in chain order.
   const registry = orderPlugins(options.plugins ?? [])
   const value = corefile.blocks.map((block) => planBlock(block, options, registry, problems))
-  problems.push(...overlapProblems(value))
+  problems.push(...duplicateZoneProblems(value))
   return { value, problems }
 }
 
@@ -152,38 +153,4 @@ function tokensOf({ name, args, block }: Directive): unknown {
 function bindAddressesOf(plugins: readonly PlannedPlugin[]): readonly string[] {
   const config = plugins.find(({ definition }) => definition.name === 'bind')?.config
   return (config as { readonly addresses?: readonly string[] } | undefined)?.addresses ?? []
-}
-
-/** An empty `bind` list means all addresses, and so overlaps with any other. */
-function bindsOverlap(a: readonly string[], b: readonly string[]): boolean {
-  if (a.length === 0 || b.length === 0) return true
-  return a.some((address) => b.includes(address))
-}
-
-/**
- * Reports each zone that is defined twice with the same port and transport on overlapping addresses. A block with a
- * `view` serves only the queries that match it, so it may share its zone with any other block.
- */
-function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
-  const bindsByKey = new Map<string, readonly string[][]>()
-  const problems: Problem[] = []
-  for (const plan of plans) {
-    const hasView = plan.facts.directives.includes('view')
-    const blockKeys = new Set<string>()
-    for (const { scheme, zone, port } of plan.facts.keys) {
-      const key = `${scheme}://${zone}:${port}`
-      const earlierBinds = bindsByKey.get(key) ?? []
-      const isAlreadyDefined = blockKeys.has(key) || earlierBinds.some((bind) => bindsOverlap(bind, plan.bind))
-      if (isAlreadyDefined && !hasView) {
-        const object = { kind: 'Corefile', name: key }
-        const message = `cannot serve ${key} - it is already defined`
-        const fallback = 'the configuration is not used'
-        problems.push({ code: 'DNS_BLOCK_KEY', severity: 'error', object, path: '', message, fallback })
-      }
-      blockKeys.add(key)
-      // A block with a view is not recorded, so that it does not conflict with later blocks.
-      if (!hasView) bindsByKey.set(key, [...earlierBinds, [...plan.bind]])
-    }
-  }
-  return problems
 }

@@ -5,18 +5,25 @@
 //
 // The server may also store the bytes of a cached response ("pre-encode" it), and resend them without running any
 // plugin. An `autopath` response is correct only for clients with the same search path, so it is stored with a
-// `SameSearchPathCondition` condition, which the server checks for each client.
+// `SameSearchPathCondition`, which the server checks for each client.
 
-import { findCoveringAncestor } from '../chain/covering-ancestor.ts'
-import type { Context, Plugin, ResendCondition, ServerFacts } from '../chain/plugin.ts'
+import type { Context, Plugin, ServerFacts } from '../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Ports } from '../chain/ports.ts'
-import { foldName, isUnder, joinName, longestMatchingZone, type Name } from '../message/name.ts'
+import { foldName, isUnder, longestMatchingZone, type Name } from '../message/name.ts'
 import { type Eventually, failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../message/outcome.ts'
-import { type PeerAddress, type Query, queryOf } from '../message/query.ts'
+import type { Query } from '../message/query.ts'
 import { nameRecord } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
+import {
+  baseNameOf,
+  candidateOf,
+  createSearchState,
+  isKnownAbsent,
+  SameSearchPathCondition,
+  type SearchState,
+} from './autopath-resend.ts'
 import { searchDomainsOf } from './shared/resolv-conf.ts'
 import { zonesOrBlockDefault } from './shared/zone-arguments.ts'
 
@@ -83,9 +90,10 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         // The `plugin` label of CoreDNS's metrics is the plugin that writes the response.
         answeredBy.plugin = 'autopath'
         if (hasFoundName) ports.metrics.add('coredns_autopath_success_total', [server.server])
-        // The response may be pre-encoded only if it came from a single lookup (`skippedCount` is set), and the cache
-        // plugin allows resending the result of that lookup (`repeat` is set).
-        if (skippedCount !== undefined && answeredBy.repeat !== undefined)
+        // The response may be pre-encoded only if it came from a single lookup, which sets `skippedCount`, and the
+        // cache plugin allows resending the result of that lookup.
+        const cacheResendPermit = answeredBy.repeat
+        if (skippedCount !== undefined && cacheResendPermit !== undefined)
           answeredBy.condition = new SameSearchPathCondition(searchStateOf(server), query, firstDomain, skippedCount)
         return outcome
       })
@@ -140,92 +148,6 @@ function walkSearchPath(
     })
   }
   return tryCandidate(0, undefined)
-}
-
-/**
- * Reports whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or
- * Service. `searched` gives access to the kubernetes plugin's index of Namespaces and Services.
- */
-function isKnownAbsent(name: Name, type: number, { searched: cluster }: ServerFacts): boolean {
-  return cluster !== undefined && findCoveringAncestor(foldName(name), type, cluster) !== undefined
-}
-
-/** Returns the name that the client is resolving, by removing the first search domain from the query name. */
-function baseNameOf(name: Name, firstDomain: Name): string {
-  return name.slice(0, name.length - firstDomain.length).replace(/\.$/, '')
-}
-
-/** Appends a search domain to `base`. The empty entry at the end of a search path gives the bare name. */
-function candidateOf(base: string, domain: Name): Name {
-  return joinName(base, domain === '' ? '.' : domain)
-}
-
-/** The state that all `SameSearchPathCondition` conditions of one listener and zone share. */
-interface SearchState {
-  readonly server: ServerFacts
-  /** The counter of `coredns_autopath_success_total`. */
-  readonly successCounter: { value: number }
-  /** Incremented whenever a name may have been added or removed. */
-  changeCount: number
-  searchPathOf(query: Query): readonly Name[]
-}
-
-function createSearchState(
-  server: ServerFacts,
-  searchPathOf: SearchState['searchPathOf'],
-  { metrics }: Ports,
-): SearchState {
-  const successCounter = metrics.counter('coredns_autopath_success_total', [server.server])
-  const search: SearchState = { server, successCounter, changeCount: 0, searchPathOf }
-  const cluster = server.searched
-  cluster?.index.onChange(() => search.changeCount++)
-  // `cluster.skipped` represents the other plugins, which a pre-encoded response bypasses. They too can add names.
-  cluster?.skipped?.onChange?.(() => search.changeCount++)
-  return search
-}
-
-/**
- * The condition for resending a pre-encoded `autopath` response: the client's search path must still lead directly to
- * the same cache entry.
- */
-class SameSearchPathCondition implements ResendCondition {
-  private readonly search: SearchState
-  private readonly name: Name
-  private readonly type: number
-  /** The first search domain. It contains the client's namespace, and determines the other domains. */
-  private readonly firstDomain: Name
-  private readonly skippedCount: number
-  /** The value of `search.changeCount` when the skipped candidates were last verified, or -1 before that. */
-  private checkedChangeCount = -1
-
-  constructor(search: SearchState, { name, type }: Query, firstDomain: Name, skippedCount: number) {
-    this.search = search
-    this.name = name
-    this.type = type
-    this.firstDomain = firstDomain
-    this.skippedCount = skippedCount
-  }
-
-  /** Reports whether the response may be sent to this client. */
-  holdsFor(client: PeerAddress): boolean {
-    const { search, name, type, firstDomain } = this
-    const searchPath = search.searchPathOf(queryOf(name, type, { client }))
-    if (searchPath[0] !== firstDomain) return false
-    if (this.checkedChangeCount === search.changeCount) return true
-    const base = baseNameOf(name, firstDomain)
-    // The candidates that were skipped must still be known not to exist, and the next one must not be.
-    const firstPossibleIndex = searchPath.findIndex(
-      (domain) => !isKnownAbsent(candidateOf(base, domain), type, search.server),
-    )
-    if (firstPossibleIndex !== this.skippedCount) return false
-    this.checkedChangeCount = search.changeCount
-    return true
-  }
-
-  /** Counts a resent response as a success. */
-  count(): void {
-    this.search.successCounter.value++
-  }
 }
 
 /** Prepends a CNAME from the query name to the first owner name in the answer that differs from it. */

@@ -11,11 +11,11 @@ import { authoritativeReply } from '../message/reply.ts'
 import { readDurationWithoutPosition, readIntegerWithoutPosition } from './shared/zone-arguments.ts'
 
 interface ErraticConfig {
-  /** Every Nth query is dropped, starting with the first. Here and in the other `…Every` fields, 0 means never. */
+  /** Every Nth query is dropped, starting with the first. Here and in `delayEvery`, 0 means never. */
   readonly dropEvery: number
   readonly delayEvery: number
   readonly delayMs: number
-  /** Despite its name, this is applied as a bit mask; see `handle`. */
+  /** The AMOUNT of `truncate`. A reply is truncated if the query's number has none of these bits. 0 means never. */
   readonly truncateMask: number
   readonly sendsLargeAnswers: boolean
 }
@@ -119,8 +119,7 @@ function sampleZoneRecords(zone: string): readonly DnsRecord[] {
 /** Returns the AMOUNT of a property: 0 if the property is absent, and 2 if it has no number. */
 function parseAmount(input: ConfigureInput, line: Directive | undefined): number {
   if (line === undefined) return 0
-  // The `plain` functions report errors without a Corefile position. `ParseInt` is the Go function that CoreDNS names
-  // in its error message.
+  // `ParseInt` is the Go function that CoreDNS names in its error message.
   const value = readIntegerWithoutPosition(input, line.args[0], 'ParseInt') ?? 2
   if (value < 0) input.failPlain(`illegal amount value given ${JSON.stringify(line.args[0]?.text)}`)
   return value

@@ -4,7 +4,7 @@
 // `input.fail` rejects the Corefile but does not throw, so parsing continues with placeholder values. `ports` gives the
 // plugin its log and timers. `whenResolved` is `then` for a value that may not be a promise.
 
-import { printGoDuration as goDuration } from '@kubewire/kube-model'
+import { printGoDuration } from '@kubewire/kube-model'
 import type { Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Ports } from '../chain/ports.ts'
@@ -123,7 +123,7 @@ function createErrorsPlugin(consolidations: readonly ConsolidateRule[], ports: P
     if (count <= loggedCount) return
     ports.log(
       rule.level,
-      `plugin/errors: ${count} errors like '${rule.patternText}' occurred in last ${goDuration(rule.periodMs)}`,
+      `plugin/errors: ${count} errors like '${rule.patternText}' occurred in last ${printGoDuration(rule.periodMs)}`,
     )
   }
   /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */

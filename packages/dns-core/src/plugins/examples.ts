@@ -2,7 +2,7 @@
 // definitions to keep them out of the bundled programs.
 //
 // examples.test.ts runs each one against these fixtures, from which the expected answers come:
-// - The Service `teaServiceName` in the namespace `shop`, with cluster IP 10.96.4.4 and load balancer IP 203.0.113.7.
+// - The Service `tea` in the namespace `shop`, with cluster IP 10.96.4.4 and load balancer IP 203.0.113.7.
 // - The client, a Pod in `shop` with the address 192.0.2.1.
 // - The zone file /etc/zones/db.example.org, in which `www` is 192.0.2.80. The mock upstream serves the same zone.
 
@@ -73,7 +73,7 @@ rewrite edns0 local|nsid|subnet set|append|replace|unset [ARGUMENTS...] [revert]
   },
   autopath: {
     lines: `autopath @kubernetes\n${kubernetesWithVerifiedPods}`,
-    // The client looks up `teaServiceName.shop`, and its resolver appends the first search domain, `shop.svc.kubernetesDirective.local`.
+    // The client looks up `tea.shop`, and its resolver appends the first search domain, `shop.svc.cluster.local`.
     answers: ['tea.shop.shop.svc.cluster.local A', `${teaServiceName}.`],
   },
   acl: {

@@ -104,8 +104,8 @@ function createAutoPlugin(config: AutoConfig, ports: Ports): Plugin {
     const zone = isSameFile ? current : createServedZone({ path, reloadMs, reloadsByMtime: false })
     const error = loadZoneIfChanged(name, zone, ports)
     if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
-    // `loadZoneIfChanged` updates `zone.data` only on success, so a zone that is already served keeps its last valid data, and a
-    // new file that fails to load has none and is not added.
+    // `loadZoneIfChanged` updates `zone.data` only on success, so a zone that is already served keeps its last valid
+    // data, and a new file that fails to load has none and is not added.
     if (isSameFile || zone.data === undefined) return
     zones.set(name, zone)
     ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)

@@ -1,4 +1,4 @@
-// The code that the `trackedFile` and `auto` plugins share: loading and reloading zone files, and answering queries and
+// The code that the `file` and `auto` plugins share: loading and reloading zone files, and answering queries and
 // zone transfers from them. `Ports` is the plugins' interface for files, logs and metrics. COMPAT marks behaviour that
 // exists only to match CoreDNS.
 
@@ -134,9 +134,9 @@ export function createZonesPlugin(
       // A query that arose from following too many CNAMEs fails, unless it asks for the zone's own SOA or NS records.
       const asksForApexSoaOrNs = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
       if (!asksForApexSoaOrNs && exceedsCnameLimit(query)) return failOutcome(rcode.SERVFAIL)
-      const lookupExternal = (target: Name) => context.lookup(queryForCnameTarget(query, target))
+      const lookupViaServer = (target: Name) => context.lookup(queryForCnameTarget(query, target))
       const dnssecOk = query.edns?.dnssecOk ?? false
-      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, lookupViaServer: lookupExternal }
+      const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, lookupViaServer }
       return whenResolved(lookupZoneData(zoneQuery, name), (result) => outcomeOf(result, fallthrough, name))
     },
     transfer(zoneName) {

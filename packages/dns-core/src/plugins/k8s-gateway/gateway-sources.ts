@@ -2,7 +2,8 @@
 // DNSEndpoints and Nodes declare. This file has one *source* for each of these kinds: a function that returns the
 // addresses, load balancer hostnames or TXT values that a hostname resolves to.
 //
-// `cluster.index(kind, keysOf)` indexes the watched objects of a kind, and returns a function that finds them by key.
+// `cluster.index(kind, keysOfObject)` indexes the watched objects of a kind, and returns a function that finds them by
+// key.
 
 import {
   type EndpointSlice,
@@ -187,9 +188,9 @@ function loadBalancerTargets(
   { status }: Ingress | Service,
   { prefersLoadBalancerIp }: GatewayDirectiveConfig,
 ): readonly HostnameTarget[] {
-  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip: fallbackIp }): readonly HostnameTarget[] => {
-    if (prefersLoadBalancerIp && fallbackIp) return toTargets('address', [fallbackIp])
-    return hostname ? [{ kind: 'hostname', value: hostname, fallbackIp }] : toTargets('address', [fallbackIp])
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }): readonly HostnameTarget[] => {
+    if (prefersLoadBalancerIp && ip) return toTargets('address', [ip])
+    return hostname ? [{ kind: 'hostname', value: hostname, fallbackIp: ip }] : toTargets('address', [ip])
   })
 }
 

@@ -25,7 +25,7 @@ import {
 } from './gateway-config.ts'
 import { buildGatewayWatches } from './gateway-objects.ts'
 import { type HostnameSource, type HostnameTarget, sourceFactoriesByKind } from './gateway-sources.ts'
-import { allReady, resolveTargets, type TargetResolutionContext } from './resolve-targets.ts'
+import { allResolved, resolveTargets, type TargetResolutionContext } from './resolve-targets.ts'
 
 export const k8sGateway: PluginDefinition<GatewayBlockConfig> = definePlugin<GatewayBlockConfig>({
   name: 'k8s_gateway',
@@ -37,7 +37,7 @@ export const k8sGateway: PluginDefinition<GatewayBlockConfig> = definePlugin<Gat
   watch: ({ directives }) => buildGatewayWatches(directives),
   kubeconfig: ({ kubeconfig }) => kubeconfig,
   create({ directives, zones }, { cluster, log, resolveHost }) {
-    const servedZones = new Map<Name, GatewayZone>()
+    const servedZones = new Map<Name, PluginZone>()
     for (const config of directives) {
       const sources = config.resourceKinds.flatMap((kind) => {
         if (!sourceFactoriesByKind.has(kind))
@@ -46,22 +46,22 @@ export const k8sGateway: PluginDefinition<GatewayBlockConfig> = definePlugin<Gat
       })
       for (const zone of config.zones) servedZones.set(zone, { config, sources, zone })
     }
-    const zoneOf = (name: Name): GatewayZone | undefined => {
+    const zoneOf = (name: Name): PluginZone | undefined => {
       const zone = longestMatchingZone(zones, foldName(name))
       return zone === undefined ? undefined : servedZones.get(zone)
     }
     // Returns the targets of a name, or `undefined` outside the plugin's zones. `resolveTargets` uses it to avoid a
     // loop when a load balancer's hostname is itself in one of those zones.
     const targetsInPluginZones = (name: Name): readonly HostnameTarget[] | undefined => {
-      const gatewayZone = zoneOf(name)
-      return gatewayZone && findTargets(gatewayZone, name)
+      const pluginZone = zoneOf(name)
+      return pluginZone && findTargets(pluginZone, name)
     }
     return {
       handle(query, context) {
-        const gatewayZone = zoneOf(query.name)
-        return gatewayZone === undefined
+        const pluginZone = zoneOf(query.name)
+        return pluginZone === undefined
           ? dns.next
-          : answerInZone({ ...gatewayZone, query, context, targetsInPluginZones, resolveHost })
+          : answerInZone({ ...pluginZone, query, context, targetsInPluginZones, resolveHost })
       },
       // For names outside the zones, the server may resend a stored response without calling this plugin.
       ignores: (query) => zoneOf(query.name) === undefined,
@@ -70,36 +70,36 @@ export const k8sGateway: PluginDefinition<GatewayBlockConfig> = definePlugin<Gat
 })
 
 /** A zone with the settings of its directive, and the hostname lookups for the resource kinds that it serves. */
-interface GatewayZone {
+interface PluginZone {
   readonly config: GatewayDirectiveConfig
   readonly sources: readonly HostnameSource[]
   readonly zone: Name
 }
 
 /** A query, the zone that contains its name, and the functions with which load balancer hostnames are resolved. */
-type GatewayQuery = GatewayZone & TargetResolutionContext
+type PluginZoneQuery = PluginZone & TargetResolutionContext
 
 /** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
 const apexTtlSeconds = 60
 const addressTypes: readonly number[] = [rrType.A, rrType.AAAA]
 
-function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
+/**
+ * Answers a query in one of the plugin's zones. The primary name server's name, by default `dns1.kube-system.ZONE`, has
+ * only addresses, and no name exists below it. Any other name without targets may fall through to the next plugin.
+ * Otherwise the query type decides:
+ * - SOA: the zone's SOA. COMPAT: even if the name does not exist.
+ * - NS, for the zone itself: its name servers.
+ * - A, AAAA and TXT: the name's targets. Without any, a name below the zone gets NXDOMAIN.
+ * - Anything else: NODATA.
+ */
+function answerInZone(zoneQuery: PluginZoneQuery): Eventually<Outcome> {
   const { config, zone, query } = zoneQuery
   const name = foldName(query.name)
   const [primary] = config.nameServers
-  // A name server is configured as the `NAME.NAMESPACE` of its Service. The primary one's DNS name, by default
-  // `dns1.kube-system.ZONE`, resolves to that Service, and no name exists below it.
-  if (name === joinName(primary, zone)) {
-    if (!addressTypes.includes(query.type)) return negativeResponse(zoneQuery)
-    return whenResolved(resolveNameServerRecords(zoneQuery, primary, query), (records) =>
-      answerOrNodata(zoneQuery, records),
-    )
-  }
+  if (name === joinName(primary, zone)) return answerPrimaryNameServer(zoneQuery)
   if (isUnder(joinName(primary, zone), name)) return negativeResponse(zoneQuery, rcode.NXDOMAIN)
   const targets = findTargets(zoneQuery, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
-  // COMPAT: a SOA query gets the zone's SOA even if the name does not exist. From here on, only A, AAAA and TXT queries
-  // can get NXDOMAIN; other types get NODATA.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
   if (query.type === rrType.NS && name === zone) return answerNameServers(zoneQuery)
   const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT
@@ -112,12 +112,21 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   )
 }
 
+/** Answers for the primary name server. It is configured as the `NAME.NAMESPACE` of a Service, and resolves to it. */
+function answerPrimaryNameServer(zoneQuery: PluginZoneQuery): Eventually<Outcome> {
+  const { config, query } = zoneQuery
+  if (!addressTypes.includes(query.type)) return negativeResponse(zoneQuery)
+  return whenResolved(resolveNameServerRecords(zoneQuery, config.nameServers[0], query), (records) =>
+    answerOrNodata(zoneQuery, records),
+  )
+}
+
 /**
  * Returns the targets of a name: its addresses, load balancer hostnames and TXT values. The exact name is tried first,
- * and then a wildcard. For each, the resource kinds (Ingress, Service, …) are searched in the order of the `resourceKinds`
+ * and then a wildcard. For each, the resource kinds (Ingress, Service, …) are searched in the order of the `resources`
  * setting, and the first kind with a target wins. An object's hostname may omit the zone: `shop` matches `shop.ZONE`.
  */
-function findTargets({ sources, zone }: GatewayZone, name: Name): readonly HostnameTarget[] {
+function findTargets({ sources, zone }: PluginZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)
   const nameLabels = labelsOf(name)
   const labels = nameLabels.slice(0, nameLabels.length - zoneLabels.length)
@@ -132,8 +141,8 @@ function findTargets({ sources, zone }: GatewayZone, name: Name): readonly Hostn
   return []
 }
 
-/** Answers an A or AAAA query. If no target resolves, it may return a CNAME to a load balancer's hostname (`fallbackCname`). */
-function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
+/** Answers an A or AAAA query. If no target resolves, it may return a CNAME to a load balancer's hostname. */
+function answerAddresses(zoneQuery: PluginZoneQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
   const { config, query } = zoneQuery
   return whenResolved(resolveTargets(zoneQuery, targets), ({ addresses, fallbackCname }) =>
     fallbackCname === undefined
@@ -142,7 +151,7 @@ function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarg
   )
 }
 
-function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
+function answerNameServers(zoneQuery: PluginZoneQuery): Eventually<Outcome> {
   const { config, zone, query } = zoneQuery
   const answer = config.nameServers.map((relativeName) =>
     dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(relativeName, zone)),
@@ -152,7 +161,7 @@ function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
       resolveNameServerRecords(zoneQuery, relativeName, withQuestion(query, joinName(relativeName, zone), type)),
     ),
   )
-  return whenResolved(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
+  return whenResolved(allResolved(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
 /**
@@ -160,7 +169,7 @@ function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
  * the server's Service because that is the default hostname of a Service.
  */
 function resolveNameServerRecords(
-  zoneQuery: GatewayQuery,
+  zoneQuery: PluginZoneQuery,
   hostname: string,
   query: Query,
 ): Eventually<readonly DnsRecord[]> {
@@ -182,16 +191,16 @@ function distinctTargetValues(targets: readonly HostnameTarget[], kind: Hostname
   return [...new Set(targets.filter((target) => target.kind === kind).map(({ value }) => value))]
 }
 
-function answerOrNodata(zoneQuery: GatewayQuery, answer: readonly DnsRecord[]): Outcome {
+function answerOrNodata(zoneQuery: PluginZoneQuery, answer: readonly DnsRecord[]): Outcome {
   return answer.length > 0 ? dns.reply({ answer }) : negativeResponse(zoneQuery)
 }
 
 /** Returns a negative response with the zone's SOA: NODATA by default, or NXDOMAIN. */
-function negativeResponse(zoneQuery: GatewayQuery, code: number = rcode.NOERROR): Outcome {
+function negativeResponse(zoneQuery: PluginZoneQuery, code: number = rcode.NOERROR): Outcome {
   return dns.reply({ rcode: code, authority: [soaRecord(zoneQuery)] })
 }
 
-function soaRecord({ config, zone }: GatewayQuery): DnsRecord {
+function soaRecord({ config, zone }: PluginZoneQuery): DnsRecord {
   const mname = joinName(config.nameServers[0], zone)
   const times = { refreshSeconds: 7200, retrySeconds: 1800, expireSeconds: 86_400, minimumSeconds: apexTtlSeconds }
   // The serial is a constant, because the zone cannot be transferred.

@@ -32,6 +32,12 @@ export interface ResolvedTargets {
   readonly fallbackCname?: Name
 }
 
+/**
+ * The result of resolving one hostname. `undefined` means that it did not resolve, so a fallback applies. An empty list
+ * means that this server knows the name, but has no address of the query's type.
+ */
+type AddressesOrUnresolved = readonly string[] | undefined
+
 /** Looking up a hostname may lead back to this plugin and to further hostnames. This limits the depth. */
 const maxAliasSteps = 2
 /** The number of hostnames that are looked up for one name. Any others are ignored. */
@@ -44,8 +50,8 @@ export function resolveTargets(
 ): Eventually<ResolvedTargets> {
   const literalAddresses = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const hostnameTargets = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
-  // The distinct hostnames, in lower case. A load balancer's status may give an `fallbackIp` with a hostname. That address
-  // is used if the hostname does not resolve.
+  // The distinct hostnames, in lower case. A load balancer's status may give an IP address with a hostname. That
+  // address is used if the hostname does not resolve.
   const fallbackIps = new Map(
     hostnameTargets.map(({ value, fallbackIp }) => [foldName(absoluteName(value)), fallbackIp]),
   )
@@ -57,35 +63,33 @@ export function resolveTargets(
       return fallbackIp ? [fallbackIp] : undefined
     }),
   )
-  return whenResolved(allReady(lookups), (results) => {
+  return whenResolved(allResolved(lookups), (results) => {
     const resolved = results.filter((hostAddresses) => hostAddresses !== undefined)
     const addresses = [...literalAddresses, ...resolved.flat()]
     if (literalAddresses.length > 0 || resolved.length > 0) return { addresses }
     // Nothing resolved, so offer a CNAME. A name in the plugin's own zones would only lead the client back here.
-    const fallbackCname = hostnames.find((name) => targetContext.targetsInPluginZones(name) === undefined)
+    const fallbackCname = hostnames.find((name) => isOutsidePluginZones(targetContext, name))
     return fallbackCname === undefined ? { addresses } : { addresses, fallbackCname }
   })
 }
 
+function isOutsidePluginZones(targetContext: TargetResolutionContext, name: Name): boolean {
+  return targetContext.targetsInPluginZones(name) === undefined
+}
+
 /** Like `Promise.all`, but returns synchronously if no value is a promise. */
-export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readonly T[]> {
+export function allResolved<T>(values: readonly Eventually<T>[]): Eventually<readonly T[]> {
   return values.some((value) => value instanceof Promise) ? Promise.all(values) : (values as readonly T[])
 }
 
-/**
- * Resolves one hostname. Returns `undefined` if that fails or the depth limit is reached. Returns an empty list if this
- * server knows the name, but has no address of the query's type.
- */
-function resolveHostname(
-  targetContext: TargetResolutionContext,
-  name: Name,
-): Eventually<readonly string[] | undefined> {
+/** Resolves one hostname. At the depth limit, it counts as unresolved. */
+function resolveHostname(targetContext: TargetResolutionContext, name: Name): Eventually<AddressesOrUnresolved> {
   const { resolveHost } = targetContext
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
   // `aliasSteps` counts the hostnames that were followed to get to this query. `queryForCnameTarget` increments it.
   if ((targetContext.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
-  return whenResolved(queryThisServer(targetContext, name), (reply): Eventually<readonly string[] | undefined> => {
+  return whenResolved(queryThisServer(targetContext, name), (reply): Eventually<AddressesOrUnresolved> => {
     if (reply?.rcode === rcode.NOERROR)
       return reply.answer.flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))
     // Fall back to the system's resolver, if there is one.

@@ -187,7 +187,6 @@ function parsePodMode(input: ConfigureInput, line: Directive | undefined): PodMo
 function parseTtl(input: ConfigureInput, line: Directive | undefined): number {
   const token = line?.args[0]
   if (token === undefined) return 5
-  // `readIntegerWithoutPosition` reports a malformed number through `failPlain`, and then returns `undefined`.
   const ttl = readIntegerWithoutPosition(input, token) ?? 5
   if (ttl < 0 || ttl > 3600) input.fail(`ttl must be in range [0, 3600]: ${ttl}`, token)
   return ttl

@@ -13,7 +13,7 @@ import { createWeightedPolicy, parseWeightFileConfig, type WeightFileConfig } fr
 interface LoadbalanceConfig {
   /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weightFile` is set. */
   readonly preferredCidrs: readonly Cidr[]
-  /** The settings of the weight file. Set only if the policy is `weightFile`. */
+  /** The settings of the weight file. Set only if the policy is `weighted`. */
   readonly weightFile?: WeightFileConfig
 }
 
@@ -42,7 +42,7 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     const isRoundRobin = weightFile === undefined && preferredCidrs.length === 0
     return {
       // Two optimizations keep records in wire format ("encoded"), where addresses can be rotated but not sorted. That
-      // is enough for round robin, but not for `weightFile` or `prefer`:
+      // is enough for round robin, but not for `weighted` or `prefer`:
       // - `isTransparent` lets the server answer a repeated query from a stored response, without calling this plugin.
       // - `acceptsEncoded` lets later plugins return encoded records to this one.
       isTransparent: isRoundRobin,
@@ -103,7 +103,8 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
 
 /**
  * Orders records as CNAMEs, other types, addresses and MX, and shuffles the last two groups (CoreDNS
- * plugin/loadbalance/loadbalance.go). Addresses inside the `preferredCidrs` prefixes then move ahead of the other addresses.
+ * plugin/loadbalance/loadbalance.go). Addresses inside the `preferredCidrs` prefixes then move ahead of the other
+ * addresses.
  */
 function arrangeRecords(
   records: readonly DnsRecord[],

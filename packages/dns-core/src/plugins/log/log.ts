@@ -17,14 +17,12 @@ import {
   nameSizeBytes,
 } from '../../message/name.ts'
 import { type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
-import { estimateQuerySizeBytes, type Query } from '../../message/query.ts'
-import { opcode, rcode, rrType } from '../../message/record-types.ts'
-import { emptyReply, hasAnswers, type Reply } from '../../message/reply.ts'
+import type { Query } from '../../message/query.ts'
+import { emptyReply, type Reply } from '../../message/reply.ts'
 import { withDecodedRecords } from '../../wire/encoded-records.ts'
-import { encodeReply, truncateReply } from '../../wire/writer.ts'
+import { truncateReply } from '../../wire/writer.ts'
 import { combinedFormat, commonFormat, compileLogFormat, jsonLogFields, type LogEntry } from './log-format.ts'
-
-type LogClass = 'success' | 'denial' | 'error' | 'all'
+import { classByReplyType, type LogClass, loggedQueryBytes, replyType, untruncatedLength } from './logged-values.ts'
 
 interface LogRule {
   readonly zones: readonly Name[]
@@ -74,7 +72,8 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       return createPreEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
     },
     metadata(_query, labels) {
-      // The `metadata` plugin calls this before the query is answered. `classifyAndLog` sets the real values afterwards.
+      // The `metadata` plugin calls this before the query is answered. `classifyAndLog` sets the real values
+      // afterwards.
       for (const label of ['log/type', 'log/class']) labels.set(label, () => '')
     },
   }),
@@ -181,63 +180,5 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
     case 'drop':
     case 'next':
       return []
-  }
-}
-
-/**
- * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS attaches the query's
- * OPT record to it, and removes from that shared record the options that it does not echo (request.SizeAndDo). The
- * query is measured afterwards, so those options do not count.
- */
-function loggedQueryBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
-  // The bytes of the query apart from its header, question and OPT record.
-  const otherRecordBytes = query.sizeBytes - estimateQuerySizeBytes(query)
-  const { edns } = rewrittenQuery
-  if (edns === undefined || outcome.kind === 'fail' || outcome.kind === 'drop')
-    return otherRecordBytes + estimateQuerySizeBytes(rewrittenQuery)
-  const reply = outcome.kind === 'reply' ? outcome.reply : undefined
-  const replyHasOpt = reply?.ednsOptions !== undefined
-  const echoedOptions = reply?.repeatedOptions ?? []
-  const options = replyHasOpt ? edns.options : echoedOptions
-  return otherRecordBytes + estimateQuerySizeBytes({ name: rewrittenQuery.name, edns: { ...edns, options } })
-}
-
-/** Returns the size of a reply without compression, truncation or the OPT record that the server adds. */
-function untruncatedLength(query: Query, reply: Reply): number {
-  const { edns: _edns, ...queryWithoutEdns } = query
-  const { repeatedOptions: _options, ...replyWithoutEcho } = reply
-  return encodeReply({ ...queryWithoutEdns, transport: 'tcp' }, replyWithoutEcho).length
-}
-
-const classByReplyType = {
-  NOERROR: 'success',
-  DELEGATION: 'success',
-  NXDOMAIN: 'denial',
-  NODATA: 'denial',
-  SERVERERROR: 'error',
-  META: 'error',
-  OTHERERROR: 'error',
-} as const
-
-/** Classifies a reply, with the type names of CoreDNS (plugin/pkg/response). */
-function replyType(query: Query, reply: Reply | undefined): keyof typeof classByReplyType {
-  if (reply === undefined) return 'OTHERERROR'
-  if (query.opcode === opcode.NOTIFY || query.type === rrType.AXFR || query.type === rrType.IXFR) return 'META'
-  const hasAnswer = hasAnswers(reply)
-  // A wire-format reply without answers always consists of one SOA record.
-  const authorityHas = (type: number): boolean =>
-    reply.encoded === undefined ? reply.authority.some((record) => record.type === type) : type === rrType.SOA
-  switch (reply.rcode) {
-    case rcode.NOERROR:
-      if (hasAnswer) return 'NOERROR'
-      if (authorityHas(rrType.SOA)) return 'NODATA'
-      return authorityHas(rrType.NS) ? 'DELEGATION' : 'NOERROR'
-    case rcode.NXDOMAIN:
-      return hasAnswer ? 'OTHERERROR' : 'NXDOMAIN'
-    case rcode.SERVFAIL:
-    case rcode.NOTIMP:
-      return 'SERVERERROR'
-    default:
-      return 'OTHERERROR'
   }
 }
