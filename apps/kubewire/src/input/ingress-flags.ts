@@ -42,9 +42,9 @@ export const ignoredControllerFlags: object = Object.fromEntries(
 )
 
 /**
- * Returns the controller options. The flags on the command line (`givenFlagNames` has their names) override the options in
- * `values.environment`, which is the selected environment of the project file kubewire.yaml. Other options stay unset,
- * so that they can be taken from the arguments of the controller's workload, if the manifests include it.
+ * Returns the controller options. The flags on the command line (`givenFlagNames` has their names) override the options
+ * in `values.environment`, which is the selected environment of the project file kubewire.yaml. Other options stay
+ * unset, so that they can be taken from the arguments of the controller's workload, if the manifests include it.
  */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },

@@ -6,18 +6,9 @@
 // but prod.yaml turns it on. The change still matters to anyone who deploys the chart with base.yaml alone. To find it,
 // each chart is also rendered and compared with only its first few values files. Such a combination is a "layering".
 
-import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { diff, type Input } from '@kubewire/analysis'
-import {
-  canSuggestAsHarmless,
-  type EditedField,
-  failingSections,
-  findEditedFields,
-  findEditedValues,
-  leafDigests,
-  parseYamlOrKeepText,
-} from '@kubewire/analysis/internal'
+import { type EditedField, failingSections, findEditedFields } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
   buildExclusionFilter,
@@ -27,9 +18,9 @@ import {
   type FileIndex,
   isChart,
   type RepositoryConfig,
-  readFileText,
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
+import { findMaskedValueEdits } from './masked-values.ts'
 
 /** The old or the new side of the diff: its kubewire.yaml, and an index that computes digests of its files. */
 interface IndexedConfig {
@@ -53,10 +44,10 @@ interface Layering {
   readonly omittedValuesFiles: readonly string[]
 }
 
-/** A layering that may show a masked change. */
+/** A layering whose files differ between the sides, so that it may show a masked change. */
 interface Candidate {
   readonly layering: Layering
-  /** The layerings of all environments that have the same `chart` and `values`. Their `overrides` may differ. */
+  /** The layerings of all environments that have the same `chart` and `valuesFiles`. They may omit other files. */
   readonly sameLayerings: readonly Layering[]
   /** An environment that deploys only this layering, for the old side and for the new side. */
   readonly environments: readonly [before: Environment, after: Environment]
@@ -77,6 +68,7 @@ export function findMaskedChanges(
   pairs: readonly EnvironmentPair[],
   render: (environment: Environment) => Input,
 ): readonly MaskedChange[] {
+  const [oldSide, newSide] = sides
   const candidates = findCandidates(sides, pairs)
   if (candidates.length === 0) return []
   // Object names differ between environments, so edits are matched only by field path and values.
@@ -84,8 +76,13 @@ export function findMaskedChanges(
   const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => findEditedFields(before, after)).map(keyOfEdit))
   const maskedEditsOf = (candidate: Candidate): readonly EditedField[] => {
     const [before, after] = candidate.environments.map((environment) => tryRender(render, environment))
+    // If the layering does not render, compare the text of its last values file instead.
     if (before === undefined || after === undefined)
-      return maskedValueEdits(sides, candidate, { hasNoEffect: effectiveEdits.size === 0 })
+      return findMaskedValueEdits(oldSide.config, newSide.config, {
+        file: lastValuesFile(candidate.layering),
+        overrideFilesByEnvironment: candidate.sameLayerings.map(({ omittedValuesFiles }) => omittedValuesFiles),
+        hasNoEffect: effectiveEdits.size === 0,
+      })
     const edits = findEditedFields(before, after).filter((edit) => !effectiveEdits.has(keyOfEdit(edit)))
     return edits.length > 0 && affectsAccess(before, after, candidate.layering.environment) ? edits : []
   }
@@ -179,41 +176,4 @@ function tryRender(render: (environment: Environment) => Input, environment: Env
     if (error instanceof InputError) return undefined
     throw error
   }
-}
-
-/**
- * The fallback for a layering that does not render: compares the old and the new text of its last values file. Returns
- * the edited values that are masked and whose names suggest that they affect access. A value counts as masked if every
- * environment with this layering overrides it, or if the output of no environment changed (`hasNoEffect`).
- */
-function maskedValueEdits(
-  [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
-  { layering, sameLayerings }: Candidate,
-  { hasNoEffect }: { readonly hasNoEffect: boolean },
-): readonly EditedField[] {
-  // Returns a digest of each value in the file, by its path, such as `ingress.hosts[0]`.
-  const valueDigestsIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
-    const path = join(config.directory, file)
-    return existsSync(path) ? leafDigests(parseYamlOrKeepText(readFileText(path))) : {}
-  }
-  // Helm replaces a list as a whole, so all its items share one key: `ingress.hosts[0].host` gives `ingress.hosts`.
-  const overrideKeyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
-  const overriddenKeysByEnvironment = sameLayerings.map(
-    ({ omittedValuesFiles }) =>
-      new Set(
-        omittedValuesFiles
-          .flatMap((overrideFile) => Object.keys(valueDigestsIn(newSide, overrideFile)))
-          .map(overrideKeyOf),
-      ),
-  )
-  const isOverriddenEverywhere = (path: string): boolean =>
-    overriddenKeysByEnvironment.every((keys) => keys.has(overrideKeyOf(path)))
-  const file = lastValuesFile(layering)
-  return findEditedValues(
-    [[file, valueDigestsIn(oldSide, file)]],
-    [[file, valueDigestsIn(newSide, file)]],
-    oldSide.config.settings.diff?.harmlessValues,
-  )
-    .filter(({ path }) => !canSuggestAsHarmless(path))
-    .filter(({ path }) => hasNoEffect || isOverriddenEverywhere(path))
 }

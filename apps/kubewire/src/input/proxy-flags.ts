@@ -7,7 +7,8 @@ import type { ConfigMap } from '@kubewire/kube-model'
 import { printProblem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { InputError, UsageError } from '../exit-code.ts'
-import { type Output, reportProblems } from '../output/output.ts'
+import type { Output } from '../output/output.ts'
+import { reportProblems } from '../output/report-problems.ts'
 import { readFileOrStdin } from './read-text.ts'
 
 /** Returns the validated value of `--proxy-mode-override`, or `undefined` without that flag. */

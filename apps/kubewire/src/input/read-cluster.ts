@@ -3,21 +3,14 @@
 // select-input.ts, because selected objects refer to objects without the labels.
 
 import { clusterInput, type Input } from '@kubewire/analysis'
-import {
-  gatewayRoutesOf,
-  missingSecrets,
-  otherPolicyKinds,
-  type SecretName,
-  vendorRouteKinds,
-} from '@kubewire/analysis/internal'
+import { missingSecrets, type SecretName } from '@kubewire/analysis/internal'
 import { connectCluster } from '@kubewire/daemon-kit'
 import { apiClientOptions } from '@kubewire/daemon-kit/internal'
-import { type Cluster, discoverGatewayKinds, type Resource, resourcePath, WatchError } from '@kubewire/informer'
+import { type Cluster, type Resource, resourcePath, WatchError } from '@kubewire/informer'
 import { readKubeconfig } from '@kubewire/informer/kubeconfig'
 import {
   ConfigMaps,
   EndpointSlices,
-  gatewayResource,
   IngressClasses,
   Ingresses,
   Namespaces,
@@ -27,12 +20,14 @@ import {
   Services,
 } from '@kubewire/informer/resources'
 import type { KubeObject } from '@kubewire/kube-model'
-import { snapshotOf, withDefaultNamespace } from '@kubewire/kube-model'
-import { type GatewaySnapshot, gatewayKindOf, gatewayKinds, routeServices } from '@kubewire/kube-model/gateway'
+import { withDefaultNamespace } from '@kubewire/kube-model'
+import { gatewayKindOf } from '@kubewire/kube-model/gateway'
 import { ClusterError } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { version } from '../version.ts'
 import type { ClusterFlagValues } from './cluster-flags.ts'
+import { discoverThirdPartyKinds, listGatewayApi } from './list-custom-kinds.ts'
+import { listWherePermitted, qualifiedKindName, type ReadContext, thirdPartyKinds } from './list-kind.ts'
 
 /** Options that extend what is read. */
 export interface ReadClusterOptions {
@@ -45,18 +40,6 @@ export interface ReadClusterOptions {
   readonly fallbackNamespaces?: readonly string[]
   /** Whether to also list Deployments, StatefulSets and DaemonSets. */
   readonly readsWorkloads?: boolean
-}
-
-interface ReadContext {
-  readonly cluster: Cluster
-  readonly values: ClusterFlagValues
-  readonly output: Output
-  readonly fallbackNamespaces: readonly string[]
-  /**
-   * For each kind that was not listed cluster-wide, the namespaces in which it was listed, as in `{ Pod: ['shop'] }`.
-   * The key of a third-party kind is `KIND.GROUP`. Filled while reading.
-   */
-  readonly listedNamespacesByKind: { [kind: string]: string[] }
 }
 
 const namespacedResource = (group: string, kind: string, plural: string): Resource<KubeObject> => ({
@@ -84,11 +67,6 @@ const baseKinds: readonly Resource<KubeObject>[] = [
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
   namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
 )
-
-/** The custom resources, other than Gateway API, that define network policies or routes. */
-const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
-
-const allNamespaces = ''
 
 /**
  * Lists the kinds that kubewire analyses. A forbidden list is not an error: the user gets a note, and the result's
@@ -126,8 +104,9 @@ export async function readClusterInput(
     for (const resource of [...builtIn, ...(await discoverThirdPartyKinds(cluster))])
       for (const object of await listWherePermitted(readContext, resource)) objects.push(object)
     for (const object of await listGatewayApi(readContext)) objects.push(object)
-    // Only Secrets of type kubernetes.io/tls were listed. Fetch any other referenced Secret by name. A planned Secret
-    // is left out of `referrers`, so it does not keep the cluster's current version from being fetched.
+    // Only Secrets of type kubernetes.io/tls were listed. Fetch any other referenced Secret by name. A Secret that is
+    // about to be applied is left out of `referrers`, so it does not keep the cluster's current version from being
+    // fetched.
     const referrers = [...objects, ...objectsToApply.filter(({ kind }) => kind !== 'Secret')]
     for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
     return {
@@ -170,145 +149,6 @@ function wasListed(
   if (!isKindListed) return false
   const listedNamespaces = listedNamespacesByKind[qualifiedKindName(group, kind)]
   return listedNamespaces === undefined || listedNamespaces.includes(metadata?.namespace ?? '')
-}
-
-/**
- * Returns a kind's key in `partial`. Third-party kinds include their API group, because some share a name with a
- * built-in kind.
- */
-function qualifiedKindName(group: string, kind: string): string {
-  return thirdPartyKinds.some((resource) => resource.group === group) ? `${kind}.${group}` : kind
-}
-
-/** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
-async function discoverThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
-  type Groups = {
-    readonly groups?: readonly { readonly name: string; readonly versions?: readonly { readonly version: string }[] }[]
-  }
-  const { groups = [] } = await cluster.request<Groups>({ method: 'GET', path: '/apis' })
-  const servedKinds: Resource<KubeObject>[] = []
-  for (const { name, versions = [] } of groups) {
-    const undiscoveredKinds = new Set(thirdPartyKinds.filter(({ group }) => group === name))
-    if (undiscoveredKinds.size === 0) continue
-    for (const { version } of versions) {
-      const { resources: served = [] } = await cluster.request<{
-        readonly resources?: readonly { readonly name: string }[]
-      }>({ method: 'GET', path: `/apis/${name}/${version}` })
-      for (const kind of undiscoveredKinds) {
-        if (!served.some((resource) => resource.name === kind.plural)) continue
-        undiscoveredKinds.delete(kind)
-        servedKinds.push({ ...kind, version })
-      }
-    }
-  }
-  return servedKinds
-}
-
-/**
- * Lists the Gateway API objects. With `-n`, routes and ListenerSets may refer to other namespaces. In those, it also
- * lists the Services, EndpointSlices, ConfigMaps, and all Gateway API kinds except routes.
- */
-async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeObject[]> {
-  const { cluster, values, output, listedNamespacesByKind } = readContext
-  const kinds = await discoverGatewayKinds(cluster).catch((error: unknown) => {
-    if (!(error instanceof WatchError) || error.status?.code !== 403) throw error
-    output.writeStderr('no permission to discover Gateway API resources; continuing without them\n')
-    for (const kind of Object.keys(gatewayKinds)) listedNamespacesByKind[kind] = []
-    return []
-  })
-  const served = [...kinds].map(([kind, version]) => gatewayResource(kind, version))
-  const objects: KubeObject[] = []
-  for (const resource of served) objects.push(...(await listWherePermitted(readContext, resource)))
-  if (values.namespace === '') return objects
-  const crossNamespaceKinds = [
-    Services,
-    EndpointSlices,
-    ConfigMaps,
-    ...served.filter(({ kind, isNamespaced }) => isNamespaced && !kind.endsWith('Route')),
-  ]
-  for (const namespace of referencedNamespaces(objects)) {
-    if (namespace === values.namespace) continue
-    for (const resource of crossNamespaceKinds)
-      objects.push(...(await listWherePermitted({ ...readContext, values: { ...values, namespace } }, resource)))
-  }
-  return objects
-}
-
-/** Returns the namespaces that routes name for their parents and backends, and ListenerSets for their Gateways. */
-function referencedNamespaces(objects: readonly KubeObject[]): ReadonlySet<string> {
-  const snapshot = snapshotOf(objects)
-  const routeRefs = gatewayRoutesOf(snapshot).flatMap((route) => [
-    ...(route.spec?.parentRefs ?? []),
-    ...routeServices(route),
-  ])
-  const listenerSets = [...((snapshot as GatewaySnapshot).listenerSets ?? [])]
-  const gatewayRefs = listenerSets.flatMap(({ spec }) => spec?.parentRef ?? [])
-  return new Set([...routeRefs, ...gatewayRefs].flatMap((reference) => reference.namespace ?? []))
-}
-
-/**
- * Lists a kind in the namespace of `-n`, or else cluster-wide. If a cluster-wide list is forbidden, it tries each
- * fallback namespace. Unless the kind was listed cluster-wide, the namespaces that could be listed are added to
- * `partial`.
- */
-async function listWherePermitted(
-  readContext: ReadContext,
-  resource: Resource<KubeObject>,
-): Promise<readonly KubeObject[]> {
-  const { values, fallbackNamespaces, listedNamespacesByKind, output } = readContext
-  const { kind, group, plural, isNamespaced } = resource
-  const key = qualifiedKindName(group, kind)
-  const hasNamespaceFlag = values.namespace !== ''
-  if (!hasNamespaceFlag || !isNamespaced) {
-    const clusterWide = await listAllPages(readContext, resource, allNamespaces)
-    if (clusterWide !== undefined) return clusterWide
-  }
-  const lists: (readonly KubeObject[])[] = []
-  const listedNamespaces = listedNamespacesByKind[key] ?? []
-  listedNamespacesByKind[key] = listedNamespaces
-  const namespaces = hasNamespaceFlag ? [values.namespace] : fallbackNamespaces
-  for (const namespace of isNamespaced ? namespaces : []) {
-    const objects = await listAllPages(readContext, resource, namespace)
-    if (objects !== undefined) listedNamespaces.push(namespace)
-    lists.push(objects ?? [])
-  }
-  // Tell the user that objects may be missing, unless `-n` was given and its namespace could be listed. Without `-n`,
-  // `values.namespace` is empty and never matches.
-  if (!listedNamespaces.includes(values.namespace)) {
-    const exceptions = listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`
-    output.writeStderr(`no permission to list ${plural}${exceptions}; continuing without them\n`)
-  }
-  return lists.flat()
-}
-
-/** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
-async function listAllPages(
-  { cluster, output }: ReadContext,
-  resource: Resource<KubeObject>,
-  namespace: string,
-): Promise<readonly KubeObject[] | undefined> {
-  const { kind, plural } = resource
-  const source = cluster.source(resource, {
-    retries: true,
-    ...(namespace === allNamespaces ? {} : { namespace }),
-    // Secrets of other types are read by name, and only if something references them.
-    ...(kind === 'Secret' ? { fieldSelector: 'type=kubernetes.io/tls' } : {}),
-  })
-  const objects: KubeObject[] = []
-  const signal = AbortSignal.timeout(300_000)
-  try {
-    let token: string | undefined
-    do {
-      const page = await source.list({ limit: 500, ...(token === undefined ? {} : { continue: token }) }, signal)
-      for await (const object of page.items) objects.push(object)
-      output.showProgress?.(`listing ${plural}: ${objects.length}`)
-      token = page.continue
-    } while (token !== undefined && token !== '')
-  } catch (error) {
-    if (!(error instanceof WatchError) || error.status?.code !== 403) throw error
-    return undefined
-  }
-  return objects
 }
 
 /** Returns the Secret as a list of one, or an empty list if it does not exist or the user may not read it. */

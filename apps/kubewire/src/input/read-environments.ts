@@ -41,7 +41,7 @@ import { findMaskedChanges } from './masked-changes.ts'
 import { environmentLoadOptions } from './read-input.ts'
 import { findUncomparedChanges, type SideFiles, type UncomparedChanges } from './unread-changes.ts'
 
-/** A side with the kubewire.yaml that applies to it. */
+/** A `DiffSide`, which is the directory or git revision OLD or NEW, with the kubewire.yaml that applies to it. */
 export interface ConfiguredSide {
   readonly side: DiffSide
   readonly config: RepositoryConfig
@@ -60,6 +60,7 @@ export async function readEnvironments(
 ): Promise<DiffSides> {
   const sides = [indexSide(oldSide), indexSide(newSide)] as const
   const { pairs: inputPairs, renderFixLines, renderFixEdits } = await renderPairs(sides, values, output)
+  // This must follow `renderPairs`, which records in `sides` the templates and files that it read.
   const unrendered = findUnrenderedChanges(sides, values)
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
@@ -70,29 +71,21 @@ export async function readEnvironments(
         )
       : []
   const [oldSettings, newSettings] = settingsDigests(oldSide, newSide)
+  const settingsLines = compareDigests(oldSettings, newSettings).mayAffectAccess
+  const maskedSources = masked.map(({ sourceName }) => sourceName)
+  const maskedLines = titledListLines('changes that take effect in no environment', maskedSources)
+  const settingsEdits = findEditedValues(oldSettings, newSettings)
+  const maskedEdits = masked.flatMap((change) => change.edits)
   // `mayAffectAccess` has the lines for the report, and `edits` has the edited fields that they describe.
   const outsideChanges = {
     ...unrendered,
-    mayAffectAccess: [
-      ...renderFixLines,
-      ...compareDigests(oldSettings, newSettings).mayAffectAccess,
-      ...unrendered.mayAffectAccess,
-      ...titledListLines(
-        'changes that take effect in no environment',
-        masked.map(({ sourceName }) => sourceName),
-      ),
-    ],
-    edits: [
-      ...renderFixEdits,
-      ...findEditedValues(oldSettings, newSettings),
-      ...(unrendered.edits ?? []),
-      ...masked.flatMap((change) => change.edits),
-    ],
+    mayAffectAccess: [...renderFixLines, ...settingsLines, ...unrendered.mayAffectAccess, ...maskedLines],
+    edits: [...renderFixEdits, ...settingsEdits, ...(unrendered.edits ?? []), ...maskedEdits],
   }
   return { inputPairs, outsideChanges, diffSettings: oldSide.config.settings.diff }
 }
 
-/** A side with the content hashes of its files (`fileIndex`), and its environments by name. */
+/** A `ConfiguredSide` prepared for rendering: with the content hashes of its files, and its environments by name. */
 interface IndexedSide extends Omit<SideFiles, 'unreadFiles'> {
   readonly side: DiffSide
   readonly config: RepositoryConfig

@@ -76,8 +76,8 @@ export function inputPathsOf({ filename, kustomize = [] }: FileFlags): readonly 
 /**
  * Reads the files or the cluster, and filters the objects by `-n` and `-l`.
  *
- * @param isAlsoRead - for files, a note lists the kinds that kubewire does not analyse (`isAnalysedKind` is false); this
- * predicate keeps objects out of that note, for a command that uses them anyway
+ * @param isUsedByCommand - for files, a note lists the kinds that kubewire does not analyse (`isAnalysedKind` is
+ * false); this predicate keeps objects out of that note, for a command that uses them anyway
  * @throws UsageError when both files and a cluster are named, or neither; InputError when a path cannot be read or
  * there is no object; ClusterError when the API server does not respond
  */

@@ -1,15 +1,13 @@
 // Reads the two sides (OLD and NEW) of a diff command, each rendered from its own files. Without a kubewire.yaml, they
 // give a single pair of inputs. With one, read-environments.ts gives a pair for each environment whose files differ.
 //
-// - A side without a kubewire.yaml "borrows" the environments of the other side's file, or of the git work tree's.
+// - A side without a kubewire.yaml uses the environments of the other side's file, or of the git work tree's.
 // - The file of accepted changes lists findings that are intended, and so do not fail the diff.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { isAnalysedKind, isUnreadableInput, simulateKubectlApply, titledListLines } from '@kubewire/analysis/internal'
-import { snapshotOf } from '@kubewire/kube-model'
-import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
+import { isUnreadableInput, titledListLines } from '@kubewire/analysis/internal'
 import {
   adaptConfigToCheckout,
   chooseEnvironment,
@@ -24,11 +22,12 @@ import {
 import { InputError, UsageError } from '../exit-code.ts'
 import { type Output, writeStderrLines } from '../output/output.ts'
 import { readAcceptedFile } from './accepted-file.ts'
-import { type ClusterFlagValues, selectsCluster } from './cluster-flags.ts'
+import { selectsCluster } from './cluster-flags.ts'
 import { allFieldsAsEdits, buildInputPair, type DiffSides, describeRepair, type SideFlagValues } from './diff-sides.ts'
 import { type DiffSide, openSide } from './git-revision.ts'
 import { type ConfiguredSide, readEnvironments } from './read-environments.ts'
 import { readFiles } from './read-input.ts'
+import { readLiveInputs } from './read-live-inputs.ts'
 
 /** Reads OLD and NEW, each a path or git revision. With `--live`, `args` has only NEW, and OLD is the cluster. */
 export async function readSides(
@@ -36,49 +35,11 @@ export async function readSides(
   flagValues: SideFlagValues,
   output: Output,
 ): Promise<DiffSides> {
-  if (args.length !== (flagValues.live ? 1 : 2))
-    throw new UsageError(
-      flagValues.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW',
-    )
-  if (selectsCluster(flagValues) && !flagValues.live) throw new UsageError('expected --live with a cluster')
-  if (flagValues.accepted && flagValues.live) throw new UsageError('--accepted needs two sets of files, not --live')
+  checkFlags(args, flagValues)
   const sides: DiffSide[] = []
   try {
     for (const argument of args) sides.push(openSide(argument))
-    const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => readConfigAt(path))
-    // The file of accepted changes is not a manifest, so it is excluded from the input.
-    const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
-    const acceptedFile = readAcceptedFile(sides, acceptedPath)
-    const values = {
-      ...flagValues,
-      accepted: acceptedFile?.relativePath ?? '',
-      exclude: [...(flagValues.exclude ?? []), ...(acceptedFile?.excludePatterns ?? [])],
-    }
-    const triesWorkTree = !values.kustomize && !ownConfigs.some(Boolean)
-    const configs = triesWorkTree ? readWorkTreeConfigs(sides, output) : ownConfigs
-    // The old side's kubewire.yaml, or else the new side's.
-    const firstConfig = configs.find(Boolean)
-    // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
-    rejectUnusedHelmOptions(values, firstConfig || values.kustomize ? [] : sides.map(({ path }) => path))
-    if (firstConfig === undefined && values.env !== '')
-      throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
-    const [oldSide, newSide] = sides
-    // There is a single pair without a kubewire.yaml, and with `--live`, where `sides` has only NEW.
-    if (firstConfig === undefined || oldSide === undefined || newSide === undefined) {
-      const environment = firstConfig && chooseEnvironment(firstConfig, values.env)
-      return {
-        ...(await readOnePair(sides, values, environment, output)),
-        diffSettings: firstConfig?.settings.diff,
-        acceptedFile,
-      }
-    }
-    const withConfig = (side: DiffSide, index: number): ConfiguredSide => ({
-      side,
-      config: configs[index] ?? adaptConfigToCheckout(firstConfig, side.path),
-      ownSettings: ownConfigs[index]?.settings,
-      usesOtherSideConfig: configs[index] === undefined,
-    })
-    return { ...(await readEnvironments(withConfig(oldSide, 0), withConfig(newSide, 1), values, output)), acceptedFile }
+    return await readOpenedSides(sides, flagValues, output)
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     const message = sides.reduce((text, side) => side.toDisplayPaths(text), error.message)
@@ -86,6 +47,56 @@ export async function readSides(
   } finally {
     for (const side of sides) side.close()
   }
+}
+
+function checkFlags(args: readonly string[], flagValues: SideFlagValues): void {
+  if (args.length !== (flagValues.live ? 1 : 2))
+    throw new UsageError(
+      flagValues.live ? 'expected only NEW: with --live, OLD is the cluster' : 'expected OLD and NEW',
+    )
+  if (selectsCluster(flagValues) && !flagValues.live) throw new UsageError('expected --live with a cluster')
+  if (flagValues.accepted && flagValues.live) throw new UsageError('--accepted needs two sets of files, not --live')
+}
+
+/** Finds the kubewire.yaml that applies to each side, and then reads either its environments or a single pair. */
+async function readOpenedSides(
+  sides: readonly DiffSide[],
+  flagValues: SideFlagValues,
+  output: Output,
+): Promise<DiffSides> {
+  const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => readConfigAt(path))
+  // The file of accepted changes is not a manifest, so it is excluded from the input.
+  const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
+  const acceptedFile = readAcceptedFile(sides, acceptedPath)
+  const values = {
+    ...flagValues,
+    accepted: acceptedFile?.relativePath ?? '',
+    exclude: [...(flagValues.exclude ?? []), ...(acceptedFile?.excludePatterns ?? [])],
+  }
+  const triesWorkTree = !values.kustomize && !ownConfigs.some(Boolean)
+  const configs = triesWorkTree ? readWorkTreeConfigs(sides, output) : ownConfigs
+  // The old side's kubewire.yaml, or else the new side's.
+  const firstConfig = configs.find(Boolean)
+  // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
+  rejectUnusedHelmOptions(values, firstConfig || values.kustomize ? [] : sides.map(({ path }) => path))
+  if (firstConfig === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
+  const [oldSide, newSide] = sides
+  // There is a single pair without a kubewire.yaml, and with `--live`, where `sides` has only NEW.
+  if (firstConfig === undefined || oldSide === undefined || newSide === undefined) {
+    const environment = firstConfig && chooseEnvironment(firstConfig, values.env)
+    return {
+      ...(await readOnePair(sides, values, environment, output)),
+      diffSettings: firstConfig?.settings.diff,
+      acceptedFile,
+    }
+  }
+  const withConfig = (side: DiffSide, index: number): ConfiguredSide => ({
+    side,
+    config: configs[index] ?? adaptConfigToCheckout(firstConfig, side.path),
+    ownSettings: ownConfigs[index]?.settings,
+    usesOtherSideConfig: configs[index] === undefined,
+  })
+  return { ...(await readEnvironments(withConfig(oldSide, 0), withConfig(newSide, 1), values, output)), acceptedFile }
 }
 
 /**
@@ -179,37 +190,4 @@ async function readOnePair(
       buildInputPair(values.live ? await readLiveInputs(inputs, values, output) : inputs, values, environment),
     ],
   }
-}
-
-/** Returns two inputs: the cluster as it is, and the cluster with the files applied. */
-async function readLiveInputs(
-  fileInputs: readonly Input[],
-  values: ClusterFlagValues,
-  output: Output,
-): Promise<readonly Input[]> {
-  const { readClusterInput } = await import('./read-cluster.ts')
-  const objectsToApply = fileInputs.flatMap(({ objects }) => objects)
-  // `isAnalysedKind` selects the kinds of objects that kubewire analyses.
-  const { objects: live, wasAskedFor } = await readClusterInput(values, output, {
-    objectsToApply: objectsToApply.filter(isAnalysedKind),
-    readsWorkloads: true,
-  })
-  const applied = simulateKubectlApply(live, objectsToApply)
-  const inputOf = (objects: Input['objects']): Input => ({
-    objects,
-    // Fill in what a cluster would add: API defaults, addresses and endpoints.
-    snapshot: snapshotOf(assumeObjects(objects.filter(isAnalysedKind).map(withApiDefaults)).objects),
-    problems: [],
-    skipped: [],
-    positions: new Map(),
-  })
-  // `wasAskedFor` tells an object that does not exist in the cluster from one that was merely not listed.
-  const before = { ...inputOf(live), ...(wasAskedFor && { wasAskedFor }) }
-  const after = {
-    ...inputOf(applied),
-    problems: fileInputs.flatMap(({ problems }) => problems.filter(isUnreadableInput)),
-    // Keep the parts of the files that were not rendered, because they may differ from the cluster.
-    skipped: fileInputs.flatMap(({ skipped = [] }) => skipped),
-  }
-  return [before, after]
 }

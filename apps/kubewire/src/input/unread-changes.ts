@@ -62,26 +62,16 @@ export function findUncomparedChanges(
   // environment started or stopped reading it.
   const isEdited = ({ id }: { readonly id: string }): boolean =>
     oldSide.fileIndex.fileHashOf(id) !== newSide.fileIndex.fileHashOf(id) && !harmlessRemovals.has(id)
-  // A changed Helm values file is compared value by value. Every other unread file is compared like a template that has
-  // no output.
+  // A changed Helm values file is compared value by value. Every other file is compared as a whole.
   const editedValuesFiles = new Set(
     [...oldSide.unreadFiles, ...newSide.unreadFiles]
       .filter((file) => isEdited(file) && file.looksLikeHelmValues())
       .map(({ id }) => id),
   )
-  const editedTemplatesOf = ({ templates, unreadFiles }: SideFiles): Input['templates'] => {
-    const unreadAsTemplates = unreadFiles.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))
-    return [...templates, ...unreadAsTemplates]
-      .filter((file) => isEdited(file) || file.includes?.some(isEdited))
-      .filter((file) => !editedValuesFiles.has(file.id))
-  }
-  // Pairs each values file with a hash of each of its values, keyed by a path such as `ingress.hosts[0]`.
-  const valueDigestsOf = ({ unreadFiles }: SideFiles): Parameters<typeof compareDigests>[0] =>
-    unreadFiles
-      .filter(({ id }) => editedValuesFiles.has(id))
-      .map(({ id, text }) => [id, leafDigests(parseYamlOrKeepText(text))])
-  const [oldTemplates, newTemplates] = [editedTemplatesOf(oldSide), editedTemplatesOf(newSide)]
-  const [oldValues, newValues] = [valueDigestsOf(oldSide), valueDigestsOf(newSide)]
+  const oldTemplates = editedTemplatesOf(oldSide, isEdited, editedValuesFiles)
+  const newTemplates = editedTemplatesOf(newSide, isEdited, editedValuesFiles)
+  const oldValues = valueDigestsOf(oldSide, editedValuesFiles)
+  const newValues = valueDigestsOf(newSide, editedValuesFiles)
   const templateChanges = describeUnrenderedChanges([oldTemplates, newTemplates])
   const valueChanges = compareDigests(oldValues, newValues, settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
@@ -104,6 +94,31 @@ export function findUncomparedChanges(
       ...findEditedValues(oldValues, newValues, settings?.harmlessValues),
     ],
   }
+}
+
+/**
+ * Returns the templates that were edited, or that include an edited one. An edited unread file is returned as a
+ * template without output, because it is reported in the same way, unless it is one of `editedValuesFiles`.
+ */
+function editedTemplatesOf(
+  { templates, unreadFiles }: SideFiles,
+  isEdited: (file: { readonly id: string }) => boolean,
+  editedValuesFiles: ReadonlySet<string>,
+): Input['templates'] {
+  const unreadAsTemplates = unreadFiles.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))
+  return [...templates, ...unreadAsTemplates]
+    .filter((file) => isEdited(file) || file.includes?.some(isEdited))
+    .filter((file) => !editedValuesFiles.has(file.id))
+}
+
+/** Pairs each edited values file with a hash of each of its values, keyed by a path such as `ingress.hosts[0]`. */
+function valueDigestsOf(
+  { unreadFiles }: SideFiles,
+  editedValuesFiles: ReadonlySet<string>,
+): Parameters<typeof compareDigests>[0] {
+  return unreadFiles
+    .filter(({ id }) => editedValuesFiles.has(id))
+    .map(({ id, text }) => [id, leafDigests(parseYamlOrKeepText(text))])
 }
 
 /**

@@ -1,6 +1,13 @@
 // Prints the routing table for `kubewire ingress render`. ingress-ts, the replacement for ingress-nginx, keeps most
 // hosts as data in this table. Only "static" hosts get their own nginx server block. Each route in the table refers to
 // a settings class: a named nginx location that all routes with the same directives share.
+//
+// A host is printed with one line per path, in this form:
+//
+//   HOST
+//     MODIFIER PATH  UPSTREAM  SETTINGS_CLASS  VARIABLE=VALUE …
+//
+// MODIFIER is that of an nginx `location`: `=` for an exact path, `~*` for a regex, and none for a prefix.
 
 import {
   type ConfigNode,
@@ -45,7 +52,7 @@ function printHost(name: string, entry: HostEntry): string {
   // `exact`, `prefix`, `odd` and `patterns` refer to a route by its index in `routes`. `odd` has the prefixes that do
   // not end in a slash.
   const { redirects, exact, prefix, odd: prefixesWithoutSlash, patterns, routes } = entry
-  // Each row has the modifier that an nginx `location` would have, the path, and what happens to the request.
+  // Each row has the modifier, the path, and what happens to the request.
   const rows = [
     ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printTemplate(target)}`]),
     ...Object.entries(exact).map(([path, at]) => ['=', path, printRoute(routes[at])]),
@@ -77,13 +84,13 @@ const identityVariables = [
 function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
   // `route.set` is a flat list of nginx variables: name, value, name, value, …
-  const { set } = route
-  if (set.length === 0) return route.class
-  const upstream = set[set.indexOf('proxy_upstream_name') + 1] ?? ''
+  const { set: namesAndValues } = route
+  if (namesAndValues.length === 0) return route.class
+  const upstream = namesAndValues[namesAndValues.indexOf('proxy_upstream_name') + 1] ?? ''
   const variables: string[] = []
-  for (let i = 0; i < set.length; i += 2) {
-    const name = set[i] ?? ''
-    if (!identityVariables.includes(name)) variables.push(`${name}=${set[i + 1]}`)
+  for (let i = 0; i < namesAndValues.length; i += 2) {
+    const name = namesAndValues[i] ?? ''
+    if (!identityVariables.includes(name)) variables.push(`${name}=${namesAndValues[i + 1]}`)
   }
   // `route.fill` has the variables whose values are computed for each request.
   for (const { variable, parts } of route.fill ?? []) variables.push(`${variable}=${printTemplate(parts)}`)
@@ -104,8 +111,8 @@ function settingsClassesOf(entry: HostEntry | undefined): readonly string[] {
   return entry?.kind === 'host' ? entry.routes.map((route) => route.class) : []
 }
 
-// Returns the nginx blocks to print: the location of each settings class in `settingsClasses`, and the server block of each
-// host in `staticHosts`.
+// Returns the nginx blocks to print: the location of each settings class in `settingsClasses`, and the server block of
+// each host in `staticHosts`.
 function blocksToPrint(
   tree: ConfigTree,
   settingsClasses: ReadonlySet<string>,

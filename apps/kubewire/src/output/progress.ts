@@ -12,7 +12,9 @@ export interface ProgressPorts {
 
 /** A single line that is overwritten in place. */
 export interface ProgressLine {
-  /** Shows `text`, but not in the first second or within 100 ms of the last update. `showsAtOnce` bypasses both limits. */
+  /**
+   * Shows `text`, but not in the first second or within 100 ms of the last update. `showsAtOnce` bypasses both limits.
+   */
   show(text: string, showsAtOnce?: boolean): void
   /** Erases the line. Call it before writing anything else. */
   clear(): void

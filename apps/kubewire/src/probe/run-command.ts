@@ -37,9 +37,9 @@ export function createCommandRunner(spentMs = 0): (command: ProbeCommand) => Pro
 }
 
 /**
- * Runs kubectl, Node.js or both. `kubectlArgs` is the argument list of kubectl, and `node` is a function that returns the
- * argument list of Node.js. If both are set, kubectl is a port-forward, and `node` is called with its local port. The
- * result then has the standard output of Node.js and the standard error of kubectl.
+ * Runs kubectl, Node.js or both. `node` is a function that returns the argument list of Node.js. If both it and
+ * `kubectlArgs` are set, kubectl is a port-forward, and `node` is called with its local port. The result then has the
+ * standard output of Node.js and the standard error of kubectl.
  */
 async function runCommand({ kubectlArgs, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
   if (kubectlArgs === undefined) return startProgram(process.execPath, node?.() ?? [], deadline).ended

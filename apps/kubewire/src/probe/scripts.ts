@@ -16,6 +16,8 @@ import { checkTimeoutSeconds, maxOutputBytes, type ProbeOptions } from '@kubewir
  * getent's success and failure, and `verify error:` for openssl's certificate error. A reply that starts like an HTTP/2
  * SETTINGS frame (type 0x04) or a TLS alert (record type 0x15) is printed as `HTTP/2 frame` or `TLS alert`. Reading
  * stops at the output limit, at a reply that is not HTTP, or after the headers of a 2xx or 3xx response.
+ *
+ * In the script, `name` is SERVER_NAME, `got` is the reply so far, and `end` prints a reason and that reply, and exits.
  */
 const nodeScript = String.raw`
 const [method, headers, kind, address, port, host, path, name] = process.argv.slice(1), net = require("net"), tls = require("tls")

@@ -1,7 +1,7 @@
 // The advice that `kubewire init` prints about files and settings that need the user's attention. `init` writes
-// kubewire.yaml (`RepositoryConfig`), which lists a repository's environments: named sets of manifests, kustomizations and Helm
+// kubewire.yaml, which lists a repository's environments: named sets of manifests, kustomizations and Helm
 // charts. An `Input` is the result of rendering one environment. `kubewire diff` compares those results between
-// revisions, so it cannot judge a change to anything that is not rendered.
+// revisions, so it cannot evaluate a change to anything that is not rendered.
 
 import type { Input } from '@kubewire/analysis'
 import { inferControllers, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
@@ -78,8 +78,9 @@ export const allowSnippetsConfigMapData = {
 } as const
 
 /**
- * Reports whether an environment should be given `allowSnippetsConfigMapData`. That is so if the default settings reject a snippet
- * annotation, and the controller's real settings are unknown because neither its ConfigMap nor its arguments are given.
+ * Reports whether an environment should be given `allowSnippetsConfigMapData`. That is so if the default settings
+ * reject a snippet annotation, and the controller's real settings are unknown because neither its ConfigMap nor its
+ * arguments are given.
  */
 export function needsSnippetsAllowed(environment: Environment, input: Input): boolean {
   // `watchWithoutClass` includes the Ingresses that name no IngressClass.

@@ -27,7 +27,8 @@ export interface StarterFile {
 /**
  * Returns the files to write, and notes for the user. The copy of kubewire is included only if the workflow runs it.
  *
- * @param rendered - each environment (set of manifests) of kubewire.yaml, with its objects unless rendering failed
+ * @param renderedEnvironments - each environment (set of manifests) of kubewire.yaml, with its objects unless rendering
+ * failed
  * @param gitPackage - the Git URL from `--install-from`. With it, a new workflow installs kubewire instead of running
  * the copy.
  */
@@ -42,11 +43,12 @@ export async function planCiFiles(
   const path = workflowPathOf(config)
   const existingWorkflow = existsSync(path) ? readFileText(path) : undefined
   const content = printWorkflow(config, steps, gitPackage)
-  const gaps = existingWorkflow === undefined ? [] : describeOutdatedSteps(existingWorkflow, config, steps, gitPackage)
+  const outdatedSteps =
+    existingWorkflow === undefined ? [] : describeOutdatedSteps(existingWorkflow, config, steps, gitPackage)
   const workflow = {
     path,
     content,
-    outdatedNotes: gaps.length > 0 ? [...gaps, 'edit it, or delete it and run this again'] : [],
+    outdatedNotes: outdatedSteps.length > 0 ? [...outdatedSteps, 'edit it, or delete it and run this again'] : [],
   }
   const lintFailsNote = 'kubewire lint fails today, so the workflow does not run it; add that step once it passes'
   const runsVendoredKubewire = (existingWorkflow ?? content).includes(`${vendoredKubewirePath}/main.js`)

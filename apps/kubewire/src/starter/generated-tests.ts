@@ -2,7 +2,11 @@
 // that `kubewire test` checks for one environment of kubewire.yaml, such as `prod`.
 //
 // Each generated assertion is one line that ends in a checksum of its content. An assertion without a matching checksum
-// was written or edited by a user, and is never changed.
+// was written or edited by a user, and is never changed. A generated file has this form:
+//
+//   environment: prod
+//   connections:
+//     - {KEY: VALUE, …} # generated 1a2b3c4d
 
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -43,12 +47,12 @@ function printAssertionLine(listKey: string, assertion: object, indent: string):
 }
 
 /**
- * Adds the missing `wantedAssertions` assertions to a scenario file, and removes generated ones that are no longer wanted. The
+ * Adds the missing `wantedAssertions` to a scenario file, and removes generated ones that are no longer wanted. The
  * text is edited in place, so comments and formatting are preserved.
  *
  * Returns `undefined` if the file does not parse, is for another environment, or has a list that is not in block style.
  *
- * @param old - the current text, or `undefined` for a new file
+ * @param oldText - the current text, or `undefined` for a new file
  */
 export function updateTests(
   environment: string,
@@ -83,13 +87,7 @@ function updateList(
     return { text: lines ? `${withFinalNewline(text)}${listKey}:\n${lines}` : text, handWrittenCount: 0 }
   }
   if (!isSeq(pair.value) || pair.value.flow) return undefined
-  const items = pair.value.items.filter(isNode).map((node) => {
-    const { from, to } = lineRangeOf(text, node)
-    const value = node.toJS(document)
-    const line = text.slice(from, to).trim()
-    const isGenerated = line.startsWith('- {') && line.endsWith(checksumComment(listKey, value))
-    return { from, to, digest: digestOf(value), isGenerated }
-  })
+  const items = pair.value.items.filter(isNode).map((node) => readListItem(text, document, listKey, node))
 
   // Assertions are compared by the digest of their content, so their formatting does not matter.
   const present = new Set(items.map(({ digest }) => digest))
@@ -101,19 +99,50 @@ function updateList(
     .filter((assertion) => !present.has(digestOf(assertion)))
     .map((assertion) => printAssertionLine(listKey, assertion, indent))
 
-  // Append after the last item first, and then remove from the end, so that the offsets of the items stay valid.
   const listEnd = items.at(-1)?.to ?? text.length
-  let updated = text
-  if (added.length > 0) updated = withFinalNewline(text.slice(0, listEnd)) + added.join('') + text.slice(listEnd)
   // If the list becomes empty, remove its key too.
   const becomesEmpty = stale.length === items.length && added.length === 0
   const removed = becomesEmpty ? [lineRangeOf(text, pair.key), ...stale] : stale
-  for (const { from, to } of removed.toReversed()) updated = updated.slice(0, from) + updated.slice(to)
+  // Insert first. The new lines follow all items, so the offsets of the items stay valid.
+  const updated = removeLines(insertLines(text, listEnd, added), removed)
   return { text: updated, handWrittenCount: items.filter(({ isGenerated }) => !isGenerated).length }
 }
 
-/** Returns the offsets in `text` of the whole lines that a YAML node occupies. `to` is exclusive. */
-function lineRangeOf(text: string, node: Pick<Node, 'range'>): { readonly from: number; readonly to: number } {
+/** Whole lines of a text, as character offsets. `to` is exclusive. */
+interface LineRange {
+  readonly from: number
+  readonly to: number
+}
+
+/** An assertion in the existing file. */
+interface ListItem extends LineRange {
+  readonly digest: string
+  /** Whether the line ends in the checksum of its content, so that no user wrote or edited it. */
+  readonly isGenerated: boolean
+}
+
+function readListItem(text: string, document: Document, listKey: string, node: Node): ListItem {
+  const { from, to } = lineRangeOf(text, node)
+  const value = node.toJS(document)
+  const line = text.slice(from, to).trim()
+  const isGenerated = line.startsWith('- {') && line.endsWith(checksumComment(listKey, value))
+  return { from, to, digest: digestOf(value), isGenerated }
+}
+
+function insertLines(text: string, offset: number, lines: readonly string[]): string {
+  if (lines.length === 0) return text
+  return withFinalNewline(text.slice(0, offset)) + lines.join('') + text.slice(offset)
+}
+
+/** Removes ranges that are in ascending order. It starts with the last, so that the other offsets stay valid. */
+function removeLines(text: string, ranges: readonly LineRange[]): string {
+  let remaining = text
+  for (const { from, to } of ranges.toReversed()) remaining = remaining.slice(0, from) + remaining.slice(to)
+  return remaining
+}
+
+/** Returns the lines that a YAML node occupies. */
+function lineRangeOf(text: string, node: Pick<Node, 'range'>): LineRange {
   const [start = 0, end = 0] = node.range ?? []
   // A node's end is exclusive, and may already be just past its newline.
   const newline = text.indexOf('\n', end - 1)

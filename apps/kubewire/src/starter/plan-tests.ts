@@ -66,10 +66,9 @@ export async function planTests(
       )
       continue
     }
-    // `generateCurrentAssertions` returns assertions that are true for this input. `uncoveredUrlNotes` explains the URLs that they do not fully
-    // cover.
+    // The assertions are true for this input. The notes explain the URLs that they do not fully cover.
     const { uncoveredUrlNotes, ...assertions } = await generateCurrentAssertions(input, analysisOptionsOf(environment))
-    notes.push(...uncoveredUrlNotes.map((gap) => `in ${name}, not fully tested: ${gap}`))
+    notes.push(...uncoveredUrlNotes.map((note) => `in ${name}, not fully tested: ${note}`))
     files.push(plan(fileOf(name), name, assertions))
   }
   const declaredFileNames = Object.keys(config.settings.environments).map(fileOf)

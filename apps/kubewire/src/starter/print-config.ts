@@ -68,7 +68,7 @@ const snippetComment = `  # Assumed, because an Ingress has a snippet and the co
   # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
 `
 
-/** Returns the text of the file. The `brokenEnvironments` environments, whose sources fail to render, are commented out. */
+/** Returns the text of the file. `brokenEnvironments`, whose sources fail to render, are commented out. */
 export function printStarterConfig(
   environments: readonly Environment[],
   brokenEnvironments: readonly Environment[],

@@ -14,7 +14,7 @@ export const workflowPath = '.github/workflows/kubewire.yml'
  */
 export const vendoredKubewirePath = '.github/kubewire'
 
-/** The optional steps that the workflow should have. An existing workflow may differ, which `describeOutdatedSteps` reports. */
+/** The optional steps that the workflow should have. */
 export interface WorkflowSteps {
   /**
    * Whether to run `kubewire lint`. `init --ci` sets this only if lint passes now, so that CI does not start out
