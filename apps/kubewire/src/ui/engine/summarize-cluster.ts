@@ -1,19 +1,11 @@
 // Builds the summary from which the web UI draws its map of Services and offers autocompletion. The input, a live
 // cluster or manifest files, stays in a Web Worker. The worker sends the page only this much smaller summary.
 
-import {
-  describeSkipped,
-  hasInternalLoadBalancer,
-  routeManifest,
-  type ServedPath,
-  type ServedRule,
-  type ServedStream,
-} from '@kubewire/analysis/internal'
+import { describeSkipped } from '@kubewire/analysis/internal'
 import {
   type ClusterSnapshot,
   compareText,
   type EndpointSlice,
-  groupBy,
   keyOf,
   type ObjectRef,
   refOf,
@@ -21,10 +13,11 @@ import {
   serviceNameLabel,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { anyHostname, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import type { ClusterDocument } from '../cluster-document.ts'
+import { entryPointsByService, type MapEntryPoint, type ServedRoutes, serviceEntryPoints } from './entry-points.ts'
 
-/** A Service as shown on the map. */
+/** A Service as shown in the Map view. */
 export interface MapService {
   readonly ref: ObjectRef
   /** The `spec.type`, or a label such as `not found` if the Service is missing. */
@@ -45,23 +38,7 @@ export interface MapService {
   readonly isMissing?: boolean
 }
 
-/**
- * An entry point from outside the cluster to a Service: a host and path, a load balancer, a node port or an external
- * IP.
- */
-export interface MapEntryPoint {
-  readonly url: string
-  readonly host: string
-  readonly path: string
-  /** Whether it belongs to a canary Ingress, so that only some requests take it. */
-  readonly isCanary: boolean
-  /**
-   * Whether it is a TLS, TCP or UDP port. `url` is then `HOST:PORT` for a route, or `svc/NAMESPACE/NAME:PORT` for the
-   * Service's own port. `path` is a label for the port.
-   */
-  readonly isStream?: boolean
-}
-
+/** An endpoint of a Service, as shown in the Map view. */
 export interface MapEndpoint {
   readonly address: string
   readonly isReady: boolean
@@ -88,16 +65,6 @@ export interface ClusterSummary {
   readonly clients?: readonly string[]
   /** The Pods that have an IP address, such as `shop/tea-1`. */
   readonly pods: readonly string[]
-}
-
-/** The routes from outside the cluster that Ingresses and Gateways serve. */
-export interface ServedRoutes {
-  /** The paths of the Ingresses. */
-  readonly ingressPaths: readonly ServedPath[]
-  /** The rules of HTTPRoutes and GRPCRoutes. */
-  readonly rules: readonly ServedRule[]
-  /** The TCP, UDP and TLS routes. */
-  readonly streams: readonly ServedStream[]
 }
 
 /**
@@ -151,31 +118,6 @@ function withoutAssumedAddresses(
   const { endpoints = [], ...withoutEndpoints } = service
   const hasRealEndpoints = isCluster || endpoints.some((endpoint) => !addressPlaceholders.has(endpoint.address))
   return hasRealEndpoints ? { ...service, address } : { ...withoutEndpoints, address }
-}
-
-/** Returns the entry points of the routes, by the `namespace/name` of their backend Service. */
-function entryPointsByService(
-  snapshot: GatewaySnapshot,
-  { ingressPaths, rules, streams }: ServedRoutes,
-): ReadonlyMap<string, readonly MapEntryPoint[]> {
-  const pathsByService = groupBy(
-    ingressPaths,
-    ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
-  )
-  const rulesByService = groupBy(rules, (rule) => backendServiceKey(snapshot, rule))
-  const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
-  const byService = new Map<string, readonly MapEntryPoint[]>()
-  for (const key of new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])) {
-    // Skip the paths and rules that name no Service.
-    if (key === undefined) continue
-    const entryPoints = [
-      ...(pathsByService.get(key) ?? []).map(ingressEntryPoint),
-      ...(rulesByService.get(key) ?? []).map(routeEntryPoint),
-      ...(streamsByService.get(key) ?? []).map(streamEntryPoint),
-    ]
-    byService.set(key, distinctEntryPoints(entryPoints))
-  }
-  return byService
 }
 
 /** Returns a placeholder for each Service that a route refers to, but that is not in the input. */
@@ -232,30 +174,6 @@ function toMapService(
   }
 }
 
-/** Keeps one entry point per host and path, preferring HTTPS, because several listeners may serve the same path. */
-function distinctEntryPoints(entryPoints: readonly MapEntryPoint[]): readonly MapEntryPoint[] {
-  return [...groupBy(entryPoints, ({ host, path }) => host + path).values()].flatMap(
-    (group) => group.find(({ url }) => url.startsWith('https:')) ?? group.slice(0, 1),
-  )
-}
-
-/** Returns the entry points that the Service's own spec creates: its load balancer, node ports or external IPs. */
-function serviceEntryPoints(service: Service): readonly MapEntryPoint[] {
-  const { ports = [] } = service.spec ?? {}
-  const host = exposureLabel(service)
-  if (host === undefined) return []
-  return ports.map(({ port, protocol = 'TCP' }) => {
-    const name = protocol === 'TCP' ? String(port) : `${port}/${protocol.toLowerCase()}`
-    return { url: `svc/${keyOf(service)}:${name}`, host, path: ` → ${name}`, isCanary: false, isStream: true }
-  })
-}
-
-function exposureLabel(service: Service): string | undefined {
-  const { type, externalIPs = [] } = service.spec ?? {}
-  if (type === 'LoadBalancer') return hasInternalLoadBalancer(service) ? 'internal load balancer' : 'load balancer'
-  return type === 'NodePort' ? 'node port' : externalIPs[0]
-}
-
 /**
  * Returns one endpoint per Pod, or per address if the slice names no Pod. A dual-stack endpoint is counted once, by its
  * IPv4 address.
@@ -290,60 +208,4 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
     else serviceSlices.push(slice)
   }
   return slices
-}
-
-function ingressEntryPoint({ ingress, host, path, isCanary }: ServedPath): MapEntryPoint {
-  const isSecured = ingress.spec?.tls?.some(({ hosts }) => hosts?.includes(host))
-  const url = `${isSecured ? 'https' : 'http'}://${sampleHost(host)}${path.startsWith('/') ? literalPrefixOf(path) : '/'}`
-  return { url, host, path, isCanary }
-}
-
-/** Returns a concrete host that matches a host, a wildcard, or `''` for any host. */
-function sampleHost(host: string): string {
-  return host === '' ? 'any-host.example.org' : host.replace(/^\*/, 'any')
-}
-
-/**
- * Returns `namespace/name` of a rule's Service. A missing Service has no resolved backend, so its name is read from the
- * route object.
- */
-function backendServiceKey(snapshot: GatewaySnapshot, { route, ruleIndex, target }: ServedRule): string | undefined {
-  if (target.backend !== undefined) return keyOf(target.backend.service)
-  const firstBackend = routeManifest(snapshot, route)?.spec?.rules?.[ruleIndex]?.backendRefs?.[0]
-  const { kind = 'Service', namespace = route.namespace, name } = firstBackend ?? {}
-  return kind === 'Service' && name !== undefined ? `${namespace}/${name}` : undefined
-}
-
-function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule): MapEntryPoint {
-  const host = hostname === anyHostname ? '' : hostname
-  // Omit the default port. Also omit ports below 80, which are made up for the listeners of a Gateway that is not in
-  // the input.
-  const defaultPort = object.protocol === 'HTTPS' ? 443 : 80
-  const port = object.port < 80 || object.port === defaultPort ? '' : `:${object.port}`
-  const path = match.path || '/'
-  // For a regex, the example URL uses its literal prefix, without a leading `(?i)` or `^`.
-  const start = match.pathType === 'RegularExpression' ? literalPrefixOf(path.replace(/^(\(\?i\))?\^?/, '')) : path
-  const query = match.queryParams
-    .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)
-    .join('')
-  const url = `${object.protocol.toLowerCase()}://${sampleHost(host)}${port}${start}${query}`
-  return { url, host, path: path + query, isCanary: false }
-}
-
-function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {
-  const host = hostname === anyHostname ? '' : hostname
-  const { protocol } = object
-  // The port is unknown if the Gateway is not in the input and the route names none. The example URL then uses 443.
-  const url = `${sampleHost(host)}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
-  const path = port === undefined ? ` ${protocol}` : `:${port} ${protocol}`
-  return { url, host, path, isCanary: false, isStream: true }
-}
-
-/**
- * Returns the literal start of a path that may be a regex, for use in an example URL: `/v1.0/(.*)` gives `/v1.0/`. A
- * dot without a quantifier is kept, because it also matches itself.
- */
-function literalPrefixOf(path: string): string {
-  const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)
-  return start === '' ? '/' : start
 }

@@ -1,5 +1,5 @@
 // The drop-down list of suggestions under a text field. combobox.ts opens it and moves the selection with the arrow
-// keys. `h(tag, attributes, ...children)` creates an HTML element.
+// keys.
 
 import type { Suggestion } from '../view/suggest.ts'
 import { html } from './element.ts'

@@ -1,4 +1,4 @@
-// Helpers with which the web UI builds DOM elements: `h('p', { class: 'note' }, text, child)`. Strings always become
+// Helpers with which the web UI builds DOM elements: `html('p', { class: 'note' }, text, child)`. Strings always become
 // text nodes, so input cannot inject HTML.
 
 /** A child of an element. `undefined` and `false` are skipped, which allows `condition && child`. */

@@ -75,7 +75,7 @@ function drawRows(rows: readonly FindingRow[], openObject: (ref: ObjectRef) => v
 
 /**
  * Draws one finding as a list item. If `openObject` is given, the item has a button that opens the object. The row's
- * `fallback` says what happens as a result, such as "the default of 60 s is used".
+ * `consequence` says what happens as a result, such as "the default of 60 s is used".
  */
 export function drawFinding(row: FindingRow, openObject: ((ref: ObjectRef) => void) | undefined): HTMLElement {
   const { severity, message, consequence, object, fieldPath, code, fileLocation, suppression } = row

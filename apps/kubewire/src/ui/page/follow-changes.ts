@@ -4,9 +4,9 @@
 /**
  * Polls forever. A generation is the version number of the input, which the server increments whenever it rereads it.
  *
- * @param generation - returns the generation that the page shows, or `undefined` before the first load
+ * @param shownGeneration - returns the generation that the page shows, or `undefined` before the first load
  * @param onChange - called when the server has a generation that is neither shown nor already reported
- * @param onLive - called after each poll with whether it succeeded
+ * @param onConnectionState - called after each poll with whether it succeeded
  */
 export async function pollForChanges(
   shownGeneration: () => number | undefined,
@@ -19,11 +19,19 @@ export async function pollForChanges(
     knownGeneration = Math.max(knownGeneration, shownGeneration() ?? 0)
     const serverGeneration = await pollServerGeneration(knownGeneration)
     onConnectionState(serverGeneration !== undefined)
-    if (serverGeneration === undefined) await pause(2000)
-    else if (knownGeneration === 0 && shownGeneration() === undefined) {
-      // The first load is still in progress, so there is no version to compare with yet.
+    if (serverGeneration === undefined) {
+      await pause(2000)
+      continue
+    }
+    // During the first load there is no generation to compare with yet.
+    const isFirstLoadRunning = knownGeneration === 0 && shownGeneration() === undefined
+    if (isFirstLoadRunning) {
       await pause(200)
-    } else if (serverGeneration !== knownGeneration && serverGeneration !== shownGeneration()) {
+      continue
+    }
+    // A lower generation is new too, because a restarted server counts from 1 again.
+    const isNewGeneration = serverGeneration !== knownGeneration && serverGeneration !== shownGeneration()
+    if (isNewGeneration) {
       knownGeneration = serverGeneration
       onChange()
     }

@@ -1,5 +1,5 @@
 // Draws the web UI's map of Services and their callers as an SVG diagram. Screen readers and keyboard users use the
-// table below it, which lists every connection. `html` creates an HTML element, and `svg` an SVG element.
+// table below it, which lists every connection.
 //
 // A box is a group of Services or clients, and an arrow represents the connections between two boxes. A "folded"
 // namespace is collapsed into one box. A verdict is the simulated result of a connection, such as `reaches` or `fails`.

@@ -1,9 +1,10 @@
 // One row of the table in the web UI's map: a Service, its entry points from outside, and the Pods that may call it.
-// Each entry point and caller links to its trace. `html` creates an HTML element, and skips children that are `false`.
+// Each entry point and caller links to its trace. Both have the CSS class `way`.
 
 import type { CallerGroup, PortsWithCallers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
-import type { MapEntryPoint, MapService } from '../engine/summarize-cluster.ts'
+import type { MapEntryPoint } from '../engine/entry-points.ts'
+import type { MapService } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import { printClient, printServiceHostPort } from '../engine/trace-request.ts'
 import { printFragment } from '../view/address.ts'

@@ -1,5 +1,5 @@
 // The web UI's Map view: a diagram of the cluster, and a table with a row for each Service, grouped by namespace.
-// `html` creates an HTML element, and `emit` reports a user action, from which the page computes its next `PageState`.
+// `emit` reports a user action, from which the page computes its next `PageState`.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'

@@ -44,7 +44,7 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
         return
       }
       title.textContent = printRef(dialogObject.ref)
-      // Select this object's lint findings. The empty list leaves out the other problems that `buildFindingRows` can show.
+      // The dialog shows only lint findings, so the second argument, the configuration problems, is empty.
       const rows = rowsByObject(buildFindingRows(findings, [])).get(printRef(dialogObject.ref)) ?? []
       // `undefined` omits each finding's button for opening the object, which is already open.
       findingList.replaceChildren(...rows.map((row) => drawFinding(row, undefined)))

@@ -13,7 +13,6 @@ export interface PageHeader {
   showConnectionState(isConnected: boolean): void
 }
 
-/** Creates the header. `h(tag, attributes, ...children)` creates an HTML element, and `svg` an SVG element. */
 export function createPageHeader(): PageHeader {
   const source = html('p', { class: 'source' })
   const counts = html('p', { class: 'counts' })
@@ -37,7 +36,7 @@ export function createPageHeader(): PageHeader {
   )
   return {
     element,
-    show: ({ view, summary, findings: lintFindings, loadError: failureMessage }) => {
+    show: ({ view, summary, findings: lintFindings, loadError }) => {
       source.textContent = summary?.inputName ?? ''
       counts.textContent =
         summary?.counts
@@ -54,8 +53,8 @@ export function createPageHeader(): PageHeader {
       badge.textContent = counted.length === 0 ? '' : String(counted.length)
       badge.className = `badge is-${counted[0]?.severity ?? 'note'}`
       badge.hidden = counted.length === 0
-      failure.hidden = failureMessage === undefined
-      failure.textContent = failureMessage === undefined ? '' : `This view may be out of date: ${failureMessage}`
+      failure.hidden = loadError === undefined
+      failure.textContent = loadError === undefined ? '' : `This view may be out of date: ${loadError}`
     },
     showConnectionState: (isConnected) => {
       connectionNotice.textContent = isConnected ? '' : 'not connected'

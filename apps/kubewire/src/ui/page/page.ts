@@ -1,5 +1,5 @@
-// The entry point of the web UI in the browser. It holds the page state and passes every event to `applyPageEvent`, which
-// returns the next state and the effects to run. The visible view then redraws from that state. A Web Worker
+// The entry point of the web UI in the browser. It holds the page state and passes every event to `applyPageEvent`,
+// which returns the next state and the effects to run. The visible view then redraws from that state. A Web Worker
 // analyses the cluster's objects, and its replies are events too.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
@@ -52,13 +52,12 @@ worker.addEventListener('message', (event: MessageEvent<EngineReply>) => emit(ev
 worker.addEventListener('error', (event) =>
   emit({ kind: 'failed', message: `failed to start the analysis worker: ${event.message}` }),
 )
-// The URL fragment (the `pageLocation`) selects what the page shows, such as `#map`.
+// The URL fragment selects what the page shows, such as `#map`.
 window.addEventListener('hashchange', () => emit({ kind: 'moved', pageLocation: parseFragment(location.hash) }))
 
 send({ kind: 'load' })
 emit({ kind: 'moved', pageLocation: parseFragment(location.hash) })
-// Polls the server, and reloads the input when the server's version of it (`generation`) changes. `isConnected` says whether
-// the server responded.
+// Polls the server, and reloads the input when the server's version of it (`generation`) changes.
 void pollForChanges(
   () => state.summary?.generation,
   () => send({ kind: 'load' }),
@@ -67,18 +66,18 @@ void pollForChanges(
 
 function emit(event: PageEvent): void {
   const previousView = state.view
-  const step = applyPageEvent(state, event)
-  state = step.state
+  const update = applyPageEvent(state, event)
+  state = update.state
   if (!isDrawScheduled) {
     isDrawScheduled = true
     // Draw once per animation frame, however many events arrive.
     requestAnimationFrame(draw)
   }
-  for (const effect of step.effects) runEffect(effect)
+  for (const effect of update.effects) runEffect(effect)
   if (previousView !== state.view) window.scrollTo(0, 0)
 }
 
-/** Runs an effect. `navigateTo` records the state in the URL fragment. The others are requests to the worker. */
+/** Runs an effect. `go` records the state in the URL fragment. The others are requests to the worker. */
 function runEffect(effect: PageEffect): void {
   switch (effect.kind) {
     case 'ask':

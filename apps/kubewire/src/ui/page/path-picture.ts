@@ -1,8 +1,6 @@
 // Draws the web UI's diagram of a trace, which is the path of one simulated request. Each step is a card (a button),
-// placed over an SVG of the wires (connecting lines). A card or wire is "lit" if the request passes it. The arrow keys
-// move between cards.
-//
-// `html` creates an HTML element, `svg` creates an SVG element, and `setStyles` sets an element's CSS properties.
+// placed over an SVG of the wires (connecting lines). A card or wire is highlighted (CSS class `is-lit`) if the request
+// passes it. The arrow keys move between cards.
 
 import type { TraceDiagram } from '../path/path.ts'
 import { type ArrowKey, nearestCardInDirection } from '../view/choose-card.ts'
@@ -15,13 +13,14 @@ export interface TracePicture {
   /** Redraws the diagram if its width has changed. */
   resize(): void
   /** Highlights the card with this ID as selected. */
-  selectCard(card: string): void
+  selectCard(cardId: string): void
 }
 
 /**
- * Creates the diagram, which is first drawn by `resize`. `onSelectCard` receives the ID of the card that the user selects.
+ * Creates the diagram, which is first drawn by `resize`. `onSelectCard` receives the ID of the card that the user
+ * selects.
  */
-export function createTracePicture(diagram: TraceDiagram, onSelectCard: (card: string) => void): TracePicture {
+export function createTracePicture(diagram: TraceDiagram, onSelectCard: (cardId: string) => void): TracePicture {
   const element = html('div', {
     class: diagram.isList ? 'picture is-list' : 'picture',
     role: 'group',
@@ -34,9 +33,9 @@ export function createTracePicture(diagram: TraceDiagram, onSelectCard: (card: s
   const markSelectedCard = (): void => {
     const cards = [...element.querySelectorAll<HTMLButtonElement>('.card')]
     for (const card of cards) {
-      const isChosen = card.dataset['id'] === selectedCardId
-      card.setAttribute('aria-pressed', String(isChosen))
-      card.tabIndex = isChosen ? 0 : -1
+      const isSelected = card.dataset['id'] === selectedCardId
+      card.setAttribute('aria-pressed', String(isSelected))
+      card.tabIndex = isSelected ? 0 : -1
     }
     // The diagram is a single Tab stop: the selected card, or else the first.
     if (!cards.some(({ tabIndex }) => tabIndex === 0) && cards[0] !== undefined) cards[0].tabIndex = 0
@@ -73,15 +72,15 @@ export function createTracePicture(diagram: TraceDiagram, onSelectCard: (card: s
     resize: () => {
       if (element.clientWidth !== width && element.clientWidth > 0) draw()
     },
-    selectCard: (card) => {
-      selectedCardId = card
+    selectCard: (cardId) => {
+      selectedCardId = cardId
       markSelectedCard()
     },
   }
 }
 
 /** Creates a card's button. `probabilityLabel` is the probability of reaching the card, such as `33.3%`. */
-function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: (card: string) => void): HTMLElement {
+function drawCard({ card, probabilityLabel }: PlacedCard, onSelectCard: (cardId: string) => void): HTMLElement {
   const classes = [
     'card',
     `is-${card.kind}`,
@@ -115,7 +114,7 @@ function positionCard(button: HTMLElement, { card, x, y, width, height }: Placed
     top: `${y}px`,
     width: `${width}px`,
     height: `${height}px`,
-    // The stylesheet delays the animation by `--stage`, so the columns (`layer`) light up one after another.
+    // The stylesheet delays the animation by `--stage`, so the columns are highlighted one after another.
     '--stage': String(card.column),
   })
 }
@@ -129,7 +128,8 @@ function drawWires({ width, height, wires }: DiagramLayout): SVGElement {
 }
 
 function drawWire({ svgPath, isHighlighted, endColumn }: PlacedWire): SVGElement {
-  // `pathLength: 1` lets the stylesheet animate every lit wire with the same dash length, whatever its real length.
+  // `pathLength: 1` lets the stylesheet animate every highlighted wire with the same dash length, whatever its real
+  // length.
   const path = svg('path', {
     d: svgPath,
     class: isHighlighted ? 'wire is-lit' : 'wire',

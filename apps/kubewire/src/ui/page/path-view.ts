@@ -1,9 +1,8 @@
 // The web UI's view of a trace, which is the simulated path of a DNS query, connection or HTTP request. It shows the
-// verdict, the diagram, the details of the selected card (a box in the diagram), and all steps as text. `html` creates an
-// HTML element, and skips children that are `false`.
+// verdict, the diagram, the details of the selected card (a box in the diagram), and all steps as text.
 //
-// The state's `answer` is `asking` while a trace runs, `answered` with its result, or `refused` if the request cannot
-// be traced. An `Explanation` is one step: `where` it happens, `what` happens, `why`, and its nested steps.
+// The kind of `traceState` is `asking` while a trace runs, `answered` with its result, or `refused` if the request
+// cannot be traced. An `Explanation` is one step: `where` it happens, `what` happens, `why`, and its nested steps.
 
 import { type Explanation, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
@@ -34,14 +33,14 @@ export function createTraceView(emit: (event: PageEvent) => void): TraceView {
   let drawnResult: TraceResult | undefined
   new ResizeObserver(() => picture?.resize()).observe(diagramContainer)
 
-  const drawResult = (answer: TraceResult): void => {
-    drawnResult = answer
-    picture = createTracePicture(answer.diagram, (selectedCardId) => emit({ kind: 'card-chosen', selectedCardId }))
+  const drawResult = (result: TraceResult): void => {
+    drawnResult = result
+    picture = createTracePicture(result.diagram, (selectedCardId) => emit({ kind: 'card-chosen', selectedCardId }))
     diagramContainer.replaceChildren(picture.element)
     // A diagram in list form already shows the text of every step.
-    steps.hidden = answer.diagram.isList === true
+    steps.hidden = result.diagram.isList === true
     element.classList.toggle('has-list', steps.hidden)
-    steps.replaceChildren(html('h2', {}, 'All steps'), drawSteps([answer.explanation], openObject))
+    steps.replaceChildren(html('h2', {}, 'All steps'), drawSteps([result.explanation], openObject))
   }
   return {
     element,
@@ -140,7 +139,7 @@ function drawCardDetails(card: Card, openObject: (ref: ObjectRef) => void): read
   ]
 }
 
-/** Draws one line of a card's details, such as an nginx directive. `isHighlighted` highlights it. */
+/** Draws one line of a card's details, such as an nginx directive. */
 function drawLine({ text, note, isHighlighted }: CardLine): HTMLElement {
   return html(
     'li',

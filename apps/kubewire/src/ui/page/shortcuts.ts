@@ -1,9 +1,9 @@
 // The web UI's single-key shortcuts. They are inactive while a dialog is open, or while a form field other than a radio
-// button has the focus. `h(tag, attributes, ...children)` creates an HTML element.
+// button has the focus.
 
 import { html } from './element.ts'
 
-/** A shortcut. `meaning` is its description in the help dialog. */
+/** A shortcut. The help dialog shows its `description`. */
 export interface Shortcut {
   readonly key: string
   readonly description: string

@@ -1,5 +1,5 @@
 // The input fields of the web UI's four trace forms. Each form describes something whose path through the cluster is
-// then simulated: an end-to-end connection, a DNS query, a packet or an HTTP request. `html` creates an HTML element.
+// then simulated: an end-to-end connection, a DNS query, a packet or an HTTP request.
 
 import type {
   DnsTraceRequest,

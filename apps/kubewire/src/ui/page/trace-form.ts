@@ -58,8 +58,8 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
   }
   const onsubmit = (event: Event): void => {
     event.preventDefault()
-    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open. `parseTraceRequest` takes any other
-    // text for a DNS name, so the kind `name` does not override the open tab.
+    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open. `parseTraceRequest` takes
+    // any other text for a DNS name, so the kind `name` does not override the open tab.
     const typedRequest = parseTraceRequest(fields[kind].firstInput.value)
     const isOtherKind = typedRequest !== undefined && typedRequest.kind !== kind && typedRequest.kind !== 'name'
     emit({ kind: 'asked', traceRequest: isOtherKind ? typedRequest : fields[kind].read() })

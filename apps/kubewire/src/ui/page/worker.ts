@@ -1,5 +1,5 @@
 // The Web Worker of `kubewire ui`, which keeps the analysis off the page's thread. It fetches the Kubernetes objects
-// (the "input") from the server, and answers the page's messages: `loadEngine` fetches the input again, `ask` traces a DNS
+// (the "input") from the server, and answers the page's messages: `load` fetches the input again, `ask` traces a DNS
 // query, connection or HTTP request, `check` lists problems and lint findings, and `read-object` prints one object.
 
 import { printRef } from '@kubewire/kube-model'
@@ -8,7 +8,8 @@ import { createEngine, type Engine } from '../engine/create-engine.ts'
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import { printYaml } from '../view/print-yaml.ts'
 
-// The analysis engine of the latest `loadEngine`. It is a promise, so that requests that arrive during the load wait for it.
+// The analysis engine of the latest `load` message. It is a promise, so that requests that arrive during the load wait
+// for it.
 let currentEngine: Promise<Engine> | undefined
 
 self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {

@@ -7,7 +7,7 @@ import type { ChainVisit } from './chain-walk.ts'
 import { type Card, type CardLine, cardDefaults } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** A card whose column in the diagram (`column`) is not assigned yet. */
+/** A card whose column in the diagram is not assigned yet. */
 export type CardWithoutColumn = Omit<Card, 'column'>
 
 /**
@@ -56,7 +56,7 @@ export function commentOf(rule: Rule | undefined): string | undefined {
 const maxFullRules = 10
 const contextRules = 2
 
-/** Returns a card's lines. The rules at `appliedPositions`, which start at 1, are highlighted (`isHighlighted`). */
+/** Returns a card's lines. The rules at `appliedPositions`, which start at 1, are highlighted. */
 function linesOf(
   chainRules: readonly Rule[],
   appliedPositions: ReadonlySet<number>,

@@ -36,8 +36,8 @@ export function chainId(table: string, hook: string, chain: string): string {
  * Merges all outcomes into one graph. An outcome is one path that the packet can take, with its probability and
  * verdict. There are several if, for example, a Service chooses an endpoint at random.
  *
- * @param start - the ID of the card before the first chain
- * @param endOf - returns the ID of the card after an outcome's last chain
+ * @param startCardId - the ID of the card before the first chain
+ * @param endCardIdOf - returns the ID of the card after an outcome's last chain
  */
 export function buildChainGraph(
   outcomes: readonly Outcome[],

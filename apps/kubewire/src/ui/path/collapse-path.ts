@@ -4,7 +4,7 @@
 import type { Card, TraceDiagram, Wire } from './path.ts'
 
 /**
- * Limits each column (`column`) to `maxCards` cards, preferring those that the request passes (`isHighlighted`). The card
+ * Limits each column to `maxCards` cards, preferring those that the request passes (`isHighlighted`). The card
  * for the surplus counts toward the limit. A column is left unchanged if a card in it has a fixed `row`, as in a DNS
  * trace, which has one row per name of the search list.
  */
@@ -21,9 +21,9 @@ export function collapseLongColumns(diagram: TraceDiagram, maxCards = 8): TraceD
     const ordered = [...members].sort((a, b) => Number(b.isHighlighted) - Number(a.isHighlighted))
     const kept = new Set(ordered.slice(0, maxCards - 1))
     const surplus = members.filter((card) => !kept.has(card))
-    const more = buildOverflowCard(column, surplus)
-    for (const { id } of surplus) replacements.set(id, more.id)
-    cards.push(...members.filter((card) => kept.has(card)), more)
+    const overflowCard = buildOverflowCard(column, surplus)
+    for (const { id } of surplus) replacements.set(id, overflowCard.id)
+    cards.push(...members.filter((card) => kept.has(card)), overflowCard)
   }
   return replacements.size === 0 ? diagram : { cards, wires: rewire(diagram.wires, replacements) }
 }

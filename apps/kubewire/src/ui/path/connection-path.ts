@@ -1,29 +1,33 @@
 // Converts the trace of a packet through kube-proxy's iptables rules into the web UI's diagram. Chains become cards
-// (boxes) in layers (columns), jumps become wires (lines), and the endpoints come last. The packet's path is
-// highlighted ("lit"). Chains that it could have jumped to are dimmed.
+// (boxes) in columns, jumps become wires (lines), and the endpoints come last. The packet's path is
+// highlighted. Chains that it could have jumped to are dimmed.
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
-import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
+import { type Explanation, printPercent } from '@kubewire/kube-model'
 import { buildChainCard, type CardWithoutColumn, commentOf } from './chain-card.ts'
 import { buildChainGraph, type ChainGraph, type ChainVisit, chainId } from './chain-walk.ts'
 import { collapseLongColumns } from './collapse-path.ts'
 import { type ColumnConstraint, computeColumns } from './layers.ts'
 import type { ObjectIndex } from './object-index.ts'
+import { destinationOf, hostPort, summarizeOutcomes } from './packet-summary.ts'
 import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
 
-// In every kind of diagram, the first card shows what is traced, and is called the question.
+// The ID of the first card, which shows the packet. In every diagram, the card of what is traced has the kind
+// `question`.
 const packetCardId = 'question'
 
-/** Returns the diagram, headline and steps of a packet trace. `objectIndex` finds the Service or Pod of an IP address. */
+/**
+ * Returns the diagram, headline and steps of a packet trace. `objectIndex` finds the Service or Pod of an IP address.
+ */
 export function buildPacketResult(ruleset: Ruleset, trace: Trace, objectIndex: ObjectIndex): TraceResult {
-  // A trace has several outcomes if a rule picks an endpoint at random. `chainGraph` has the chains that the packet visits in
-  // any outcome, and its transitions between them.
+  // A trace has several outcomes if a rule picks an endpoint at random. `chainGraph` has the chains that the packet
+  // visits in any outcome, and its transitions between them.
   const chainGraph = buildChainGraph(trace.outcomes, packetCardId, endCardIdOf)
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
   const endCards = new Map(trace.outcomes.map((outcome) => [endCardIdOf(outcome), endCard(outcome, objectIndex)]))
   const dimmed = dimmedChains(ruleset, chainGraph)
-  const drafts: readonly CardWithoutColumn[] = [
+  const unplacedCards: readonly CardWithoutColumn[] = [
     packetCard(trace, objectIndex),
     ...[...chainGraph.visits.values()].map((visit) =>
       buildChainCard(ruleset, visit, jumpComment(ruleset, chainGraph, visit), (location) => steps.get(location)),
@@ -32,23 +36,23 @@ export function buildPacketResult(ruleset: Ruleset, trace: Trace, objectIndex: O
     ...endCards.values(),
   ]
   const wires = [...highlightedWires(chainGraph), ...dimmed.wires]
-  const cards = assignColumns(drafts, wires, new Set(endCards.keys()))
+  const cards = assignColumns(unplacedCards, wires, new Set(endCards.keys()))
   return { ...summarizeOutcomes(trace, objectIndex), diagram: collapseLongColumns({ cards, wires }), explanation }
 }
 
-/** Gives each card its column (`column`), which a `CardWithoutColumn` still lacks. The cards in `endIds` go in the last one. */
+/** Gives each card its column. The cards in `endIds` go in the last one. */
 function assignColumns(
-  drafts: readonly CardWithoutColumn[],
+  unplacedCards: readonly CardWithoutColumn[],
   wires: readonly Wire[],
   endIds: ReadonlySet<string>,
 ): Card[] {
   // `minColumnGap` is the minimum number of columns by which a wire advances.
   const columnsById = computeColumns(
-    drafts.map(({ id }) => id),
+    unplacedCards.map(({ id }) => id),
     wires.map(({ from, to }): ColumnConstraint => ({ from, to, minColumnGap: startsAtHook(from, to) ? 0 : 1 })),
   )
   const lastColumn = Math.max(...columnsById.values())
-  return drafts.map((draft) => ({
+  return unplacedCards.map((draft) => ({
     ...draft,
     column: endIds.has(draft.id) ? lastColumn : (columnsById.get(draft.id) ?? 0),
   }))
@@ -102,7 +106,7 @@ function jumpComment(
     const visit = visits.get(from)
     if (visit === undefined) continue
     const rules = ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? []
-    // `visit.rules` identifies rules by their iptables rule number, which starts at 1.
+    // The positions are iptables rule numbers, which start at 1.
     const jump = [...visit.appliedPositions]
       .map((position) => rules[position - 1])
       .find((rule) => rule?.target?.kind === 'jump' && rule.target.chain === chain)
@@ -169,68 +173,9 @@ function endCard(outcome: Outcome, objectIndex: ObjectIndex): CardWithoutColumn 
   }
 }
 
-/** Sums up all outcomes. `tone` styles the headline, and `isCut` means that the simulator reached its branch limit. */
-function summarizeOutcomes(
-  { outcomes, isCut }: Trace,
-  objectIndex: ObjectIndex,
-): Pick<TraceResult, 'headline' | 'tone' | 'remarks'> {
-  const endpointNames = distinct(
-    outcomes
-      .filter(reachesEndpoint)
-      .map(({ packet }) => objectIndex.describeEndpoint(packet.destination.text, packet.destinationPort).name),
-  )
-  const untranslatedOutcomes = distinct(
-    outcomes.filter((outcome) => !reachesEndpoint(outcome)).map(describeUntranslated),
-  )
-  const reaches =
-    endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
-  const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...untranslatedOutcomes].join(', or ')
-  const assumptions = distinct(outcomes.flatMap((outcome) => outcome.assumptions))
-  const acceptedTone = endpointNames.length > 0 ? 'good' : 'plain'
-  return {
-    headline: text === '' ? 'Result unknown' : `${text.charAt(0).toUpperCase()}${text.slice(1)}`,
-    tone: outcomes.some(({ verdict }) => verdict !== 'accept') ? 'bad' : acceptedTone,
-    remarks: [
-      ...sourceRemark(outcomes),
-      ...(assumptions.length === 0 ? [] : [`assuming ${assumptions.join(' and ')}`]),
-      ...(isCut ? ['some branches are omitted'] : []),
-    ],
-  }
-}
-
-function distinct(texts: readonly string[]): readonly string[] {
-  return [...new Set(texts)]
-}
-
-function describeUntranslated({ verdict, rejectsWith, packet }: Outcome): string {
-  if (verdict === 'drop') return 'is dropped'
-  if (verdict === 'reject') return `is rejected${rejectsWith === undefined ? '' : ` with ${rejectsWith}`}`
-  return `continues to ${destinationOf(packet)} without DNAT`
-}
-
-function sourceRemark(outcomes: readonly Outcome[]): readonly string[] {
-  const reached = outcomes.filter(({ verdict }) => verdict === 'accept')
-  if (reached.length === 0) return []
-  const masqueraded = reached.filter(({ packet }) => packet.isSnat).length
-  if (masqueraded === reached.length) return ['masqueraded: the source becomes an IP of this node']
-  return [masqueraded === 0 ? 'the source IP is preserved' : 'masqueraded on some branches']
-}
-
-function reachesEndpoint({ verdict, packet }: Outcome): boolean {
-  return verdict === 'accept' && packet.isDnat
-}
-
-function destinationOf({ destination, destinationPort }: Outcome['packet']): string {
-  return hostPort(destination.text, destinationPort)
-}
-
 /** Indexes the steps of an explanation by their location, such as `nat PREROUTING rule 1`. */
 function stepsByLocation(explanation: Explanation, into = new Map<string, Explanation>()): Map<string, Explanation> {
   if (!into.has(explanation.where)) into.set(explanation.where, explanation)
   for (const step of explanation.steps ?? []) stepsByLocation(step, into)
   return into
-}
-
-function hostPort(address: string, port: number | undefined): string {
-  return port === undefined ? address : joinHostPort(address, port)
 }

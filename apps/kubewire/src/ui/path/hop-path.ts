@@ -1,6 +1,6 @@
 // Converts the result of `kubewire explain`, which says whether a client reaches a destination, into the web UI's
-// diagram. The diagram has one card (box) for the question, and one for each hop of the connection, such as the DNS
-// lookup, the Service or a NetworkPolicy.
+// diagram. The diagram has one card (box) for the client and destination, and one for each hop of the connection, such
+// as the DNS lookup, the Service or a NetworkPolicy.
 
 import type { Diagnosis, Hop } from '@kubewire/analysis'
 import { furtherFailures } from '@kubewire/analysis/internal'
@@ -67,14 +67,14 @@ function hopCard(hop: Hop, at: number, isFinalSuccess: boolean): Card {
     title: object === undefined ? '' : printRef(object),
     note: hop.what,
     tone: isPassed && !isFinalSuccess ? 'plain' : toneByVerdict[hop.verdict],
-    // The card's position in the diagram. The question has position 0.
+    // The card's position in the diagram. `requestCard` has position 0.
     column: 1 + at,
     detailLines: [...causeLines(hop), ...stepLines(hop.steps).slice(0, maxStepLines)],
     objects: hop.objects,
   }
 }
 
-/** Returns a detail line for the hop's cause, unless the card's note has the same text. `isHighlighted` means not dimmed. */
+/** Returns a detail line for the hop's cause, unless the card's note has the same text. */
 function causeLines({ cause, what }: Hop): Card['detailLines'] {
   if (!cause || cause.message === what) return []
   return [{ text: cause.field || 'cause', note: cause.message, isHighlighted: true }]

@@ -1,10 +1,11 @@
 // Converts a simulated DNS lookup into the web UI's diagram. Each name that the client queried, for example through its
-// search list, gets a row of cards (boxes): the question, each plugin of the Corefile's server block, and the outcome.
-// A card's `column` is its column. Wires (lines) connect the cards. Those on the query's path are highlighted (`isLit`).
+// search list, gets a row of cards (boxes): the query, each plugin of the Corefile's server block, and the outcome.
+// Wires (lines) connect the cards. Those on the query's path are highlighted.
 
 import { explainLookupResult, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
 import { type Explanation, printRef } from '@kubewire/kube-model'
+import { describeResponse, parseResponseSummary, rdataOf, responseCodeNote } from './dns-response.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, cardDefaults, type TraceResult, type Wire } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
@@ -18,16 +19,16 @@ export function buildDnsResult(
 ): TraceResult {
   const cards: Card[] = []
   const wires: Wire[] = []
-  for (const [row, tried] of lookup.attempts.entries()) {
-    const drawn = buildQueryRow(listener, type, tried, row, objectIndex)
-    cards.push(...drawn.cards)
-    wires.push(...drawn.wires)
+  for (const [row, attempt] of lookup.attempts.entries()) {
+    const queryRow = buildQueryRow(listener, type, attempt, row, objectIndex)
+    cards.push(...queryRow.cards)
+    wires.push(...queryRow.wires)
   }
   const last = lookup.attempts.at(-1)
   const { code, records } = parseResponseSummary(last?.explanation)
   const count = lookup.attempts.length
   return {
-    headline: headline(code, records),
+    headline: describeResponse(code, records),
     tone: records.length > 0 ? 'good' : 'bad',
     remarks: [
       // `usesSearchList` means that the name was expanded with the client's search list.
@@ -157,41 +158,4 @@ function blockPlugins(listener: Listener, name: string): readonly string[] {
     }
   }
   return (best?.plugins ?? []).filter(({ plugin }) => plugin.handle !== undefined).map(({ name }) => name)
-}
-
-/**
- * Parses the response code and records from a trace's summary line, which has the form
- * `QUESTION → CODE, RECORD | RECORD`. An example is `A x. → NOERROR, x. 30 IN A 10.96.0.1`.
- */
-function parseResponseSummary(explanation: QueryExplanation | undefined): {
-  readonly code: string
-  readonly records: readonly string[]
-} {
-  const summaryText = explanation?.what ?? ''
-  if (explanation?.outcome === 'forwarded') return { code: forwardedCode, records: [] }
-  const reply = summaryText.slice(summaryText.indexOf('→') + 1).trim()
-  const [, code = reply, records] = /^([A-Z]+), (.*)$/s.exec(reply) ?? []
-  return { code, records: records === undefined ? [] : records.split(' | ') }
-}
-
-// Used instead of a response code when the query is forwarded, because the upstream's response is not known.
-const forwardedCode = 'forwarded'
-
-function headline(code: string, records: readonly string[]): string {
-  const [first = ''] = records
-  if (records.length === 1) return `Answers ${rdataOf(first)}`
-  if (records.length > 1) return `Answers ${records.length} records: ${records.map(rdataOf).join(', ')}`
-  if (code === forwardedCode) return 'Forwarded to an upstream resolver; its response is not known offline'
-  if (code === 'NXDOMAIN') return 'The name does not exist (NXDOMAIN)'
-  if (code.startsWith('NODATA')) return 'The name exists, but has no record of this type'
-  return `Answers ${code}`
-}
-
-function responseCodeNote(code: string): string {
-  return code === 'NXDOMAIN' ? 'the name does not exist' : ''
-}
-
-/** Returns the data of a record: `tea. 30 IN A 10.96.10.1` gives `10.96.10.1`. */
-function rdataOf(record: string): string {
-  return /^\S+\s+\d+\s+\S+\s+\S+\s+(.*)$/s.exec(record)?.[1] ?? record
 }

@@ -1,6 +1,6 @@
 // The data model of the web UI's diagrams. A diagram shows a trace, which is the path of one simulated request, as
-// cards (boxes) in columns, connected by wires (lines). What the request passes is "lit", and the rest is dimmed. The
-// model is plain data, because a Web Worker builds it and sends it to the page for layout.
+// cards (boxes) in columns, connected by wires (lines). What the request passes is highlighted, and the rest is dimmed.
+// The model is plain data, because a Web Worker builds it and sends it to the page for layout.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 

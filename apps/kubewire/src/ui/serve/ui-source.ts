@@ -8,7 +8,10 @@ import type { ClusterDocument } from '../cluster-document.ts'
 /** The input that the UI server serves. */
 export interface UiSource {
   read(): Promise<ClusterDocument>
-  /** Resolves with the current `generation`: at once if it exceeds `after`, or else on a read, `close` or timeout. */
+  /**
+   * Resolves with the current `generation`: at once if it exceeds `afterGeneration`, or else on a read, `close` or
+   * timeout.
+   */
   waitForChange(afterGeneration: number, waitMs: number): Promise<number>
   close(): void
 }
@@ -64,8 +67,8 @@ export async function createUiSource({
       isFirstRead = false
       return document
     },
-    waitForChange: (after, waitMs) => {
-      if (document.generation > after) return Promise.resolve(document.generation)
+    waitForChange: (afterGeneration, waitMs) => {
+      if (document.generation > afterGeneration) return Promise.resolve(document.generation)
       return new Promise((resolve) => {
         const end = (): void => {
           clearTimeout(timer)

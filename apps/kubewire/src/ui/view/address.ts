@@ -5,7 +5,9 @@
 
 import type { TraceRequest } from '../engine/trace-request.ts'
 
-/** A view of the UI. For a trace, `selectedCardId` is the ID of the selected box in the diagram (`at` in the fragment). */
+/**
+ * A view of the UI. For a trace, `selectedCardId` is the ID of the selected box in the diagram (`at` in the fragment).
+ */
 export type PageLocation =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }

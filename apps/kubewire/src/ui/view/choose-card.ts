@@ -9,7 +9,7 @@ import type { DiagramLayout, PlacedCard } from './layout-path.ts'
  * An end-to-end trace has one "hop" card per step. There, the choice is the first hop that fails, or else the hop that
  * shows the outcome, or else the last one.
  *
- * In other traces, the choice is among the cards that the request passes (`isHighlighted`) and that have details (`detailLines`). In
+ * In other traces, the choice is among the cards that the request passes (`isHighlighted`) and that have details. In
  * order of preference, it is the DNS plugin that answers, the nginx location, an iptables chain that belongs to a
  * Kubernetes object, or any chain or outcome.
  */

@@ -50,40 +50,65 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   }
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
-  // Give all boxes of a column the same width, so that arrows bend only between columns.
-  // A column is identified by the x of its centre.
+  const columnWidths = measureColumns(graph, boxes)
+  const placed = placeBoxes(graph, boxes, columnWidths)
+  const placement: Placement = { graph, placed, columnWidths, hasOneServiceColumn }
+  return {
+    width,
+    height,
+    boxes: [...placed.values()],
+    arrows: arrows.map((arrow) => ({ ...arrow, svgPath: routeArrow(arrow, placement) })),
+  }
+}
+
+/** Returns the width of each column's widest box. A column is identified by the x of its centre. */
+function measureColumns(graph: Graph, boxes: readonly MapBox[]): ReadonlyMap<number, number> {
   const columnWidths = new Map<number, number>()
   for (const box of boxes) {
     const { x = 0 } = graph.node(box.id)
     columnWidths.set(x, Math.max(columnWidths.get(x) ?? 0, sizeOf(box).width))
   }
-  const placed = new Map(
+  return columnWidths
+}
+
+/** Returns the boxes by ID. Each gets the width of its column, so that arrows bend only between columns. */
+function placeBoxes(
+  graph: Graph,
+  boxes: readonly MapBox[],
+  columnWidths: ReadonlyMap<number, number>,
+): ReadonlyMap<string, PlacedBox> {
+  return new Map(
     boxes.map((box): [string, PlacedBox] => {
       const { x = 0, y = 0 } = graph.node(box.id)
       const size = { ...sizeOf(box), width: columnWidths.get(x) ?? 0 }
       return [box.id, { ...box, ...size, x: x - size.width / 2, y: y - size.height / 2 }]
     }),
   )
-  const svgPathOf = ({ from, to }: MapArrow): string => {
-    const fromCentre = graph.node(from)
-    const toCentre = graph.node(to)
-    // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
-    const waypoints: readonly Point[] = hasOneServiceColumn ? [] : graph.edge(from, to).points.slice(1, -1)
-    const bends = columnCrossings(waypoints, Math.sign(toCentre.x - fromCentre.x), columnWidths)
-    const fromBox = placed.get(from)
-    const toBox = placed.get(to)
-    return curveThrough([
-      ...(fromBox ? [sideFacing(fromBox, bends[0] ?? toCentre)] : []),
-      ...bends,
-      ...(toBox ? [sideFacing(toBox, bends.at(-1) ?? fromCentre)] : []),
-    ])
-  }
-  return {
-    width,
-    height,
-    boxes: [...placed.values()],
-    arrows: arrows.map((arrow) => ({ ...arrow, svgPath: svgPathOf(arrow) })),
-  }
+}
+
+/** The positions from which the arrows are computed. */
+interface Placement {
+  /** dagre's result, with the centre of each box and the waypoints of each arrow. */
+  readonly graph: Graph
+  readonly placed: ReadonlyMap<string, PlacedBox>
+  readonly columnWidths: ReadonlyMap<number, number>
+  readonly hasOneServiceColumn: boolean
+}
+
+/** Returns the SVG path of an arrow. */
+function routeArrow({ from, to }: MapArrow, { graph, placed, columnWidths, hasOneServiceColumn }: Placement): string {
+  const fromCentre = graph.node(from)
+  const toCentre = graph.node(to)
+  // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
+  const waypoints: readonly Point[] = hasOneServiceColumn ? [] : graph.edge(from, to).points.slice(1, -1)
+  const bends = columnCrossings(waypoints, Math.sign(toCentre.x - fromCentre.x), columnWidths)
+  const fromBox = placed.get(from)
+  const toBox = placed.get(to)
+  return curveThrough([
+    ...(fromBox ? [sideFacing(fromBox, bends[0] ?? toCentre)] : []),
+    ...bends,
+    ...(toBox ? [sideFacing(toBox, bends.at(-1) ?? fromCentre)] : []),
+  ])
 }
 
 /**

@@ -1,9 +1,10 @@
 // Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. Cards are arranged in
-// columns (`layer`) from left to right. If they form a single sequence (`isList`), or if there is no room, they are
-// stacked instead, with the wires in a gutter on the left. Sizes are in CSS pixels. "Lit" cards and wires are those
-// that the request passes through.
+// columns from left to right. If they form a single sequence (`isList`), or if there is no room, they are
+// stacked instead, with the wires in a gutter on the left. Sizes are in CSS pixels. Highlighted cards and wires are
+// those that the request passes through.
 
 import type { Card, TraceDiagram } from '../path/path.ts'
+import { gutter, type WirePathFunction, wirePathLeftToRight, wirePathStacked } from './wire-paths.ts'
 
 /** A card with its position and size. */
 export interface PlacedCard {
@@ -52,8 +53,7 @@ const titleInset = 26
 const dimmedCardHeight = 36
 // The vertical gap between cards in the left-to-right layout.
 const rowGap = 18
-// In the stacked layout: the room for wires on the left, and the vertical gap between cards.
-const gutter = 30
+// The vertical gap between cards in the stacked layout.
 const stackGap = 14
 // The space around the diagram.
 const margin = 2
@@ -172,9 +172,6 @@ function probabilityLabelOf({ wires }: TraceDiagram, id: string): string | undef
   return wires.find(({ to, probabilityLabel }) => to === id && probabilityLabel !== undefined)?.probabilityLabel
 }
 
-/** Returns the `d` attribute of the SVG path between two cards. */
-type WirePathFunction = (from: PlacedCard, to: PlacedCard) => string
-
 function withWires(
   diagram: TraceDiagram,
   placedCards: ReadonlyMap<string, PlacedCard>,
@@ -193,41 +190,9 @@ function withWires(
       },
     ]
   })
-  // Lit wires come last, so that they are drawn on top.
+  // Highlighted wires come last, so that they are drawn on top.
   return {
     cards: [...placedCards.values()],
     wires: wires.sort((a, b) => Number(a.isHighlighted) - Number(b.isHighlighted)),
   }
-}
-
-// For the left-to-right layout: an S-curve from the right edge of one card to the left edge of the other. `bend` is the
-// horizontal distance of each Bézier control point from its end of the curve.
-const wirePathLeftToRight: WirePathFunction = (from, to) => {
-  if (from.x === to.x) return wirePathWithinColumn(from, to)
-  const x1 = from.x + from.width
-  const y1 = from.y + from.height / 2
-  const x2 = to.x
-  const y2 = to.y + to.height / 2
-  const bend = Math.max(16, Math.min(56, (x2 - x1) / 2))
-  return `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`
-}
-
-// A vertical line within a column. It passes behind any cards in between. A line to an unlit card is offset, so that it
-// does not coincide with one to a lit card.
-const wirePathWithinColumn: WirePathFunction = (from, to) => {
-  const x = from.x + (to.card.isHighlighted ? from.width / 2 : from.width / 2 + 14)
-  return `M${x} ${from.y + from.height}L${x} ${to.y}`
-}
-
-// For the stacked layout: the wire curves from one card's left edge into the gutter, runs down, and curves back to the
-// other card. It runs 13 pixels left of the cards if both are lit, and otherwise 23, to keep the two kinds apart.
-const wirePathStacked: WirePathFunction = (from, to) => {
-  const y1 = from.y + from.height / 2
-  const y2 = to.y + to.height / 2
-  const left = gutter - (to.card.isHighlighted && from.card.isHighlighted ? 13 : 23)
-  const bend = Math.min(18, (y2 - y1) / 2)
-  return [
-    `M${gutter} ${y1}C${left} ${y1} ${left} ${y1} ${left} ${y1 + bend}`,
-    `L${left} ${y2 - bend}C${left} ${y2} ${left} ${y2} ${gutter} ${y2}`,
-  ].join('')
 }

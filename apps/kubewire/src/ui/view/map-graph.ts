@@ -55,7 +55,7 @@ export type SurveyedService = MapService & ServiceSurvey
 interface Call {
   readonly service: SurveyedService
   /** The box to draw for the client, unless it already belongs to another box. */
-  readonly client: MapBox
+  readonly ownClientBox: MapBox
   /** The client as `printRef` formats it, such as `Deployment shop/tea`, if it is a single workload. */
   readonly clientWorkloadKey?: string | undefined
   readonly verdict: EntryPointVerdict
@@ -98,9 +98,9 @@ export function buildMapGraph(
   const sortedCalls = [...callsByService.values()]
     .flat()
     .sort((a, b) => verdictsMostOpenFirst.indexOf(a.verdict) - verdictsMostOpenFirst.indexOf(b.verdict))
-  for (const { service, client, clientWorkloadKey, verdict, connection } of sortedCalls) {
+  for (const { service, ownClientBox, clientWorkloadKey, verdict, connection } of sortedCalls) {
     // A client gets a box of its own only if it is neither behind a Service nor in a folded namespace.
-    const clientBox = boxByRef.get(clientWorkloadKey) ?? boxes.get(foldedBoxId(client.namespace)) ?? client
+    const clientBox = boxByRef.get(clientWorkloadKey) ?? boxes.get(foldedBoxId(ownClientBox.namespace)) ?? ownClientBox
     boxes.set(clientBox.id, clientBox)
     const from = clientBox.id
     const to = boxByRef.get(printRef(service.ref))?.id ?? ''
@@ -113,6 +113,9 @@ export function buildMapGraph(
 /**
  * Returns the groups of Services that share a box: all those of a folded namespace, or those of a namespace that have
  * the same callers and whose Pods may call the same Services.
+ *
+ * For example, the Services `tea` and `coffee` of one namespace share a box if only `web` may call them, with the same
+ * verdict, and the Pods of both may call only `db`.
  */
 function groupServices(
   services: readonly SurveyedService[],
@@ -129,7 +132,7 @@ function groupServices(
     if (isFolded(namespace)) return namespace
     const callers = (servicesByWorkloads.get(workloadsKey(service)) ?? [])
       .flatMap((sibling) => callsByService.get(sibling) ?? [])
-      .map(({ client, verdict }) => `${client.id} ${verdict}`)
+      .map(({ ownClientBox, verdict }) => `${ownClientBox.id} ${verdict}`)
     const callees = service.workloads
       .flatMap((ref) => callsByWorkload.get(printRef(ref)) ?? [])
       .map((call) => printRef(call.service.ref))
@@ -142,7 +145,7 @@ function callsFromOutside(service: SurveyedService): readonly Call[] {
   const outside: MapBox = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
   return service.entryPoints.map(({ url }) => ({
     service,
-    client: outside,
+    ownClientBox: outside,
     verdict: service.verdictsByUrl[url]?.verdict ?? 'unknown',
     connection: { from: '', to: url },
   }))
@@ -150,8 +153,8 @@ function callsFromOutside(service: SurveyedService): readonly Call[] {
 
 /**
  * Returns a call for each group of Pods that NetworkPolicy does not deny. `service.called` lists the Service's ports
- * with these groups (`CallerGroup`). A group's `scope` says whether it is one workload or one namespace, and is absent for
- * a wider group such as "any Pod". Its `example` is one workload in the group, if there is any.
+ * with these groups (`CallerGroup`). A group's `scope` says whether it is one workload or one namespace, and is absent
+ * for a wider group such as "any Pod". Its `example` is one workload in the group, if there is any.
  */
 function callsFromPods(service: SurveyedService): readonly Call[] {
   const calls: Call[] = []
@@ -162,7 +165,7 @@ function callsFromPods(service: SurveyedService): readonly Call[] {
       const namespace = scope === undefined ? undefined : example?.namespace
       calls.push({
         service,
-        client: { id: `clients ${name}`, kind: 'clients', namespace, lines: [{ text: callersLabel(group) }] },
+        ownClientBox: { id: `clients ${name}`, kind: 'clients', namespace, lines: [{ text: callersLabel(group) }] },
         clientWorkloadKey: scope === 'workload' && example ? printRef(example) : undefined,
         verdict: verdictOfAccess[access],
         connection: example && { from: printClient(example), to: printServiceHostPort(service.ref, ports[0]) },

@@ -20,8 +20,8 @@ export interface MapRows {
 
 /**
  * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's
- * `namespace/name`, type, address, ports or entry point URLs. An entry point is a way in from outside the cluster, such
- * as an Ingress path or a node port. The word `outside` matches every Service that has one.
+ * `namespace/name`, type, address, ports or entry point URLs. An entry point, such as an Ingress path or a node port,
+ * exposes a Service outside the cluster. The word `outside` matches every Service that has one.
  */
 export function selectMapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)

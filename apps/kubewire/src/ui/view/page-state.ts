@@ -4,11 +4,10 @@
 // - `map` shows a "survey" of each Service: which Pods may call it, and whether its external URLs work.
 // - `findings` shows the problems that the worker found in the input.
 // - `path` shows a trace: the simulated path of one DNS query, connection or HTTP request through the cluster.
-//
-// An `PageLocation` is the parsed URL fragment.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
+import type { EngineReply } from '../engine/engine-messages.ts'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { ServiceSurvey } from '../engine/survey-service.ts'
 import type {
@@ -30,7 +29,10 @@ export interface TraceDrafts {
   readonly url: HttpTraceRequest
 }
 
-/** The progress of the current trace. While it runs, `previousResult` keeps a directly preceding result visible. */
+/**
+ * The progress of the current trace: running (`asking`), finished (`answered`) or failed (`refused`). While it runs,
+ * `previousResult` keeps a directly preceding result visible.
+ */
 export type TraceState =
   | { readonly kind: 'none' }
   | { readonly kind: 'asking'; readonly previousResult: TraceResult | undefined }
@@ -65,34 +67,28 @@ export interface PageState {
   readonly loadError: string | undefined
 }
 
-/** A user action, or a reply from the worker. */
+/** A reply from the worker, or a user action. */
 export type PageEvent =
-  // The worker loaded the input, surveyed one Service, checked the input, or failed.
-  | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
-  | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
-  | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
-  | { readonly kind: 'failed'; readonly message: string }
+  // The worker loaded the input, surveyed one Service, checked the input, read an object, or failed. Or it finished a
+  // trace (`answered`), or could not run it (`refused`).
+  | EngineReply
   // The URL fragment changed.
   | { readonly kind: 'moved'; readonly pageLocation: PageLocation }
   // The user edited a trace form (`drafted`), switched to another, or submitted one (`asked`).
   | { readonly kind: 'drafted'; readonly traceRequest: TraceRequest }
   | { readonly kind: 'form-chosen'; readonly formTab: TraceKind }
   | { readonly kind: 'asked'; readonly traceRequest: TraceRequest }
-  // The worker finished a trace, or could not run it.
-  | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly result: TraceResult }
-  | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   // The user selected a card, filtered the map, or clicked "Show more" in the map's table.
   | { readonly kind: 'card-chosen'; readonly selectedCardId: string }
   | { readonly kind: 'filtered'; readonly filter: string }
   | { readonly kind: 'more-wanted' }
-  // The dialog with an object's YAML was opened, received its text from the worker, or was closed.
+  // The dialog with an object's YAML was opened or closed.
   | { readonly kind: 'object-wanted'; readonly ref: ObjectRef }
-  | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }
   | { readonly kind: 'object-closed' }
 
 /**
- * A side effect: a request to the worker, or (`go`) an update of the URL fragment. With `addsHistoryEntry`, `go` adds a browser
- * history entry instead of replacing the current one.
+ * A side effect: a request to the worker, or (`go`) an update of the URL fragment. With `addsHistoryEntry`, `go` adds a
+ * browser history entry instead of replacing the current one.
  */
 export type PageEffect =
   | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
@@ -160,12 +156,12 @@ export function applyPageEvent(state: PageState, event: PageEvent): PageUpdate {
     case 'form-chosen':
       return withoutEffects({ ...state, formTab: event.formTab })
     case 'asked': {
-      const step = startTrace(
+      const started = startTrace(
         { ...state, view: 'path', selectedCardId: '', dialogObject: undefined },
         event.traceRequest,
       )
       const hash = printFragment({ view: 'path', traceRequest: event.traceRequest, selectedCardId: '' })
-      return { state: step.state, effects: [...step.effects, { kind: 'go', hash, addsHistoryEntry: true }] }
+      return { state: started.state, effects: [...started.effects, { kind: 'go', hash, addsHistoryEntry: true }] }
     }
     case 'answered':
       if (event.sequenceNumber !== state.sequenceNumber) return withoutEffects(state)
