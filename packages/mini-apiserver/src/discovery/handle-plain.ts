@@ -8,7 +8,7 @@ import { discoveryResponse } from './discovery.ts'
 import { openApiResponse } from './openapi.ts'
 
 /**
- * Returns the response for a non-resource ("plain") path. An unknown path gets kube-apiserver's plain-text 404.
+ * Returns the response for a non-resource path. An unknown path gets kube-apiserver's plain-text 404.
  *
  * @throws ApiStatusError 405 if the path is known but the method is not GET
  */

@@ -52,7 +52,7 @@ export function buildSchemas(kinds: readonly ApiKind[], refPrefix: string): Json
       for (const referencedType of referencedStructNames(field.type)) addSchemaOfType(referencedType)
   }
   for (const kind of kinds) {
-    // Only built-in kinds have a `typeName`.
+    // Only built-in kinds have a `goTypeName`.
     if (kind.goTypeName === undefined) {
       addSchemaOfType('meta.ObjectMeta')
       schemas[kindSchemaName(kind)] = customResourceSchema(kind, refPrefix)
@@ -71,7 +71,6 @@ export function buildSchemas(kinds: readonly ApiKind[], refPrefix: string): Json
 /** The extension that ties a schema or an operation to a kind. */
 export const gvkExtensionKey = 'x-kubernetes-group-version-kind'
 
-/** Returns the schema of a struct. */
 function structSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
   // A field is required if it has no `omitempty` in Go (`isAlwaysWritten`), is a plain scalar or a list, and is not a
@@ -91,8 +90,8 @@ function isScalarOrList(type: FieldType): boolean {
 }
 
 // Returns the schema of a field, with the extensions that say how it is merged. `mergeKey` identifies the elements of a
-// list in a strategic merge patch, and `listMapKeys` in server-side apply. For both, an empty value means that the list is
-// merged as a set, and `undefined` that it is replaced.
+// list in a strategic merge patch, and `listMapKeys` in server-side apply. For both, an empty value means that the list
+// is merged as a set, and `undefined` that it is replaced.
 function fieldSchema(
   { type, mergeKey, retainsKeys, listMapKeys, isAtomic }: FieldSchema,
   refPrefix: string,

@@ -72,7 +72,6 @@ export const customResourceDefinition: ApiKind = defineKind({
   shortNames: ['crd', 'crds'],
   categories: ['api-extensions'],
   isNamespaced: false,
-  // The name of the Go type whose fields are used to decode a CRD.
   goTypeName: 'apiext.CustomResourceDefinition',
   hasStatusSubresource: true,
   hasGeneration: true,

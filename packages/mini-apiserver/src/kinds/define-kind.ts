@@ -1,12 +1,15 @@
 // `ApiKind` describes a kind to the request handlers: its names and verbs, and how its objects are decoded, defaulted,
 // validated and printed. Built-in kinds are created with `defineKind` and listed in `registry.ts`. Custom kinds are
-// created from CRDs at run time in `custom/`. The file also has the `NAME` and `AGE` columns that most kinds share.
+// created from CRDs at run time in `custom/`.
 
-import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
+import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
 import { type DecodedObject, decodeAsGoType } from '../schema/decode-json.ts'
 import type { User, UsersByToken } from '../users.ts'
+import { ageColumn, nameColumn, type TableColumn } from './columns.ts'
 import type { WriteContext } from './write-context.ts'
+
+export { ageColumn, nameColumn, printAge, type TableColumn } from './columns.ts' // MOVED
 
 /** A kind that the server serves, in one API version. */
 export interface ApiKind {
@@ -39,7 +42,7 @@ export interface ApiKind {
   readonly selectableFields: { readonly [field: string]: (object: ApiObject) => string }
   /**
    * Selects which of kube-apiserver's two error messages an unsupported field selector gets:
-   * - `own`: "field label not supported". For custom kinds, and built-in kinds with their own `selectableFields` fields.
+   * - `own`: "field label not supported". For custom kinds, and built-in kinds with `selectableFields`.
    * - `names`: "… is not a known field selector". For built-in kinds that are selected only by name and namespace.
    */
   readonly selectorErrorStyle: 'own' | 'names'
@@ -86,18 +89,19 @@ export interface Subresource {
   readonly scalePaths?: JsonObject
 }
 
-/** The kind-specific steps of a write. They receive a private copy of the object, which they may modify. */
+/**
+ * The kind-specific steps of a write. They receive a private copy of the object, which they may modify.
+ *
+ * - A create runs `setDefaults`, `prepareCreate`, `validate` and `allocate`, in that order.
+ * - An update runs `prepareUpdate` in place of `prepareCreate`, and `setDefaults` both before and after it.
+ * - A write to the status subresource uses `prepareStatus` and `validateStatus`.
+ */
 export interface KindStrategy {
-  /** Clears the fields that clients cannot set and initializes a new object. Runs after `setDefaults`. */
+  /** Clears the fields that clients cannot set and initializes a new object. */
   readonly prepareCreate?: (object: ApiObject, context: WriteContext) => void
-  /**
-   * Adjusts an update, for example by copying omitted fields from the old object or dropping fields that no longer
-   * apply. `setDefaults` runs both before and after it.
-   */
+  /** Adjusts an update, as by copying omitted fields from the old object or dropping those that no longer apply. */
   readonly prepareUpdate?: (object: ApiObject, old: ApiObject, context: WriteContext) => void
-  /**
-   * Prepares a write to the status subresource, in place of `prepareUpdate`. `requestBody` is the object in the request body.
-   */
+  /** Runs in place of `prepareUpdate`. `requestBody` is the whole object that the client sent. */
   readonly prepareStatus?: (object: ApiObject, old: ApiObject, context: WriteContext, requestBody: ApiObject) => void
   readonly setDefaults?: (object: ApiObject, context: WriteContext) => void
   /** Validates the defaulted object. `old` is set for an update. */
@@ -109,16 +113,6 @@ export interface KindStrategy {
   readonly warningsFor?: (object: ApiObject) => readonly string[]
   /** Returns an error message for an invalid name. By default a name must be a DNS subdomain. */
   readonly validateName?: (name: string) => string | undefined
-}
-
-/** A column of `kubectl get`. */
-export interface TableColumn {
-  readonly name: string
-  readonly type: string
-  readonly format?: string
-  /** 0 is always shown, and 1 only with `-o wide`. */
-  readonly priority?: number
-  readonly cell: (object: ApiObject, nowMs: number) => Json
 }
 
 /** The argument of `defineKind`. Omitted fields get defaults. */
@@ -181,42 +175,4 @@ export function defineKind(definition: KindDefinition): ApiKind {
     ...overrides,
     strategy,
   }
-}
-
-/** The `NAME` column of `kubectl get`. */
-export const nameColumn: TableColumn = {
-  name: 'Name',
-  type: 'string',
-  format: 'name',
-  cell: (object) => object.metadata.name ?? '',
-}
-
-/** The `AGE` column of `kubectl get`. */
-export const ageColumn: TableColumn = {
-  name: 'Age',
-  type: 'string',
-  cell: (object, nowMs) => printAge(object.metadata.creationTimestamp, nowMs),
-}
-
-/** Formats the time since a timestamp as kubectl does, such as `5m30s` (apimachinery `duration.HumanDuration`). */
-export function printAge(since: Json | undefined, nowMs: number): string {
-  const startMs = typeof since === 'string' ? Date.parse(since) : Number.NaN
-  if (Number.isNaN(startMs)) return '<unknown>'
-  const seconds = Math.max(0, Math.floor((nowMs - startMs) / 1000))
-  if (seconds < 120) return `${seconds}s`
-  const minutes = Math.floor(seconds / 60)
-  if (minutes < 10) return printTwoUnits(minutes, 'm', seconds % 60, 's')
-  if (minutes < 180) return `${minutes}m`
-  const hours = Math.floor(minutes / 60)
-  if (hours < 8) return printTwoUnits(hours, 'h', minutes % 60, 'm')
-  if (hours < 48) return `${hours}h`
-  const days = Math.floor(hours / 24)
-  if (days < 8) return printTwoUnits(days, 'd', hours % 24, 'h')
-  if (days < 730) return `${days}d`
-  const years = Math.floor(days / 365)
-  return years < 8 ? printTwoUnits(years, 'y', days % 365, 'd') : `${years}y`
-}
-
-function printTwoUnits(big: number, bigUnit: string, small: number, smallUnit: string): string {
-  return small === 0 ? `${big}${bigUnit}` : `${big}${bigUnit}${small}${smallUnit}`
 }

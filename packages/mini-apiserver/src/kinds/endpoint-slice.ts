@@ -38,7 +38,6 @@ export const endpointSlice: ApiKind = defineKind({
   group: 'discovery.k8s.io',
   kind: 'EndpointSlice',
   plural: 'endpointslices',
-  // The name of the upstream Go type, which selects the fields that are decoded.
   goTypeName: 'discovery.EndpointSlice',
   // `metadata.generation` counts changes of the labels as well as changes outside `metadata`.
   hasGeneration: true,

@@ -120,24 +120,32 @@ function buildColumns(asCoreV1: (event: ApiObject) => JsonObject): readonly Tabl
   const lastSeen = (event: JsonObject) =>
     event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
   // A column with priority 1 is shown only with `-o wide`.
-  const cell = (name: string, print: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({
+  const textColumn = (
+    name: string,
+    print: (event: JsonObject, nowMs: number) => string,
+    priority = 0,
+  ): TableColumn => ({
     name,
     type: 'string',
     priority,
     cell: (event, nowMs) => print(asCoreV1(event), nowMs),
   })
   return [
-    cell('Last Seen', (event, nowMs) => printAge(lastSeen(event), nowMs)),
-    cell('Type', (event) => textAt(event, 'type')),
-    cell('Reason', (event) => textAt(event, 'reason')),
-    cell('Object', (event) => {
+    textColumn('Last Seen', (event, nowMs) => printAge(lastSeen(event), nowMs)),
+    textColumn('Type', (event) => textAt(event, 'type')),
+    textColumn('Reason', (event) => textAt(event, 'reason')),
+    textColumn('Object', (event) => {
       const involved = objectAt(event, 'involvedObject')
       return `${textAt(involved, 'kind').toLowerCase()}/${textAt(involved, 'name')}`
     }),
-    cell('Subobject', (event) => textAt(objectAt(event, 'involvedObject'), 'fieldPath'), 1),
-    cell('Source', (event) => textAt(objectAt(event, 'source'), 'component') || textAt(event, 'reportingComponent'), 1),
-    cell('Message', (event) => textAt(event, 'message').trim()),
-    cell('First Seen', (event, nowMs) => printAge(event['firstTimestamp'] ?? event['eventTime'], nowMs), 1),
+    textColumn('Subobject', (event) => textAt(objectAt(event, 'involvedObject'), 'fieldPath'), 1),
+    textColumn(
+      'Source',
+      (event) => textAt(objectAt(event, 'source'), 'component') || textAt(event, 'reportingComponent'),
+      1,
+    ),
+    textColumn('Message', (event) => textAt(event, 'message').trim()),
+    textColumn('First Seen', (event, nowMs) => printAge(event['firstTimestamp'] ?? event['eventTime'], nowMs), 1),
     { name: 'Count', type: 'string', priority: 1, cell: (event) => asCoreV1(event)['count'] ?? 1 },
     { name: 'Name', type: 'string', format: 'name', priority: 1, cell: (event) => event.metadata.name ?? '' },
   ]

@@ -13,7 +13,7 @@ export interface KindRegistry {
   hasGroup(group: string): boolean
   /** Replaces the kinds that the named CRD defines. An empty list removes them. */
   setCustomKinds(crdName: string, kinds: readonly ApiKind[]): void
-  /** Increases with each `setCustomKinds` call, so that a cache of data derived from the kinds can tell that it is stale. */
+  /** Increases with each `setCustomKinds` call, so that a cache derived from the kinds can detect changes. */
   readonly revision: number
 }
 

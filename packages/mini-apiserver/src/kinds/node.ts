@@ -6,8 +6,8 @@ import { type ApiKind, ageColumn, defineKind, nameColumn, statusSubresource, typ
 
 const notReadyTaintKey = 'node.kubernetes.io/not-ready'
 
-// Adds the not-ready taint to a new Node. For a kind that has a `prepareCreate` rule, the create handler does not reset
-// the status, which is why a Node keeps it.
+// Adds the not-ready taint to a new Node. For a kind that has its own `prepareCreate`, the create handler does not
+// reset the status, which is why a Node keeps it.
 function prepareCreate(node: ApiObject): void {
   const spec = objectAt(node, 'spec')
   // `objectAt` returns a new `{}` if the field is missing, so attach the result to the Node.

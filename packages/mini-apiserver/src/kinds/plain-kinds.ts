@@ -11,7 +11,7 @@ const rbac = { group: 'rbac.authorization.k8s.io', strategy: { validateName: pat
  * The kinds, in the order in which discovery lists them. By default a kind is namespaced, in the core group, and `v1`.
  *
  * - `goTypeName` names the kind's type in the Kubernetes Go API, which determines the fields that its objects can have.
- * - `hasStatusSubresource` adds the `status` subresource, and `hasGeneration` makes the server maintain `metadata.generation`.
+ * - `hasGeneration` makes the server maintain `metadata.generation`.
  * - `deleteReturnsObject` makes a DELETE respond with the object instead of a `Status`.
  */
 export const storeOnlyKinds: readonly ApiKind[] = [

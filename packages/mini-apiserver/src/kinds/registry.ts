@@ -18,8 +18,8 @@ import { service } from './service.ts'
 import { daemonSet, deployment, replicaSet, statefulSet } from './workloads.ts'
 
 /**
- * Every kind that is served without a CRD. `storeOnlyKinds` are those with little or no validation or behaviour, such as
- * ServiceAccount. `reviewKinds` are TokenReview and the like.
+ * Every kind that is served without a CRD. `storeOnlyKinds` are those with little or no validation or behaviour, such
+ * as ServiceAccount. `reviewKinds` are TokenReview and the like.
  */
 export const builtInKinds: readonly ApiKind[] = [
   configMap,

@@ -26,7 +26,6 @@ export const secret: ApiKind = defineKind({
   kind: 'Secret',
   plural: 'secrets',
   goTypeName: 'core.Secret',
-  // Field selectors can use `type`, as in `type=kubernetes.io/tls`.
   selectableFields: { type: (object) => textAt(object, 'type') },
   columns: [
     nameColumn,

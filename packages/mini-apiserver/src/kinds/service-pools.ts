@@ -1,4 +1,4 @@
-// The pools of cluster IPs and node ports that service-allocation.ts draws from. They track the values in use by
+// The pools from which Services are allocated their cluster IPs and node ports. They track the values in use by
 // watching the stored Services, and pick free ones at random.
 
 import { type Cidr, cidrOf, contains, familyBits, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'

@@ -19,7 +19,7 @@ import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } fro
 import { allocateService, prepareServiceUpdate } from './service-allocation.ts'
 
 // On a status write to a LoadBalancer Service, defaults `ipMode` to `VIP` for each load balancer address with an IP.
-// COMPAT: kube-apiserver takes the Service type from the request body (`requestBody`), not from the stored object.
+// COMPAT: kube-apiserver takes the Service type from the request body, not from the stored object.
 function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, requestBody: ApiObject): void {
   const balancer = objectAt(objectAt(service, 'status'), 'loadBalancer')
   if (textAt(objectAt(requestBody, 'spec'), 'type') !== 'LoadBalancer') return

@@ -117,7 +117,7 @@ function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
   return causes
 }
 
-/** Defines an apps/v1 kind, which has the `scale` and `statusOf` subresources unless `definition` lists its own. */
+/** Defines an apps/v1 kind, which has the `scale` and `status` subresources unless `definition` lists its own. */
 function defineWorkloadKind(
   definition: Partial<KindDefinition> & { readonly kind: string; readonly plural: string },
 ): ApiKind {

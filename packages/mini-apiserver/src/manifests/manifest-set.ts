@@ -22,11 +22,16 @@ export interface ManifestContent {
   readonly problems: readonly Problem[]
 }
 
-/**
- * Parses one file. `isFullyParsed` is false if the file is unreadable or has a YAML syntax error. Such a file may be
- * half-written, so the caller keeps the objects that it declared before.
- */
-export function parseManifestFile(file: ScannedFile): ManifestContent & { readonly isFullyParsed: boolean } {
+/** The content of one file. */
+export interface ParsedFile extends ManifestContent {
+  /**
+   * False if the file is unreadable or has a YAML syntax error. Such a file may be half-written, so the server keeps
+   * the objects that it declared before.
+   */
+  readonly isFullyParsed: boolean
+}
+
+export function parseManifestFile(file: ScannedFile): ParsedFile {
   if (file.kind === 'unreadable') {
     return { declarations: [], problems: [fileProblem(file.name, file.reason)], isFullyParsed: false }
   }

@@ -2,10 +2,6 @@
 // `fieldsV1`: `f:name` for a field or map key, `k:{…}` for an element of a keyed list, and `v:…` for a value in a set.
 // For example, the name of a Service port has the elements `f:spec`, `f:ports`, `k:{"port":80,"protocol":"TCP"}` and
 // `f:name`.
-//
-// The kube-model package has a field table for each built-in Go type, which gives the `FieldType` of each field. The
-// type `message` is a Go struct, `Raw` is arbitrary JSON, and `Fields` is `fieldsV1` itself. A field's `listKeys` are
-// its `x-kubernetes-list-map-keys`: empty for a set, and undefined for an atomic list.
 
 import {
   type FieldSchema,
@@ -13,8 +9,10 @@ import {
   isObject,
   type Json,
   type JsonObject,
-  schemaOf,
 } from '@kubewire/kube-model/internal/api'
+import { fieldSchemaOf, mergeGranularityOf, schemalessType, typeOfKey } from './merge-schema.ts'
+
+export { fieldSchemaOf, mergeGranularityOf, schemalessType, typeOfKey } from './merge-schema.ts' // MOVED
 
 /** Path elements joined by NUL, which cannot occur in an element. */
 export type ManagedFieldPath = string
@@ -22,21 +20,23 @@ export type ManagedFieldPath = string
 /**
  * Maps each path to the JSON of its value, so that two versions of an object can be compared path by path. The value is
  * `''` for `null`, for an empty object, and for an object or list whose contents have paths of their own.
+ *
+ * For example, a Service with `spec: { ports: [{ port: 80 }] }` gives, with parents included and NUL shown as ` / `:
+ *
+ *     f:spec                                                       ''
+ *     f:spec / f:ports                                             ''
+ *     f:spec / f:ports / k:{"port":80,"protocol":"TCP"}            ''
+ *     f:spec / f:ports / k:{"port":80,"protocol":"TCP"} / f:port   '80'
  */
 export type FieldValuesByPath = ReadonlyMap<ManagedFieldPath, string>
 
 const separator = '\u0000'
 
 /**
- * The type for objects without a field table, such as custom resources. Objects are treated as maps, and lists as
- * atomic values.
- */
-export const schemalessType: FieldType = { kind: 'map', elementType: { kind: 'Raw' } }
-
-/**
  * Returns the paths of all fields that a manager can own.
  *
- * @param withContainers - also include the enclosing objects and lists, which an update owns but an apply does not
+ * @param type - the schema of the object, which says what is owned as a whole and what part by part
+ * @param includesParents - also include the enclosing objects and lists, which an update owns but an apply does not
  */
 export function collectFieldPaths(object: JsonObject, type: FieldType, includesParents: boolean): FieldValuesByPath {
   const paths = new Map<ManagedFieldPath, string>()
@@ -61,62 +61,6 @@ export function isDescendantPath(path: ManagedFieldPath, ancestor: ManagedFieldP
   return path.startsWith(`${ancestor}${separator}`)
 }
 
-/** Returns the field table entry for a key, if `type` is a struct that has this field. */
-export function fieldSchemaOf(type: FieldType, key: string): FieldSchema | undefined {
-  return type.kind === 'message' ? schemaOf(type.name).fieldsByName.get(key) : undefined
-}
-
-/** Returns the type of the value under a key of a struct or map. */
-export function typeOfKey(type: FieldType, key: string): FieldType {
-  if (type.kind === 'message') return fieldSchemaOf(type, key)?.type ?? schemalessType
-  return type.kind === 'map' ? type.elementType : schemalessType
-}
-
-// Types that are owned as a whole (`+structType=atomic`).
-const atomicTypes: ReadonlySet<string> = new Set([
-  'core.ClientIPConfig',
-  'core.ConfigMapKeySelector',
-  'core.EndpointAddress',
-  'core.EndpointPort',
-  'core.FileKeySelector',
-  'core.LocalObjectReference',
-  'core.NodeSelector',
-  'core.NodeSelectorTerm',
-  'core.ObjectFieldSelector',
-  'core.ObjectReference',
-  'core.ResourceFieldSelector',
-  'core.ScopeSelector',
-  'core.ScopedResourceSelectorRequirement',
-  'core.SecretKeySelector',
-  'core.SecretReference',
-  'core.TopologySelectorTerm',
-  'core.TypedLocalObjectReference',
-  'discovery.EndpointPort',
-  'meta.LabelSelector',
-  'meta.OwnerReference',
-  'networking.ServiceBackendPort',
-  'rbac.RoleRef',
-  'rbac.Subject',
-])
-
-/**
- * Returns how a value is owned: as a whole (`leaf`), by field (`object`), by list key (`keyed`) or by value (`set`).
- * An empty object is a leaf, because it has no fields to own.
- */
-export function mergeGranularityOf(
-  value: Json,
-  type: FieldType,
-  field: FieldSchema | undefined,
-): 'leaf' | 'object' | 'keyed' | 'set' {
-  if (isObject(value)) {
-    const isAtomic =
-      field?.isAtomic === true || (type.kind === 'message' && atomicTypes.has(type.name)) || type.kind === 'Fields'
-    return isAtomic || Object.keys(value).length === 0 ? 'leaf' : 'object'
-  }
-  if (!Array.isArray(value) || field?.listMapKeys === undefined) return 'leaf'
-  return field.listMapKeys.length === 0 ? 'set' : 'keyed'
-}
-
 /** Returns the path element for an item of a keyed list, such as `k:{"port":80,"protocol":"TCP"}`. */
 export function listItemPathElement(item: JsonObject, keys: readonly string[]): string {
   const pairs: [string, Json][] = []
@@ -138,7 +82,7 @@ interface Collector {
 function walkChildren(object: JsonObject, type: FieldType, path: ManagedFieldPath, collector: Collector): void {
   const { includesParents, paths } = collector
   for (const [key, value] of Object.entries(object)) {
-    // kube-apiserver writes an unset list or timestamp as `null`. It is recorded as `''`, like a container, so that
+    // kube-apiserver writes an unset list or timestamp as `null`. It is recorded as `''`, like a parent, so that
     // adding the first item to a keyed list does not count as a change of the list's own path.
     if (value === null && includesParents) paths.set(childPath(path, `f:${key}`), '')
     if (value === undefined || value === null) continue

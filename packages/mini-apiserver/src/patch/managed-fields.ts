@@ -34,7 +34,8 @@ export interface ManagedFieldsEntry {
 
 /**
  * Returns the schema that says which of a kind's fields are owned as a whole, and which part by part. A built-in kind
- * is described by its Go struct (a `message`). A custom kind is `schemalessType`: its objects are maps, and its lists atomic.
+ * is described by its Go struct (a `message`). A custom kind is `schemalessType`: its objects are maps, and its lists
+ * atomic.
  */
 export function mergeSchemaOf({ goTypeName }: ApiKind): FieldType {
   return goTypeName === undefined ? schemalessType : { kind: 'message', name: goTypeName }

@@ -52,7 +52,10 @@ function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | un
   for (const [key, value] of Object.entries(patch)) {
     if (key.startsWith('$') || value === undefined) continue
     if (value === null) delete result[key]
-    else setKey(result, key, mergeField(Object.hasOwn(result, key) ? result[key] : undefined, value, patch, key, type))
+    else {
+      const old = Object.hasOwn(result, key) ? result[key] : undefined
+      setKey(result, key, mergeField(old, value, key, type, patch))
+    }
   }
   for (const { name, items } of directivesWithPrefix(patch, '$setElementOrder/')) {
     const list = result[name]
@@ -69,28 +72,26 @@ function directivesWithPrefix(patch: JsonObject, prefix: string): { readonly nam
     .map(([key, value]) => ({ name: key.slice(prefix.length), items: asList(value) }))
 }
 
-/** Merges `value`, which is `patch[key]`, into the field's `old` value. `type` is that of the enclosing object. */
+/**
+ * Merges `value` into the `old` value of the field `key`. `parentType` and `parentPatch` are those of the enclosing
+ * object, whose patch has the `$setElementOrder` of a list.
+ */
 function mergeField(
   old: Json | undefined,
   value: Json,
-  patch: JsonObject,
   key: string,
-  type: FieldType | undefined,
+  parentType: FieldType | undefined,
+  parentPatch: JsonObject,
 ): Json {
-  const field = fieldSchemaOf(type, key)
-  const valueType = field?.type ?? (type?.kind === 'map' ? type.elementType : undefined)
+  const field = fieldSchemaOf(parentType, key)
+  const valueType = field?.type ?? (parentType?.kind === 'map' ? parentType.elementType : undefined)
   if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType)
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
   const list = asList(old)
   if (field.mergeKey === '') return mergeSet(list, value)
-  const hasOrder = patch[`$setElementOrder/${key}`] !== undefined
-  return mergeKeyedList(
-    list,
-    value,
-    field.mergeKey,
-    field.type.kind === 'list' ? field.type.elementType : undefined,
-    hasOrder,
-  )
+  const hasOrder = parentPatch[`$setElementOrder/${key}`] !== undefined
+  const elementType = field.type.kind === 'list' ? field.type.elementType : undefined
+  return mergeKeyedList(list, value, field.mergeKey, elementType, hasOrder)
 }
 
 function mergeSet(old: readonly Json[], added: readonly Json[]): Json[] {
@@ -127,7 +128,7 @@ function mergeKeyedList(
 }
 
 // Applies `$setElementOrder`. The elements that it names are put in that order, and the others keep their position
-// relative to `old`, the list before the patch.
+// relative to `old`, the list before the patch. For example, the order [c, b] turns [a, b, c] into [a, c, b].
 function applyElementOrder(
   list: readonly Json[],
   order: readonly Json[],

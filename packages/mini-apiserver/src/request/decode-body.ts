@@ -119,7 +119,7 @@ function checkKind(raw: JsonObject, kind: ApiKind): void {
   throw cannotHandleError(kind, reason, declaredType)
 }
 
-/** Creates the 400 error for a body that cannot be decoded. `declaredType` is the kind and version that the body declares. */
+/** Creates the 400 error for a body that cannot be decoded. `declaredType` is what the body says it is. */
 function cannotHandleError(
   kind: ApiKind,
   reason: string,

@@ -15,14 +15,11 @@ import {
 } from '@kubewire/kube-model/internal/api'
 import protobuf from 'protobufjs/minimal.js'
 import type { ApiKind } from '../kinds/define-kind.ts'
+import { fieldNumber, readIntOrString, readJson, readQuantity, readTime, wireType } from './protobuf-scalars.ts'
 
 type Reader = protobuf.Reader
 
 const magic = [0x6b, 0x38, 0x73, 0x00] // "k8s\0"
-
-// A protobuf tag is the field number, followed by three bits for the wire type.
-const fieldNumber = (tag: number): number => tag >>> 3
-const wireType = (tag: number): number => tag & 7
 
 /** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind is a custom one. */
 export function decodeProtobuf(body: Uint8Array, kind: ApiKind): JsonObject | undefined {
@@ -46,7 +43,6 @@ function decodeEnvelope(bytes: Uint8Array, typeName: string): JsonObject {
   const typeMeta: JsonObject = {}
   while (envelope.pos < envelope.len) {
     const tag = envelope.uint32()
-
     if (fieldNumber(tag) === 1) readTypeMeta(protobuf.Reader.create(envelope.bytes()), typeMeta)
     else if (fieldNumber(tag) === 2) raw = envelope.bytes()
     else envelope.skipType(wireType(tag))
@@ -54,6 +50,7 @@ function decodeEnvelope(bytes: Uint8Array, typeName: string): JsonObject {
   return { ...typeMeta, ...readMessage(protobuf.Reader.create(raw), schemaOf(typeName)) }
 }
 
+/** Reads a TypeMeta, whose fields are 1 (`apiVersion`) and 2 (`kind`), into `typeMeta`. */
 function readTypeMeta(reader: Reader, typeMeta: JsonObject): void {
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
@@ -71,7 +68,8 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
       (candidate) => candidate.inlineProtobufNumber === undefined && candidate.protobufNumber === fieldNumber(tag),
     )
     // The fields of a Go struct tagged `json:",inline"` belong to the parent in JSON, but form a nested message in
-    // protobuf. `message.fields` lists them with the parent's fields, with that message's number as `inlineProtobufNumber`.
+    // protobuf. `message.fields` lists them with the parent's fields, with that message's number as
+    // `inlineProtobufNumber`.
     const inlined = message.fields.filter((candidate) => candidate.inlineProtobufNumber === fieldNumber(tag))
     if (field) readField(reader, field, result)
     else if (inlined.length > 0) Object.assign(result, readInlined(reader, inlined, message))
@@ -80,7 +78,7 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   return result
 }
 
-/** Reads the nested message of an inlined struct. Inside it the fields are ordinary, so `inlineProtobufNumber` is removed. */
+/** Reads the nested message of an inlined struct. Inside that message, its fields are ordinary ones. */
 function readInlined(reader: Reader, fields: readonly FieldSchema[], message: MessageSchema): JsonObject {
   const nestedFields = fields.map(({ inlineProtobufNumber: _, ...field }) => field)
   return readMessage(protobuf.Reader.create(reader.bytes()), { ...message, fields: nestedFields })
@@ -148,8 +146,7 @@ function readValue(reader: Reader, type: FieldType): Json {
     case 'MicroTime':
       return readTime(protobuf.Reader.create(reader.bytes()), type.kind)
     case 'Quantity':
-      // A Quantity is a message whose field 1 is its text.
-      return String(readFieldsByNumber(reader, (inner) => inner.string())[1] ?? '0')
+      return readQuantity(reader)
     case 'IntOrString':
       return readIntOrString(protobuf.Reader.create(reader.bytes()))
     case 'Raw':
@@ -158,57 +155,4 @@ function readValue(reader: Reader, type: FieldType): Json {
     default:
       throw new Error(`protobuf: no reading for ${type.kind}`)
   }
-}
-
-/** Reads a nested message whose fields all have the same type, and returns the values by field number. */
-function readFieldsByNumber(parent: Reader, read: (reader: Reader) => Json): { [number: number]: Json } {
-  const reader = protobuf.Reader.create(parent.bytes())
-  const valuesByNumber: { [number: number]: Json } = {}
-  while (reader.pos < reader.len) valuesByNumber[fieldNumber(reader.uint32())] = read(reader)
-  return valuesByNumber
-}
-
-/** Reads a timestamp, whose fields are 1 (seconds) and 2 (nanoseconds). An empty message is an unset time. */
-function readTime(reader: Reader, kind: 'Time' | 'MicroTime'): Json {
-  let seconds = 0
-  let nanos = 0
-  let isSet = false
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32()
-    isSet = true
-    if (fieldNumber(tag) === 1) seconds = Number(reader.int64())
-    else if (fieldNumber(tag) === 2) nanos = reader.int32()
-    else reader.skipType(wireType(tag))
-  }
-  if (!isSet) return null
-  // Keep `YYYY-MM-DDTHH:MM:SS`, without the milliseconds and the `Z`.
-  const text = new Date(seconds * 1000).toISOString().slice(0, 19)
-  return kind === 'MicroTime' ? `${text}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}Z` : `${text}Z`
-}
-
-/** Reads an IntOrString, whose fields are 1 (the type, where 1 means string), 2 (the number) and 3 (the string). */
-function readIntOrString(reader: Reader): Json {
-  let isText = false
-  let number = 0
-  let text = ''
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32()
-    if (fieldNumber(tag) === 1) isText = reader.int32() === 1
-    else if (fieldNumber(tag) === 2) number = reader.int32()
-    else if (fieldNumber(tag) === 3) text = reader.string()
-    else reader.skipType(wireType(tag))
-  }
-  return isText ? text : number
-}
-
-/** Reads a message whose field 1 contains JSON text, such as `RawExtension` or `FieldsV1`. */
-function readJson(parent: Reader): Json {
-  const reader = protobuf.Reader.create(parent.bytes())
-  let value: Json = null
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32()
-    if (fieldNumber(tag) === 1) value = JSON.parse(Buffer.from(reader.bytes()).toString('utf8')) as Json
-    else reader.skipType(wireType(tag))
-  }
-  return value
 }

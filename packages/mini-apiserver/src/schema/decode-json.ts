@@ -15,11 +15,10 @@ import {
   schemaOf,
   setKey,
 } from '@kubewire/kube-model/internal/api'
+import { type FieldPosition, invalidIntegerError, wrongTypeError } from './decode-errors.ts'
+import { decodeMicroTime, decodeTime, normalizeBase64 } from './decode-formats.ts'
 
-/** Thrown for a value of the wrong type, or an invalid integer, time or base64 text. */
-export class DecodeError extends Error {
-  override readonly name = 'DecodeError'
-}
+export { DecodeError } from './decode-errors.ts' // MOVED
 
 /** The result of `decodeAsGoType`. */
 export interface DecodedObject {
@@ -44,10 +43,8 @@ export function decodeAsGoType(value: JsonObject, typeName: string): DecodedObje
   return { object, unknownFields }
 }
 
-/** The position of a value, for error messages: `rootTypeName` is the object's Go type name, and `path` is the field path. */
-interface DecodeContext {
-  readonly rootTypeName: string
-  readonly path: string
+/** The position of the value being decoded, and the paths of the unknown fields found so far. */
+interface DecodeContext extends FieldPosition {
   readonly unknownFields: string[]
 }
 
@@ -145,49 +142,8 @@ function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Jso
 function decodeInteger(value: Json, type: FieldType, context: DecodeContext): number {
   if (typeof value !== 'number') throw wrongTypeError(value, context, type)
   const limit = type.kind === 'int' ? 2 ** 31 : 2 ** 63
-  if (!Number.isInteger(value) || value >= limit || value < -limit) {
-    throw new DecodeError(
-      `json: cannot unmarshal number ${value} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
-    )
-  }
+  if (!Number.isInteger(value) || value >= limit || value < -limit) throw invalidIntegerError(value, context, type)
   return value
-}
-
-/** Checks the characters and length of base64 text, and returns it still encoded, without line breaks. */
-function normalizeBase64(text: string): string {
-  const bad = /[^A-Za-z0-9+/=\r\n]/.exec(text)
-  const length = text.replaceAll(/[\r\n]/g, '').length
-  if (bad || length % 4 !== 0) throw new DecodeError(`illegal base64 data at input byte ${bad?.index ?? length}`)
-  return text.replaceAll(/[\r\n]/g, '')
-}
-
-// Truncates a timestamp to seconds and converts it to UTC (apimachinery `metav1.Time`).
-function decodeTime(text: string): string | null {
-  if (text === 'null') return null
-  const ms = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN
-  if (Number.isNaN(ms)) {
-    // Go spells a time format as an example date, in which `2006` is the year. This is RFC 3339.
-    const layout = '2006-01-02T15:04:05Z07:00'
-    throw new DecodeError(
-      `parsing time ${JSON.stringify(text)} as "${layout}": cannot parse ${JSON.stringify(text)} as "2006"`,
-    )
-  }
-  return `${new Date(ms).toISOString().slice(0, 19)}Z`
-}
-
-// COMPAT: exactly six fractional digits are required (apimachinery `metav1.MicroTime`, layout RFC3339Micro).
-function decodeMicroTime(text: string): string {
-  const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.(\d{6})(Z|[+-]\d\d:\d\d)$/.exec(text)
-  const ms = match ? Date.parse(`${match[1]}${match[3]}`) : Number.NaN
-  if (!match || Number.isNaN(ms)) {
-    // The message quotes what follows the 19 characters of `YYYY-MM-DDThh:mm:ss`.
-    const rest = text.slice(19)
-    const layout = '2006-01-02T15:04:05.000000Z07:00'
-    throw new DecodeError(
-      `parsing time ${JSON.stringify(text)} as "${layout}": cannot parse ${JSON.stringify(rest)} as ".000000"`,
-    )
-  }
-  return `${new Date(ms).toISOString().slice(0, 19)}.${match[2]}Z`
 }
 
 /** Returns the JSON of a type's zero value in Go. */
@@ -218,50 +174,4 @@ function isEmpty(value: Json, type: FieldType): boolean {
   if (value === null || value === '' || value === false) return true
   if (type.kind === 'list' || type.kind === 'map') return Object.keys(value).length === 0
   return value === 0 && type.kind !== 'IntOrString'
-}
-
-/** Returns the name that Go's JSON decoder uses for the type of a value that is not null. */
-function jsonTypeName(value: Json): string {
-  if (Array.isArray(value)) return 'array'
-  return typeof value === 'boolean' ? 'bool' : typeof value
-}
-
-function wrongTypeError(value: Json, context: DecodeContext, type: FieldType): DecodeError {
-  const actualType = jsonTypeName(value)
-  return new DecodeError(
-    `json: cannot unmarshal ${actualType} into Go struct field ${fieldName(context)} of type ${goType(type)}`,
-  )
-}
-
-/**
- * Returns the field as these errors name it: the type and the path without list indexes, as in `Service.spec.ports`.
- */
-function fieldName({ rootTypeName, path }: DecodeContext): string {
-  return `${rootTypeName}.${path.replaceAll(/\[\d+\]/g, '')}`
-}
-
-/** Returns a type's name for error messages, such as `[]v1.ServicePort`. */
-function goType(type: FieldType): string {
-  switch (type.kind) {
-    case 'list':
-      return `[]${goType(type.elementType)}`
-    case 'map':
-      return `map[string]${goType(type.elementType)}`
-    case 'message': {
-      const [group = '', name = ''] = type.name.split('.')
-      return `${group === 'core' || group === 'meta' ? 'v1' : group}.${name}`
-    }
-    case 'int':
-      return 'int32'
-    case 'long':
-      return 'int64'
-    case 'double':
-      return 'float64'
-    case 'Time':
-    case 'MicroTime':
-    case 'Duration':
-      return `v1.${type.kind}`
-    default:
-      return type.kind
-  }
 }

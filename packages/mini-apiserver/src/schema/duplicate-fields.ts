@@ -4,50 +4,50 @@
 /** Matches one JSON token: a quoted string, a punctuation character, or a bare value such as `12` or `true`. */
 const tokenPattern = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
 
-/**
- * An object or array whose end has not been reached yet. For an object, `seenKeys` has the keys so far and `currentKey` is the
- * current one. For an array, `seenKeys` is `undefined` and `currentIndex` is the current position.
- */
+/** An object or array whose end has not been reached yet. */
 interface OpenContainer {
   readonly path: string
+  /** For an object, its keys so far. `undefined` for an array. */
   readonly seenKeys: Set<string> | undefined
+  /** For an array, the position of the current element. */
   currentIndex: number
+  /** For an object, the key of the current value. */
   currentKey: string
 }
 
 /** Returns the paths of the duplicate keys, such as `spec.ports[1].name`. `text` must be valid JSON. */
 export function findDuplicateFields(text: string): string[] {
   const duplicatePaths: string[] = []
-  const levels: OpenContainer[] = []
+  const openContainers: OpenContainer[] = []
   let expectsKey = false
   for (const [lexeme] of text.matchAll(tokenPattern)) {
-    const level = levels.at(-1)
+    const container = openContainers.at(-1)
     if (lexeme === '{' || lexeme === '[') {
-      levels.push({
-        path: level ? childPath(level) : '',
+      openContainers.push({
+        path: container ? childPath(container) : '',
         seenKeys: lexeme === '{' ? new Set() : undefined,
         currentIndex: 0,
         currentKey: '',
       })
       expectsKey = lexeme === '{'
     } else if (lexeme === '}' || lexeme === ']') {
-      levels.pop()
+      openContainers.pop()
       expectsKey = false
     } else if (lexeme === ',') {
-      if (level) level.currentIndex++
-      expectsKey = level?.seenKeys !== undefined
+      if (container) container.currentIndex++
+      expectsKey = container?.seenKeys !== undefined
     } else if (lexeme === ':') {
       expectsKey = false
-    } else if (expectsKey && level?.seenKeys) {
-      level.currentKey = JSON.parse(lexeme) as string
-      if (level.seenKeys.has(level.currentKey)) duplicatePaths.push(childPath(level))
-      level.seenKeys.add(level.currentKey)
+    } else if (expectsKey && container?.seenKeys) {
+      container.currentKey = JSON.parse(lexeme) as string
+      if (container.seenKeys.has(container.currentKey)) duplicatePaths.push(childPath(container))
+      container.seenKeys.add(container.currentKey)
     }
   }
   return [...new Set(duplicatePaths)]
 }
 
-/** Returns the path of the level's current key or array element. */
+/** Returns the path of the container's current key or array element. */
 function childPath({ path, seenKeys, currentIndex, currentKey }: OpenContainer): string {
   if (seenKeys === undefined) return `${path}[${currentIndex}]`
   return path === '' ? currentKey : `${path}.${currentKey}`
