@@ -16,7 +16,7 @@ export interface ServerState {
   readonly random: () => number
   /** The cluster IPs and node ports that Services are allocated from. */
   readonly servicePools: ServicePools
-  /** Maps bearer tokens to their users. */
+  /** The known users, by bearer token. */
   readonly usersByToken: UsersByToken
   /** The interval between the bookmarks of a watch. */
   readonly bookmarkIntervalMs: number
@@ -27,7 +27,7 @@ export interface ServerState {
 }
 
 /**
- * Creates the context that a kind's defaulting and validation rules receive during a write. With `allowsOutOfRange`,
+ * Creates the context that a kind's defaulting and validation steps receive during a write. With `allowsOutOfRange`,
  * cluster IPs and node ports outside the server's ranges are accepted.
  */
 export function createWriteContext(

@@ -28,8 +28,8 @@ const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthentic
  * Returns the user of a request, or `undefined` if its token is unknown.
  *
  * @param authorization - the request's `Authorization` header
- * @param trustsAnonymous - treats a request without a token as the administrator's instead of as anonymous. It is set
- * when the server uses plain HTTP, over which Kubernetes clients send no token.
+ * @param treatsAnonymousAsAdmin - treats a request without a token as the administrator's instead of as anonymous. It
+ * is set when the server uses plain HTTP, over which Kubernetes clients send no token.
  */
 export function authenticate(
   authorization: string | undefined,

@@ -1,5 +1,5 @@
 // Lists the faults that a test can inject: ways for the API server to misbehave on purpose, to test how clients react.
-// They are implemented in http/request-faults.ts, http/serve-request.ts, watch-faults.ts and mini-apiserver.ts.
+// They are implemented in http/request-faults.ts, watch-faults.ts and mini-apiserver.ts.
 
 /** What a fault affects: one request, one watch stream or the whole server. */
 export type FaultScope = 'request' | 'watch' | 'server'

@@ -57,12 +57,12 @@ export interface FaultRules {
   add(rule: FaultRule): void
   clear(): void
   /** Returns the rules that apply to this request, and counts it against their `skip` and `times`. */
-  consumeMatching(context: FaultRequestAttributes): readonly FaultRule[]
+  consumeMatching(request: FaultRequestAttributes): readonly FaultRule[]
   /** Returns the rules that are not used up. */
   list(): readonly FaultRule[]
 }
 
-/** A rule with its remaining counts: `skip` matching requests still pass, and then `remainingTimes` are affected. */
+/** A rule in progress: `remainingSkips` matching requests still pass, and then `remainingTimes` are affected. */
 interface ActiveRule {
   readonly rule: FaultRule
   remainingSkips: number
@@ -88,10 +88,10 @@ export function createFaultRules(runServerFault: (rule: FaultRule) => void): Fau
     clear: () => {
       activeRules = []
     },
-    consumeMatching: (context) => {
+    consumeMatching: (request) => {
       const triggeredRules: FaultRule[] = []
       for (const active of activeRules) {
-        if (!matchesRequest(active.rule, context)) continue
+        if (!matchesRequest(active.rule, request)) continue
         if (active.remainingSkips > 0) active.remainingSkips--
         else {
           active.remainingTimes--

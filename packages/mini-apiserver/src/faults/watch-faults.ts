@@ -7,14 +7,15 @@ import { expired } from '../api-status.ts'
 import { tooLargeVersionError } from '../verbs/list.ts'
 import type { WatchEvent } from '../verbs/watch.ts'
 import type { FaultRule } from './faults.ts'
+import { malformedLine } from './malformed-line.ts'
 
 /** The operations that a fault can perform on the connection. */
 export interface WatchStreamWriter {
-  sendFrame(sendFrame: WatchEvent): void
+  sendFrame(frame: WatchEvent): void
   /** Writes text without encoding it as a frame. */
   writeRaw(text: string): void
   /** Returns the line that would be sent for a frame. */
-  encodeFrame(sendFrame: WatchEvent): string
+  encodeFrame(frame: WatchEvent): string
   end(): void
   /** Resets the TCP connection. */
   resetConnection(): void
@@ -25,11 +26,14 @@ export interface WatchStreamWriter {
 /** Receives a frame and applies a fault to it. */
 export type FrameFilter = (frame: WatchEvent) => void
 
+/** The faults that end the stream. `endStream` implements them. */
+const streamEndingFaults: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
+
 /** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
 export function createFaultFilter(rule: FaultRule, next: WatchStreamWriter): FrameFilter {
   const { kind, frames = 0 } = rule
+  if (streamEndingFaults.includes(kind)) return createStreamEndingFilter(rule, frames, next)
   const applyFault = createFilterForKind(rule, next)
-  if (streamEndingFaults.includes(kind)) return createStreamEndingFilter(frames, next, applyFault)
   let passedFrames = 0
   return (frame) => {
     if (passedFrames < frames) {
@@ -40,7 +44,7 @@ export function createFaultFilter(rule: FaultRule, next: WatchStreamWriter): Fra
 }
 
 /** Returns a filter that passes `frames` frames on, and then calls `endStream` without waiting for another frame. */
-function createStreamEndingFilter(frames: number, next: WatchStreamWriter, endStream: FrameFilter): FrameFilter {
+function createStreamEndingFilter(rule: FaultRule, frames: number, next: WatchStreamWriter): FrameFilter {
   let passedFrames = 0
   let hasEnded = false
   return (frame) => {
@@ -50,14 +54,10 @@ function createStreamEndingFilter(frames: number, next: WatchStreamWriter, endSt
       next.sendFrame(frame)
     }
     if (passedFrames < frames) return
-    // `endStream` ignores its argument, so the frame is not sent twice.
-    endStream(frame)
+    endStream(rule, next)
     hasEnded = true
   }
 }
-
-/** The faults that end the stream without using the frame that triggers them. */
-const streamEndingFaults: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
 
 /** Reports whether the fault needs no frame to trigger it, so that the caller must start it with `applyAtStart`. */
 export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
@@ -67,16 +67,37 @@ export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
 /** Applies a fault for which `appliesAtStart` is true. */
 export function applyAtStart(rule: FaultRule, next: WatchStreamWriter): void {
   if (rule.kind === 'splitFrames') next.setChunkSize(rule.chunk ?? 1)
-  // The frame is a dummy, which a fault that ends the stream ignores.
-  else createFilterForKind(rule, next)({ type: 'BOOKMARK', object: {} })
+  else endStream(rule, next)
 }
 
+/** Applies one of the `streamEndingFaults`. */
+function endStream({ kind }: FaultRule, next: WatchStreamWriter): void {
+  switch (kind) {
+    case 'dropWatch':
+      next.end()
+      return
+    case 'reset':
+      next.resetConnection()
+      return
+    // These two send an ERROR event: 410 for a resourceVersion that is too old, and 504 for one that the server has not
+    // reached. The numbers in the errors are arbitrary resourceVersions.
+    case 'gone':
+      endWithError(next, expired('too old resource version: 1 (1000)').status)
+      return
+    case 'futureVersion':
+      endWithError(next, tooLargeVersionError(999_999_999, 1000).status)
+      return
+  }
+}
+
+function endWithError(next: WatchStreamWriter, status: JsonObject): void {
+  next.sendFrame({ type: 'ERROR', object: status })
+  next.end()
+}
+
+/** Creates the filter for a fault that needs a frame to act on. The cases here apply to every frame. */
 function createFilterForKind(rule: FaultRule, next: WatchStreamWriter): FrameFilter {
   switch (rule.kind) {
-    case 'dropWatch':
-      return () => next.end()
-    case 'reset':
-      return () => next.resetConnection()
     case 'stall':
       return () => {}
     case 'halfFrame':
@@ -85,12 +106,6 @@ function createFilterForKind(rule: FaultRule, next: WatchStreamWriter): FrameFil
         next.writeRaw(text.slice(0, Math.floor(text.length / 2)))
         next.resetConnection()
       }
-    // These two send an ERROR event: 410 for a resourceVersion that is too old, and 504 for one that the server has not
-    // reached. The numbers in the errors are arbitrary resourceVersions.
-    case 'gone':
-      return () => endWithError(next, expired('too old resource version: 1 (1000)').status)
-    case 'futureVersion':
-      return () => endWithError(next, tooLargeVersionError(999_999_999, 1000).status)
     case 'bookmarkOnly':
       return (frame) => {
         if (frame.type === 'BOOKMARK') next.sendFrame(frame)
@@ -107,11 +122,6 @@ function createFilterForKind(rule: FaultRule, next: WatchStreamWriter): FrameFil
     default:
       return createOneTimeFilter(rule, next)
   }
-}
-
-function endWithError(next: WatchStreamWriter, status: JsonObject): void {
-  next.sendFrame({ type: 'ERROR', object: status })
-  next.end()
 }
 
 // Returns a filter that applies a fault once, and then passes everything on. Bookmarks do not trigger the fault. The
@@ -177,40 +187,6 @@ function applyOnce(
       next.writeRaw(malformedLine(rule, frame, next))
       next.sendFrame(frame)
       return true
-  }
-}
-
-/** Returns the malformed line that a fault inserts before a frame. */
-function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: WatchStreamWriter): string {
-  const line = (frame: JsonObject) => `${JSON.stringify(frame)}\n`
-  switch (kind) {
-    case 'unknownType':
-      return line({ type: 'SURPRISE', object })
-    case 'wrongKind':
-      return line({
-        type: 'MODIFIED',
-        object: { kind: 'Widget', apiVersion: 'example.org/v1', metadata: { name: 'odd', resourceVersion: '1' } },
-      })
-    case 'nullObject':
-      return line({ type: 'MODIFIED', object: null })
-    case 'noVersion': {
-      const { resourceVersion: _version, ...metadata } = (object['metadata'] ?? {}) as JsonObject
-      return line({ type: 'MODIFIED', object: { ...object, metadata } })
-    }
-    case 'tableFrame':
-      return line({
-        type: 'MODIFIED',
-        object: { kind: 'Table', apiVersion: 'meta.k8s.io/v1', metadata: {}, columnDefinitions: [], rows: [] },
-      })
-    case 'emptyLine':
-      return '\n'
-    case 'badJson':
-      return '{"type":"MODIFIED","object":{\n'
-    case 'hugeLine':
-      return line({ type: 'BOOKMARK', object: { ...object, filler: 'x'.repeat(20_000_000) } })
-    default:
-      // Every fault that inserts a line has a case above. This fallback is a well-formed bookmark.
-      return next.encodeFrame({ type: 'BOOKMARK', object })
   }
 }
 

@@ -23,7 +23,7 @@ export interface RenderedResponse {
 
 /** The client's preferences for the response format. */
 export interface ResponseRenderOptions {
-  /** From the `Accept` header. Its `convertTo` is `object` for the objects themselves, or a conversion such as `Table`. */
+  /** From the `Accept` header. `convertTo` is `object` for no conversion, or a kind such as `Table`. */
   readonly format: ResponseFormat
   /** From the `includeObject` query parameter: how much of each object a Table row contains. */
   readonly includeObject: IncludeObject
@@ -37,7 +37,7 @@ export interface ResponseRenderOptions {
 const gzipThresholdBytes: number = 128 * 1024
 
 /**
- * Renders any response other than a watch. An `object` (whose Kubernetes kind is `apiKind`) or a `list` is converted if the
+ * Renders any response other than a watch. An `object` or a `list` is converted if the
  * client requests that. A `document`, such as a `Status`, is never converted.
  */
 export function renderResponse(

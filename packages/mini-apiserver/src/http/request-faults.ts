@@ -1,11 +1,63 @@
 // Fault injection makes the API server misbehave on purpose, in order to test its clients. This file implements the
-// faults that replace a response or alter a request's query. `serveRequest` applies them to the matching requests.
+// faults that affect one request: they delay, withhold, replace or slow down the response, or alter the query.
+// `serveRequest` applies them to the matching requests.
 
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { ApiStatusError, expired } from '../api-status.ts'
-import type { FaultRule } from '../faults/faults.ts'
+import type { FaultRequestAttributes, FaultRule } from '../faults/faults.ts'
+import { parseRoute } from '../request/route.ts'
+import type { ServerState } from '../server-state.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
 import { tooLargeVersionError } from '../verbs/list.ts'
 import { statusResponse, unauthorized } from './handle-request.ts'
+import { verbOf } from './handle-resource.ts'
+
+/** A request in progress, with the fault rules that match it. */
+interface FaultedRequest {
+  readonly state: ServerState
+  readonly message: IncomingMessage
+  readonly response: ServerResponse
+  readonly faultRules: readonly FaultRule[]
+}
+
+/** Returns the attributes of a request that fault rules match on. */
+export function faultAttributesOf(message: IncomingMessage, url: URL): FaultRequestAttributes {
+  const userAgent = message.headers['user-agent'] ?? ''
+  const method = message.method ?? 'GET'
+  const route = parseRoute(url.pathname)
+  // A `plain` path is one without a resource, such as `/version`.
+  if (route.kind === 'plain') return { verb: method.toLowerCase(), resource: '', name: '', userAgent }
+  return { verb: verbOf(method, route, url.searchParams), resource: route.plural, name: route.name, userAgent }
+}
+
+/** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
+export async function applyConnectionFaults({
+  faultRules,
+  message,
+  response,
+  state,
+}: FaultedRequest): Promise<boolean> {
+  const delayMs = Math.max(0, ...faultRules.filter(delaysRequest).map(({ afterMs = 0 }) => afterMs))
+  if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
+  if (faultRules.some(({ kind }) => kind === 'refuseConnection')) {
+    message.socket.resetAndDestroy()
+    return true
+  }
+  const skew = faultRules.find(({ kind }) => kind === 'clockSkew')
+  // A `clockSkew` fault shifts the `Date` header by `skew.by` milliseconds, one hour by default.
+  if (skew) response.setHeader('date', new Date(state.clock.nowMs() + (skew.by ?? 3_600_000)).toUTCString())
+  return faultRules.some(({ kind }) => kind === 'hang')
+}
+
+/**
+ * Reports whether the server waits for this fault's `afterMs` before it handles the request. The listed faults reset
+ * the connection or replace the response: `throttle` with a 429, `expired` with a 410, `garbage` with a web page, etc.
+ * Watch faults are not listed, because they apply their delay to the stream instead.
+ */
+function delaysRequest({ kind }: FaultRule): boolean {
+  const kinds = ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection']
+  return kinds.includes(kind)
+}
 
 /** Returns the response to send instead of the real one, or `undefined` if this fault does not replace it. */
 export function injectedFaultResponse(rule: FaultRule, query: URLSearchParams): ApiResponse | undefined {
@@ -51,6 +103,25 @@ export function withoutIgnoredParameters(rules: readonly FaultRule[], query: URL
     }
   }
   return changed
+}
+
+/** Implements the `slowBody` fault: writes `chunk` bytes of the body every `everyMs`, and then ends the response. */
+export function writeSlowly(
+  response: ServerResponse,
+  body: Uint8Array,
+  { chunk = 1, everyMs = 5 }: FaultRule,
+  state: ServerState,
+): void {
+  let at = 0
+  const step = (): void => {
+    if (response.destroyed) return
+    response.write(body.subarray(at, at + chunk))
+    at += chunk
+    if (at >= body.length) response.end()
+    else state.clock.after(everyMs, step)
+  }
+  if (body.length === 0) response.end()
+  else step()
 }
 
 // COMPAT: kube-apiserver's 429 response is plain text, not a `Status`.

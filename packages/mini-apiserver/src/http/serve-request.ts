@@ -7,14 +7,18 @@ import type { FaultRule, FaultRules } from '../faults/faults.ts'
 import { handleFaultRequest, isFaultPath } from '../faults/handle-fault-request.ts'
 import { negotiateResponseFormat, type ResponseFormat } from '../request/negotiate.ts'
 import { createApiRequest } from '../request/request.ts'
-import { parseRoute } from '../request/route.ts'
 import type { ServerState } from '../server-state.ts'
 import { authenticate } from '../users.ts'
 import type { ApiResponse } from '../verbs/api-response.ts'
 import { handleRequest, statusResponse, unauthorized } from './handle-request.ts'
-import { verbOf } from './handle-resource.ts'
 import { type RenderedResponse, type ResponseRenderOptions, renderResponse, wantsPretty } from './render-response.ts'
-import { injectedFaultResponse, withoutIgnoredParameters } from './request-faults.ts'
+import {
+  applyConnectionFaults,
+  faultAttributesOf,
+  injectedFaultResponse,
+  withoutIgnoredParameters,
+  writeSlowly,
+} from './request-faults.ts'
 import type { IncludeObject } from './table.ts'
 import { startWatchStream } from './watch-stream.ts'
 
@@ -56,7 +60,7 @@ export async function serveRequest(
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
-  // `consumeMatching` returns the fault rules that match this request, and counts the request against their limits.
+  // This also counts the request against the limits of the matching rules.
   const faultRules = url ? options.faults.consumeMatching(faultAttributesOf(message, url)) : []
   // An invalid URL is replaced by a placeholder, so that its 400 error can be written like any other response.
   const context: RequestContext = {
@@ -69,10 +73,10 @@ export async function serveRequest(
   }
   const staysUnanswered = await applyConnectionFaults(context)
   if (staysUnanswered) return
-  const result = url
+  const apiResponse = url
     ? await authenticateAndHandle(context)
     : statusResponse(badRequest('the path of the request does not parse'))
-  const status = respond(context, result)
+  const status = respond(context, apiResponse)
   options.onRequest?.({
     method: message.method ?? '',
     path: context.url.pathname,
@@ -80,40 +84,6 @@ export async function serveRequest(
     userAgent: message.headers['user-agent'] ?? '',
     status,
   })
-}
-
-/** Returns the attributes of a request that fault rules match on. */
-function faultAttributesOf(message: IncomingMessage, url: URL): Parameters<FaultRules['consumeMatching']>[0] {
-  const userAgent = message.headers['user-agent'] ?? ''
-  const method = message.method ?? 'GET'
-  const route = parseRoute(url.pathname)
-  // A `plain` path is one without a resource, such as `/version`.
-  if (route.kind === 'plain') return { verb: method.toLowerCase(), resource: '', name: '', userAgent }
-  return { verb: verbOf(method, route, url.searchParams), resource: route.plural, name: route.name, userAgent }
-}
-
-/** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
-async function applyConnectionFaults({ faultRules, message, response, state }: RequestContext): Promise<boolean> {
-  const delayMs = Math.max(0, ...faultRules.filter(delaysRequest).map(({ afterMs = 0 }) => afterMs))
-  if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
-  if (faultRules.some(({ kind }) => kind === 'refuseConnection')) {
-    message.socket.resetAndDestroy()
-    return true
-  }
-  const skew = faultRules.find(({ kind }) => kind === 'clockSkew')
-  // A `clockSkew` fault shifts the `Date` header by `skew.by` milliseconds, one hour by default.
-  if (skew) response.setHeader('date', new Date(state.clock.nowMs() + (skew.by ?? 3_600_000)).toUTCString())
-  return faultRules.some(({ kind }) => kind === 'hang')
-}
-
-/**
- * Reports whether the server waits for this fault's `afterMs` before it handles the request. The listed faults reset
- * the connection or replace the response: `throttle` with a 429, `expired` with a 410, `garbage` with a web page, etc.
- * Watch faults are not listed, because they apply their delay to the stream instead.
- */
-function delaysRequest({ kind }: FaultRule): boolean {
-  const kinds = ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection']
-  return kinds.includes(kind)
 }
 
 async function authenticateAndHandle({
@@ -124,12 +94,12 @@ async function authenticateAndHandle({
   faultRules,
 }: RequestContext): Promise<ApiResponse> {
   for (const rule of faultRules) {
-    const result = injectedFaultResponse(rule, url.searchParams)
-    if (result) return result
+    const apiResponse = injectedFaultResponse(rule, url.searchParams)
+    if (apiResponse) return apiResponse
   }
   const user = authenticate(message.headers.authorization, state.usersByToken, options.treatsAnonymousAsAdmin)
   if (!user) return statusResponse(unauthorized())
-  // `withoutIgnoredParameters` removes `limit` or the selectors from the query, if a fault tells the server to ignore them.
+  // A fault can make the server ignore `limit` or the selectors.
   const request = createApiRequest(message, url, withoutIgnoredParameters(faultRules, url.searchParams), user)
   const isFaultApiRequest = options.servesFaultEndpoint && isFaultPath(url.pathname)
   return isFaultApiRequest
@@ -143,14 +113,14 @@ function failureResponse(error: unknown): ApiResponse {
 }
 
 /** Writes the response in the negotiated format, or starts the watch stream. Returns the HTTP status that was sent. */
-function respond(context: RequestContext, result: ApiResponse): number {
+function respond(context: RequestContext, apiResponse: ApiResponse): number {
   const { state, message, response, url, faultRules } = context
   const includeObject = parseIncludeObject(url.searchParams)
   let format: ResponseFormat
   try {
-    format = formatFor(result, message.headers.accept)
-    if (result.kind !== 'watch')
-      return writeResponse(context, renderResponse(result, renderOptions(context, format, includeObject)))
+    format = formatFor(apiResponse, message.headers.accept)
+    if (apiResponse.kind !== 'watch')
+      return writeResponse(context, renderResponse(apiResponse, renderOptions(context, format, includeObject)))
   } catch (error) {
     if (!(error instanceof ApiStatusError)) throw error
     return writeResponse(
@@ -158,14 +128,14 @@ function respond(context: RequestContext, result: ApiResponse): number {
       renderResponse(statusResponse(error), renderOptions(context, defaultJsonFormat, includeObject)),
     )
   }
-  startWatchStream(response, result, { format, includeObject, faultRules, clock: state.clock })
+  startWatchStream(response, apiResponse, { format, includeObject, faultRules, clock: state.clock })
   return 200
 }
 
 // Negotiates the response format for objects, lists and watches. A `Status` or a discovery document is always JSON.
-function formatFor(result: ApiResponse, accept: string | undefined): ResponseFormat {
-  const isNegotiated = result.kind === 'object' || result.kind === 'list' || result.kind === 'watch'
-  return isNegotiated ? negotiateResponseFormat(accept, result.kind === 'watch') : defaultJsonFormat
+function formatFor(apiResponse: ApiResponse, accept: string | undefined): ResponseFormat {
+  const isNegotiated = apiResponse.kind === 'object' || apiResponse.kind === 'list' || apiResponse.kind === 'watch'
+  return isNegotiated ? negotiateResponseFormat(accept, apiResponse.kind === 'watch') : defaultJsonFormat
 }
 
 /** JSON, with no conversion to a Table or to PartialObjectMetadata. */
@@ -197,24 +167,6 @@ function writeResponse(
   // Drain a request body that was never read, as after an early rejection, so that it does not block the connection.
   if (!message.readableEnded) message.resume()
   return status
-}
-
-function writeSlowly(
-  response: ServerResponse,
-  body: Uint8Array,
-  { chunk = 1, everyMs = 5 }: FaultRule,
-  state: ServerState,
-): void {
-  let at = 0
-  const step = (): void => {
-    if (response.destroyed) return
-    response.write(body.subarray(at, at + chunk))
-    at += chunk
-    if (at >= body.length) response.end()
-    else state.clock.after(everyMs, step)
-  }
-  if (body.length === 0) response.end()
-  else step()
 }
 
 /** Reads `includeObject`, which selects how much of its object each row of a Table response contains. */

@@ -10,8 +10,9 @@ export type IncludeObject = 'Metadata' | 'Object' | 'None'
  * Builds a `Table` with one row for each object.
  *
  * @param metadata - the table's own list metadata, such as its `resourceVersion`
- * @param options - `version` is the `meta.k8s.io` version that the client requested. `sendsColumnDefinitions` selects whether
- *   `columnDefinitions` is filled in; a watch sends it only in its first event. `nowMs` is the time for computing ages.
+ * @param options.version - the `meta.k8s.io` version that the client requested
+ * @param options.sendsColumnDefinitions - false for the events of a watch after the first
+ * @param options.nowMs - the time for computing ages
  */
 export function buildTable(
   kind: ApiKind,

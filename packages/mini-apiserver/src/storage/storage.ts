@@ -25,7 +25,7 @@ export interface Storage {
    * Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. A
    * collection whose history does not reach back that far keeps its current objects. Subscribers see no changes.
    */
-  rollBack(currentVersion: number): void
+  rollBack(targetVersion: number): void
   /** Calls `listener` for each later change of any resource. Returns a function that unsubscribes. */
   subscribe(listener: (resource: string, change: StorageChange) => void): () => void
   /** Calls `listener` after each `rollBack`, so that it can rebuild state derived from the objects. */

@@ -1,7 +1,8 @@
 // The `scale` subresource, which presents the replica count of a workload as an autoscaling/v1 Scale.
 //
 // A built-in workload has its counts at `.spec.replicas` and `.status.replicas`, and its selector at `.spec.selector`.
-// For a custom resource, `scalePaths` is the `subresources.scale` of its CRD, which gives a JSON path for each of the three.
+// For a custom resource, `scalePaths` is the `subresources.scale` of its CRD, which gives a JSON path for each of the
+// three.
 
 import { type LabelSelector, printSelector, selectorOf } from '@kubewire/kube-model'
 import {

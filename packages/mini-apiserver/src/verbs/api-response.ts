@@ -11,7 +11,8 @@ export interface ResponseHeaders {
 }
 
 /**
- * A handler's result. `kind` is the form of the response, `apiKind` the Kubernetes kind, and `status` the HTTP status code.
+ * A handler's result. `kind` is the form of the response, `apiKind` the Kubernetes kind, and `status` the HTTP status
+ * code.
  *
  * The client can ask for an `object`, `list` or `watch` in another representation, such as a Table. A `document`, such
  * as a `Status`, is sent as it is, in JSON or YAML. For a `watch`, `start` begins sending events to `sink` and returns
@@ -37,7 +38,17 @@ export type ApiResponse =
   | { readonly kind: 'watch'; readonly apiKind: ApiKind; readonly start: (sink: WatchSink) => () => void }
 
 /** Returns a `Warning` header for each message, with code 299 (miscellaneous) and `-` for no agent (RFC 7234, 5.5). */
-export function warningHeaders(warnings: readonly string[]): ResponseHeaders {
+function warningHeaders(warnings: readonly string[]): ResponseHeaders {
   if (warnings.length === 0) return {}
   return { warning: warnings.map((text) => `299 - ${JSON.stringify(text)}`) }
+}
+
+/** Creates the response for one object, with a `Warning` header for each of the `warnings`. */
+export function objectResponse(
+  status: number,
+  apiKind: ApiKind,
+  object: ApiObject,
+  warnings?: readonly string[],
+): ApiResponse {
+  return { kind: 'object', status, apiKind, object, ...(warnings && { headers: warningHeaders(warnings) }) }
 }

@@ -1,9 +1,6 @@
 // Implements server-side apply (structured-merge-diff `Updater.Apply`). The configuration is merged into the live
 // object. Fields that the manager applied before but now omits are removed, unless another manager owns them. Changing
 // a field that another manager owns is a conflict, unless the apply is forced.
-//
-// A `ManagedFieldsEntry` is one entry of `metadata.managedFields`. Its paths consist of the elements of `fieldsV1`: `f:name`
-// for a field, `k:{…}` for an item of a keyed list, and `v:…` for a value in a set.
 
 import {
   type ApiObject,
@@ -13,15 +10,16 @@ import {
   storageKey,
   textAt,
 } from '@kubewire/kube-model/internal/api'
-import { ApiStatusError, badRequest, internalError } from '../api-status.ts'
+import { badRequest, internalError } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import { mergeConfiguration, withoutPaths } from '../patch/apply-merge.ts'
-import { collectFieldPaths, isDescendantPath, type ManagedFieldPath, pathElements } from '../patch/field-paths.ts'
+import { collectFieldPaths, isDescendantPath, type ManagedFieldPath } from '../patch/field-paths.ts'
 import { withLastApplied } from '../patch/last-applied.ts'
 import {
   areSamePaths,
   diffFields,
+  type FieldDifference,
   type ManagedFieldsEntry,
   mergeSchemaOf,
   parseManagedFields,
@@ -32,9 +30,12 @@ import { decodeParsedObject } from '../request/decode-body.ts'
 import type { WriteOptions } from '../request/write-options.ts'
 import { DecodeError } from '../schema/decode-json.ts'
 import type { ServerState } from '../server-state.ts'
+import { applyConflictError, findConflicts } from './apply-conflicts.ts'
 import { checkNameMatchesUrl, createObject, type WriteRequest } from './create.ts'
 import { parseApplyBody } from './patch.ts'
 import { updateObject } from './update.ts'
+
+export { printPath } from './apply-conflicts.ts' // MOVED
 
 /** The outcome of an apply. */
 export interface ServerSideApplyResult {
@@ -43,73 +44,107 @@ export interface ServerSideApplyResult {
   readonly warnings: readonly string[]
 }
 
+type ApplyOptions = WriteOptions & { readonly subresource: string }
+
+/** Who owns which fields, from the point of view of the manager that applies. */
+interface Ownership {
+  /** The fields that this apply sets. */
+  readonly appliedFields: ReadonlySet<ManagedFieldPath>
+  /** The entry of `metadata.managedFields` from this manager's previous apply, if there was one. */
+  readonly previousEntry: ManagedFieldsEntry | undefined
+  /** All other entries of `metadata.managedFields`. */
+  readonly otherEntries: readonly ManagedFieldsEntry[]
+}
+
 /** Applies a configuration, creating the object if necessary. Throws kube-apiserver's 400, 409, 422 or 500 error. */
 export function applyObject(
   state: ServerState,
   kind: ApiKind,
   body: Uint8Array,
   request: WriteRequest,
-  options: WriteOptions & { readonly subresource: string },
+  options: ApplyOptions,
 ): ServerSideApplyResult {
   const config = parseApplyBody(body)
   checkConfiguration(kind, config, request)
   const stored = state.storage.collection(kind.collectionName).get(storageKey(request.namespace, request.name))
   const live = stored && kind.fromStorage(stored)
-  // The schema of the kind, which determines how each list and map is merged and owned.
-  const mergeSchema = mergeSchemaOf(kind)
-  // An apply owns the fields that it sets, but not the objects and lists that enclose them.
-  const includesParents = false
-  const appliedFields = new Set(collectFieldPaths(config, mergeSchema, includesParents).keys())
-  const owners = parseManagedFields(live?.metadata.managedFields)
-  const isApplierEntry = (owner: ManagedFieldsEntry) =>
-    owner.manager === options.fieldManager && owner.operation === 'Apply' && owner.subresource === options.subresource
-  const previousEntry = owners.find(isApplierEntry)
-  const otherEntries = owners.filter((owner) => !isApplierEntry(owner))
-  const pruned = live
-    ? pruneUnownedFields(
-        mergeConfiguration(live, config, mergeSchema),
-        kind,
-        previousEntry,
-        otherEntries,
-        appliedFields,
-      )
-    : config
-  // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
-  const merged = options.fieldManager === 'kubectl' ? withLastApplied(pruned, config) : pruned
+  const ownership = ownershipOf(kind, config, live, options)
+  const merged = mergeAndPrune(kind, config, live, ownership, options)
   // Decode the result as this kind. It is already parsed, so it has no duplicate keys to report.
   const duplicateFields: readonly string[] = []
-  const decoded = decodeParsedObject(merged, duplicateFields, kind, options.fieldValidation)
-  const applierEntry: ManagedFieldsEntry = {
+  const { object, warnings } = decodeParsedObject(merged, duplicateFields, kind, options.fieldValidation)
+  const applierEntry = buildApplierEntry(state, kind, ownership, options)
+  if (!live) {
+    const createRequest = { ...request, managedFields: printManagedFields([applierEntry]) }
+    return { object: createObject(state, kind, object, createRequest), isCreated: true, warnings }
+  }
+  const otherEntries = takeOverFields(diffFields(live, object, kind), ownership, options)
+  const managedFields = printManagedFields([...otherEntries, applierEntry])
+  const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
+  return { object: updateObject(state, kind, live, object, request, updateOptions), isCreated: false, warnings }
+}
+
+function ownershipOf(kind: ApiKind, config: JsonObject, live: ApiObject | undefined, options: ApplyOptions): Ownership {
+  // An apply owns the fields that it sets, but not the objects and lists that enclose them.
+  const includesParents = false
+  const appliedFields = new Set(collectFieldPaths(config, mergeSchemaOf(kind), includesParents).keys())
+  const entries = parseManagedFields(live?.metadata.managedFields)
+  const isApplierEntry = (entry: ManagedFieldsEntry): boolean =>
+    entry.manager === options.fieldManager && entry.operation === 'Apply' && entry.subresource === options.subresource
+  return {
+    appliedFields,
+    previousEntry: entries.find(isApplierEntry),
+    otherEntries: entries.filter((entry) => !isApplierEntry(entry)),
+  }
+}
+
+/** Returns the object as the apply leaves it, before defaults and validation. */
+function mergeAndPrune(
+  kind: ApiKind,
+  config: JsonObject,
+  live: ApiObject | undefined,
+  ownership: Ownership,
+  { fieldManager }: ApplyOptions,
+): JsonObject {
+  const merged = live
+    ? pruneUnownedFields(mergeConfiguration(live, config, mergeSchemaOf(kind)), kind, ownership)
+    : config
+  // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
+  return fieldManager === 'kubectl' ? withLastApplied(merged, config) : merged
+}
+
+/** Returns this manager's new entry of `metadata.managedFields`. Its time changes only if its set of fields does. */
+function buildApplierEntry(
+  state: ServerState,
+  kind: ApiKind,
+  { appliedFields, previousEntry }: Ownership,
+  options: ApplyOptions,
+): ManagedFieldsEntry {
+  const hasSameFields = previousEntry !== undefined && areSamePaths(previousEntry.fields, appliedFields)
+  return {
     manager: options.fieldManager,
     operation: 'Apply',
     apiVersion: apiVersionOf(kind),
     subresource: options.subresource,
-    time:
-      previousEntry && areSamePaths(previousEntry.fields, appliedFields)
-        ? previousEntry.time
-        : printApiTimestamp(state.clock.nowMs()),
+    time: hasSameFields ? previousEntry.time : printApiTimestamp(state.clock.nowMs()),
     fields: appliedFields,
   }
-  if (!live) {
-    const object = createObject(state, kind, decoded.object, {
-      ...request,
-      managedFields: printManagedFields([applierEntry]),
-    })
-    return { object, isCreated: true, warnings: decoded.warnings }
-  }
-  const difference = diffFields(live, decoded.object, kind)
-  const conflicts = findConflicts(otherEntries, difference.changed, appliedFields)
-  if (conflicts.length > 0 && !options.isForced) throw applyConflictError(conflicts)
-  // The other managers lose ownership of the fields that this apply removes, and of those that a forced apply changes.
-  const overwrittenPaths = [...difference.changed].filter((path) => appliedFields.has(path))
-  const lostPaths = [...overwrittenPaths, ...difference.removed]
-  const managedFields = printManagedFields([
-    ...otherEntries.map((owner) => withoutOwnedPaths(owner, lostPaths)),
-    applierEntry,
-  ])
-  const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
-  const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
-  return { object, isCreated: false, warnings: decoded.warnings }
+}
+
+/**
+ * Returns the other managers' entries without the fields that this apply changes or removes. Changing one of their
+ * fields throws a 409 error, unless the apply is forced.
+ */
+function takeOverFields(
+  { changed, removed }: FieldDifference,
+  { appliedFields, otherEntries }: Ownership,
+  { isForced }: ApplyOptions,
+): ManagedFieldsEntry[] {
+  const conflicts = findConflicts(otherEntries, changed, appliedFields)
+  if (conflicts.length > 0 && !isForced) throw applyConflictError(conflicts)
+  const overwrittenPaths = [...changed].filter((path) => appliedFields.has(path))
+  const lostPaths = [...overwrittenPaths, ...removed]
+  return otherEntries.map((entry) => withoutOwnedPaths(entry, lostPaths))
 }
 
 function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteRequest): void {
@@ -144,9 +179,7 @@ function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
 function pruneUnownedFields(
   merged: JsonObject,
   kind: ApiKind,
-  previousEntry: ManagedFieldsEntry | undefined,
-  otherEntries: readonly ManagedFieldsEntry[],
-  appliedFields: ReadonlySet<ManagedFieldPath>,
+  { appliedFields, previousEntry, otherEntries }: Ownership,
 ): JsonObject {
   if (!previousEntry) return merged
   const ownedPaths = [...appliedFields, ...otherEntries.flatMap((owner) => [...owner.fields])]
@@ -155,66 +188,4 @@ function pruneUnownedFields(
     (path) => !ownedPaths.some((keptPath) => keptPath === path || isDescendantPath(keptPath, path)),
   )
   return withoutPaths(merged, unownedPaths, mergeSchemaOf(kind))
-}
-
-interface FieldConflict {
-  readonly owner: ManagedFieldsEntry
-  readonly path: ManagedFieldPath
-}
-
-function findConflicts(
-  otherEntries: readonly ManagedFieldsEntry[],
-  changed: ReadonlySet<ManagedFieldPath>,
-  appliedFields: ReadonlySet<ManagedFieldPath>,
-): FieldConflict[] {
-  return otherEntries.flatMap((owner) =>
-    [...owner.fields].filter((path) => changed.has(path) && appliedFields.has(path)).map((path) => ({ owner, path })),
-  )
-}
-
-function applyConflictError(conflicts: readonly FieldConflict[]): ApiStatusError {
-  const causes = conflicts.map(({ owner, path }) => ({
-    reason: 'FieldManagerConflict',
-    message: `conflict with ${printOwner(owner)}`,
-    field: printPath(path),
-  }))
-  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? '' : 's'}: ${printConflicts(conflicts)}`
-  return new ApiStatusError({
-    code: 409,
-    reason: 'Conflict',
-    message,
-    details: { causes },
-  })
-}
-
-/** Prints a single conflict on one line, and several as a list of fields for each owner. */
-function printConflicts(conflicts: readonly FieldConflict[]): string {
-  const [first] = conflicts
-  if (first && conflicts.length === 1) return `conflict with ${printOwner(first.owner)}: ${printPath(first.path)}`
-  const fieldsByOwner = new Map<string, string[]>()
-  for (const { owner, path } of conflicts) {
-    const ownerText = printOwner(owner)
-    fieldsByOwner.set(ownerText, [...(fieldsByOwner.get(ownerText) ?? []), printPath(path)])
-  }
-  return [...fieldsByOwner].map(([owner, fields]) => `conflicts with ${owner}:\n- ${fields.join('\n- ')}`).join('\n')
-}
-
-function printOwner({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string {
-  const name = JSON.stringify(manager)
-  if (operation === 'Apply') return name
-  const sub = subresource === '' ? '' : ` with subresource ${JSON.stringify(subresource)}`
-  return `${name}${sub} using ${apiVersion}`
-}
-
-/** Formats a path as in conflict messages, such as `.spec.ports[port=80,protocol="TCP"].name`. */
-export function printPath(path: ManagedFieldPath): string {
-  return pathElements(path)
-    .map((element) => {
-      if (element.startsWith('f:')) return `.${element.slice(2)}`
-      if (element.startsWith('v:')) return `[=${element.slice(2)}]`
-      const keys = JSON.parse(element.slice(2)) as { [key: string]: unknown }
-      const pairs = Object.entries(keys).map(([key, value]) => `${key}=${JSON.stringify(value)}`)
-      return `[${pairs.join(',')}]`
-    })
-    .join('')
 }

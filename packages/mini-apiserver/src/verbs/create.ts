@@ -1,6 +1,6 @@
 // Creates an object: assigns its metadata, fills in defaults, validates it, allocates a Service's cluster IPs and node
 // ports, and stores it. This serves a POST, a PUT or server-side apply of a missing object, the controllers and the
-// manifest loader. The file also exports a few helpers that the other write handlers share.
+// manifest loader.
 
 import {
   type ApiObject,
@@ -8,22 +8,16 @@ import {
   type JsonObject,
   printApiTimestamp,
   storageKeyOf,
-  textAt,
   validateMeta,
 } from '@kubewire/kube-model/internal/api'
-import {
-  type ApiStatusError,
-  alreadyExists,
-  badRequest,
-  forbidden,
-  internalError,
-  invalidObject,
-  notFound,
-} from '../api-status.ts'
+import { alreadyExists, forbidden, internalError, invalidObject, notFound } from '../api-status.ts'
 import { registerKindsIfCrd } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { managedFieldsAfterCreate } from '../patch/managed-fields.ts'
 import { createWriteContext, generateRandomName, makeUid, type ServerState } from '../server-state.ts'
+import { copyNameAndNamespaceFromUrl } from './url-name.ts'
+
+export { checkNameMatchesUrl, namespaceMismatchError } from './url-name.ts' // MOVED
 
 /** The target, user and options of a write. */
 export interface WriteRequest {
@@ -48,6 +42,34 @@ export interface WriteRequest {
  */
 export function createObject(state: ServerState, kind: ApiKind, body: JsonObject, request: WriteRequest): ApiObject {
   const object = copyJson(body) as ApiObject
+  initializeMetadata(state, kind, object, request)
+  const name = object.metadata.name ?? ''
+  const context = createWriteContext(state, request)
+  kind.strategy.setDefaults?.(object, context)
+  // Compute the managed fields now, so that the fields that later steps add have no owner.
+  const managedFields =
+    request.managedFields ?? managedFieldsAfterCreate(object, kind, request.fieldManager, context.nowMs)
+  // A client normally cannot set the status on create. A kind with its own `prepareCreate` decides that for itself.
+  if (kind.strategy.prepareCreate) kind.strategy.prepareCreate(object, context)
+  else if (kind.subresources.some((subresource) => subresource.name === 'status')) resetStatus(object, kind)
+  const causes = [...validateMeta(object, kind), ...(kind.strategy.validate?.(object, context) ?? [])]
+  if (causes.length > 0) throw invalidObject(kind.kindInErrors ?? kind, name, causes)
+  const key = storageKeyOf(kind.toStorage(object))
+  const exists = state.storage.collection(kind.collectionName).get(key) !== undefined
+  if (exists) throw alreadyExists(kind, name)
+  const allocationErrors = kind.strategy.allocate?.(object, context) ?? []
+  if (allocationErrors.length > 0) throw invalidObject(kind.kindInErrors ?? kind, name, allocationErrors)
+  if (managedFields.length > 0) object.metadata.managedFields = [...managedFields]
+  const normalized = inGoFieldOrder(object, kind)
+  if (request.isDryRun) return normalized
+  const written = kind.fromStorage(state.storage.put(kind.collectionName, kind.toStorage(normalized)))
+  // If the object is a CRD, start serving its kinds.
+  registerKindsIfCrd(state, written)
+  return written
+}
+
+/** Checks the metadata that the client sent, generates a name if needed, and assigns the metadata of a new object. */
+function initializeMetadata(state: ServerState, kind: ApiKind, object: ApiObject, request: WriteRequest): void {
   object.metadata ??= {}
   const { metadata } = object
   copyNameAndNamespaceFromUrl(object, kind, request)
@@ -57,28 +79,6 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   }
   if (!metadata.name && metadata.generateName) metadata.name = generateRandomName(metadata.generateName, state.random)
   object.metadata = newMetadata(state, kind, object, request)
-  const context = createWriteContext(state, request)
-  kind.strategy.setDefaults?.(object, context)
-  // Compute the managed fields now, so that the fields that later steps add have no owner.
-  const managedFields =
-    request.managedFields ?? managedFieldsAfterCreate(object, kind, request.fieldManager, context.nowMs)
-  // A client normally cannot set the status on create. A kind with its own `prepareCreate` decides that for itself.
-  if (kind.strategy.prepareCreate) kind.strategy.prepareCreate(object, context)
-  else if (kind.subresources.some(({ name }) => name === 'status')) resetStatus(object, kind)
-  const causes = [...validateMeta(object, kind), ...(kind.strategy.validate?.(object, context) ?? [])]
-  if (causes.length > 0) throw invalidObject(kind.kindInErrors ?? kind, metadata.name ?? '', causes)
-  const stored = kind.toStorage(object)
-  const exists = state.storage.collection(kind.collectionName).get(storageKeyOf(stored)) !== undefined
-  if (exists) throw alreadyExists(kind, object.metadata.name ?? '')
-  const allocationErrors = kind.strategy.allocate?.(object, context) ?? []
-  if (allocationErrors.length > 0) throw invalidObject(kind.kindInErrors ?? kind, metadata.name ?? '', allocationErrors)
-  if (managedFields.length > 0) object.metadata.managedFields = [...managedFields]
-  const normalized = inGoFieldOrder(object, kind)
-  if (request.isDryRun) return normalized
-  const written = kind.fromStorage(state.storage.put(kind.collectionName, kind.toStorage(normalized)))
-  // If the object is a CRD, start serving its kinds.
-  registerKindsIfCrd(state, written)
-  return written
 }
 
 /**
@@ -97,34 +97,6 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
   const status = kind.emptyBody['status']
   if (status === undefined) delete object['status']
   else object['status'] = copyJson(status)
-}
-
-/**
- * Copies the name and namespace from the URL into the object, and throws a 400 error if the body has different ones.
- * For a cluster-scoped kind, a namespace in the body is dropped.
- */
-function copyNameAndNamespaceFromUrl(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
-  const { metadata } = object
-  if (name !== '') {
-    if (metadata.name && metadata.name !== name) throw nameMismatchError(metadata.name, name)
-    metadata.name = name
-  }
-  if (!kind.isNamespaced) {
-    delete metadata.namespace
-    return
-  }
-  if ((metadata.namespace ?? '') !== '' && metadata.namespace !== namespace) throw namespaceMismatchError()
-  metadata.namespace = namespace
-}
-
-/** Creates the 400 error for different names in the body and the URL. */
-function nameMismatchError(inBody: string, inUrl: string): ApiStatusError {
-  return badRequest(`the name of the object (${inBody}) does not match the name on the URL (${inUrl})`)
-}
-
-/** Creates the 400 error for different namespaces in the body and the URL. */
-export function namespaceMismatchError(): ApiStatusError {
-  return badRequest('the namespace of the provided object does not match the namespace sent on the request')
 }
 
 /** Throws if the namespace does not exist (404) or is terminating (403). */
@@ -163,13 +135,4 @@ function newMetadata(
     ...(ownerReferences ? { ownerReferences } : {}),
     ...(finalizers ? { finalizers } : {}),
   }
-}
-
-/** Throws a 400 error unless the body has the same name as the URL. */
-export function checkNameMatchesUrl(body: JsonObject, inUrl: string): void {
-  const name = textAt(body['metadata'] as JsonObject | undefined, 'name')
-  if (name === '') {
-    throw badRequest('the name of the object (based on URL) was undeterminable: name must be provided')
-  }
-  if (name !== inUrl) throw nameMismatchError(name, inUrl)
 }

@@ -1,6 +1,6 @@
 // Implements delete for the request handlers and the controllers, with preconditions, grace periods, finalizers and the
-// Terminating phase of Namespaces. `kind.storage` names the collection that stores a kind's objects, such as `pods`.
-// `toStorage` and `fromStorage` convert an object to and from its stored form.
+// Terminating phase of Namespaces. `kind.toStorage` and `kind.fromStorage` convert an object to and from its stored
+// form, which for most kinds is the object itself.
 
 import { deepEqual } from '@kubewire/kube-model'
 import {

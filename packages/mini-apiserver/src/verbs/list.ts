@@ -2,13 +2,16 @@
 // them into pages.
 
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
-import { ApiStatusError, expired } from '../api-status.ts'
+import { expired } from '../api-status.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { ParsedListOptions } from '../request/list-options.ts'
 import type { ServerState } from '../server-state.ts'
 import { type ContinueToken, decodeContinueToken, encodeContinueToken } from './page-token.ts'
 import { isSelected, type ObjectSelection } from './selection.ts'
+import { waitForVersion } from './wait-for-version.ts'
+
+export { futureVersionTimeoutMs, tooLargeVersionError, waitForVersion } from './wait-for-version.ts' // MOVED
 
 /** A page of a list. */
 export interface ObjectList {
@@ -16,11 +19,6 @@ export interface ObjectList {
   readonly metadata: JsonObject
   readonly items: readonly ApiObject[]
 }
-
-/**
- * How long a request waits for a resourceVersion that the server has not reached, as in the apiserver's watch cache.
- */
-export const futureVersionTimeoutMs = 3000
 
 /**
  * Returns one page of the selected objects.
@@ -42,8 +40,8 @@ export async function listObjects(
 }
 
 /**
- * Returns the first page, from the current state unless the request asks for an exact version. `requestedVersion` is its
- * resourceVersion as a number, or 0 if it has none.
+ * Returns the first page, from the current state unless the request asks for an exact version. `requestedVersion` is
+ * its resourceVersion as a number, or 0 if it has none.
  */
 function firstPage(
   state: ServerState,
@@ -52,20 +50,31 @@ function firstPage(
   options: ParsedListOptions,
   requestedVersion: number,
 ): ObjectList {
-  const { resourceVersion, resourceVersionMatch } = options
-  // kube-apiserver serves version "0" from its watch cache, which ignores `limit`.
-  const isFromCache = resourceVersion === '0'
-  // Without `resourceVersionMatch`, a specific version combined with a limit also means exactly that version.
-  const isSpecificVersion = resourceVersion !== '' && !isFromCache
-  const isImplicitlyExact = resourceVersionMatch === '' && isSpecificVersion && options.limit > 0
-  const isExact = resourceVersionMatch === 'Exact' || isImplicitlyExact
+  const isExact = isExactVersionRequested(options)
   const version = isExact ? requestedVersion : state.storage.currentVersion()
   const objects = isExact
     ? state.storage.collection(kind.collectionName).listAtVersion(version)
     : state.storage.collection(kind.collectionName).list()
   if (!objects) throw expired(`The resourceVersion for the provided list is too old.`)
-  const limit = isFromCache ? 0 : effectiveLimit(state, options.limit)
+  // kube-apiserver serves version "0" from its watch cache, which ignores `limit`.
+  const limit = options.resourceVersion === '0' ? 0 : effectiveLimit(state, options.limit)
   return buildPage(kind, selection, objects, { version, startKey: '' }, limit)
+}
+
+/**
+ * Reports whether the list must show the state at exactly the requested resourceVersion, instead of the current state.
+ *
+ * | resourceVersionMatch | resourceVersion    | exact?            |
+ * | -------------------- | ------------------ | ----------------- |
+ * | `Exact`              | a specific version | yes               |
+ * | `NotOlderThan`       | any                | no                |
+ * | unset                | unset or `0`       | no                |
+ * | unset                | a specific version | only with `limit` |
+ */
+function isExactVersionRequested({ resourceVersion, resourceVersionMatch, limit }: ParsedListOptions): boolean {
+  if (resourceVersionMatch !== '') return resourceVersionMatch === 'Exact'
+  const isSpecificVersion = resourceVersion !== '' && resourceVersion !== '0'
+  return isSpecificVersion && limit > 0
 }
 
 function nextPage(
@@ -103,8 +112,8 @@ function effectiveLimit({ pageCap }: ServerState, limit: number): number {
 }
 
 /**
- * Returns up to `limit` selected objects, or all if it is 0. `position.startKey` is the key to start at, and is empty for the
- * first page.
+ * Returns up to `limit` selected objects, or all if it is 0. `position.startKey` is the key to start at, and is empty
+ * for the first page.
  */
 function buildPage(
   apiKind: ApiKind,
@@ -148,26 +157,6 @@ function buildPage(
 // Returns an object's key in a continue token, which omits the namespace if the list is limited to one.
 function pageKey({ metadata: { name = '', namespace } }: ApiObject, selection: ObjectSelection): string {
   return namespace && selection.namespace === '' ? `${namespace}/${name}` : name
-}
-
-/** Waits until the server has reached `version`, and throws a 504 error after `futureVersionTimeoutMs`. */
-export async function waitForVersion(state: ServerState, version: number): Promise<void> {
-  const startMs = state.clock.nowMs()
-  while (state.storage.currentVersion() < version) {
-    if (state.clock.nowMs() - startMs >= futureVersionTimeoutMs)
-      throw tooLargeVersionError(version, state.storage.currentVersion())
-    await new Promise<void>((resolve) => state.clock.after(100, resolve))
-  }
-}
-
-/** Creates the 504 error for a resourceVersion that the server has not reached. */
-export function tooLargeVersionError(version: number, current: number): ApiStatusError {
-  const message = `Timeout: Too large resource version: ${version}, current: ${current}`
-  const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }]
-  return new ApiStatusError(
-    { code: 504, reason: 'Timeout', message, details: { causes, retryAfterSeconds: 1 } },
-    { 'retry-after': '1' },
-  )
 }
 
 /** Returns the JSON document of a list. Items of built-in kinds omit `kind` and `apiVersion`. */
