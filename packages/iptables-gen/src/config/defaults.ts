@@ -58,7 +58,13 @@ export interface ConntrackConfiguration {
 export interface DefaultsOptions {
   /**
    * True if the values come from command-line flags instead of a file. kube-proxy applies defaults before it parses
-   * flags, so a flag that is set to 0 stays 0. The `--iptables-*` flags also apply to nftables mode.
+   * flags, and has no flags for the `nftables` section. So with flags:
+   *
+   * - A value that is set to 0 stays 0.
+   * - An IPv6 `bindAddress` does not select IPv6 defaults for the health and metrics servers.
+   * - A server address without a port does not get the default port here.
+   * - nftables mode reads the `--iptables-*` flags.
+   * - `minSyncPeriod` defaults to one second in IPVS mode too.
    */
   readonly isOfFlags?: boolean
 }
@@ -66,7 +72,7 @@ export interface DefaultsOptions {
 /**
  * Builds a complete configuration by applying kube-proxy's defaults. It does not validate the values.
  *
- * @param given - the values that the user set, by field path, such as `iptables.syncPeriod`
+ * @param userValues - the values that the user set, by field path, such as `iptables.syncPeriod`
  */
 export function withDefaults(userValues: GivenValues, { isOfFlags = false }: DefaultsOptions = {}): ProxyConfiguration {
   const values = new Map<string, FieldValue>()
@@ -113,7 +119,14 @@ function completeServerAddresses(values: Map<string, FieldValue>, { isOfFlags }:
 }
 
 // Keeps `syncPeriod`, `minSyncPeriod` and `masqueradeAll` in the section that the active proxy mode reads, and clears
-// them in the other sections (`iptables`, `ipvs`, `nftables`).
+// them in the other sections (`iptables`, `ipvs`, `nftables`). The values are taken from these sections:
+//
+//   mode               periods    masqueradeAll
+//   iptables           iptables   iptables
+//   ipvs               ipvs       iptables
+//   nftables (file)    nftables   nftables
+//   nftables (flags)   iptables   iptables
+//
 // COMPAT: kube-proxy stores each of these settings only once, so the configuration that it prints has the same shape.
 function moveSettingsToActiveMode(
   mode: string,

@@ -1,11 +1,12 @@
-// Defines and interprets kube-proxy's command-line flags: those that set a configuration field (see fields.ts), and
-// those without a field, such as `--cleanup`. The daemon parses its arguments with `flagTable` and passes the result to
-// `proxyFlagsOf`.
+// Interprets and validates kube-proxy's command-line flags. The daemon parses its arguments with `flagTable`
+// (flag-table.ts), and passes the result to `proxyFlagsOf`.
 
 import { type Problem, parseIpSloppy } from '@kubewire/kube-model'
 import { type NftLayout, nftLayouts } from '../nftables/nft-options.ts'
-import { type ConfigField, configFields, type FieldValue } from './fields.ts'
+import { configFields, type FieldValue } from './fields.ts'
 import type { GivenValues } from './parse.ts'
+
+export { flagSyntax, flagTable } from './flag-table.ts' // MOVED
 
 /** The interpreted command line, which is the input of `loadConfiguration`. */
 export interface ProxyFlags {
@@ -33,20 +34,7 @@ export interface ProxyFlags {
   readonly problems: readonly Problem[]
 }
 
-/** Flag definitions by name, for the daemon's command-line parser (`parseFlags`). Durations are in milliseconds. */
-export type FlagTable = {
-  readonly [name: string]: { readonly help: string; readonly shorthand?: string; readonly isHidden?: boolean } & (
-    | { readonly kind: 'bool'; readonly default: boolean }
-    | { readonly kind: 'string'; readonly default: string }
-    | { readonly kind: 'int'; readonly default: number }
-    | { readonly kind: 'float'; readonly default: number }
-    | { readonly kind: 'duration'; readonly default: number }
-    | { readonly kind: 'list'; readonly default: readonly string[] }
-    | { readonly kind: 'map'; readonly default: { readonly [key: string]: string } }
-  )
-}
-
-/** The result of `parseFlags`. `args` are the positional arguments. */
+/** The result of the daemon's command-line parser, `parseFlags`. `args` are the positional arguments. */
 export interface ParsedCommandLine {
   readonly values: { readonly [name: string]: unknown }
   /** The names of the flags that appeared on the command line. */
@@ -54,96 +42,6 @@ export interface ParsedCommandLine {
   readonly args: readonly string[]
   readonly isHelp: boolean
   readonly problems: readonly Problem[]
-}
-
-/**
- * The parser options that give kube-proxy's flag syntax: that of Go's pflag, with `_` accepted for `-` in flag names.
- */
-export const flagSyntax = { dialect: 'pflag', hasWordSeparators: true } as const
-
-const ignoredBufferingHelp = 'Ignored: log lines are written unbuffered, to one stream.'
-
-/** The flags that are not generated from the table of configuration fields. */
-const nonFieldFlags = {
-  cleanup: {
-    kind: 'bool',
-    default: false,
-    help: 'Remove what the iptables, nftables and IPVS modes have installed, then exit.',
-  },
-  config: {
-    kind: 'string',
-    default: '',
-    help: 'Path of a KubeProxyConfiguration. With it, flags that set its fields are ignored, except --hostname-override, --logging-format and --v.',
-  },
-  'healthz-port': { kind: 'int', default: 10_256, help: 'Deprecated: use --healthz-bind-address.', isHidden: true },
-  'init-only': {
-    kind: 'bool',
-    default: false,
-    help: 'If true, perform any initialization steps that must be done with full root privileges, and then exit.',
-  },
-  master: {
-    kind: 'string',
-    default: '',
-    help: 'The address of the Kubernetes API server (overrides any value in kubeconfig).',
-  },
-  'metrics-port': { kind: 'int', default: 10_249, help: 'Deprecated: use --metrics-bind-address.', isHidden: true },
-  'nftables-layout': {
-    kind: 'string',
-    default: 'kube-proxy',
-    help: "Table layout in nftables mode: 'kube-proxy' (chains for each Service) or 'flat' (shared maps; faster in large clusters). Also applies with --config. kube-proxy does not have this flag.",
-  },
-  'proxy-mode-override': {
-    kind: 'string',
-    default: '',
-    help: "Run in this mode, 'iptables' or 'nftables', whatever --config says, so that some nodes can leave the mode of a shared ConfigMap. kube-proxy does not have this flag.",
-  },
-  'proxy-port-range': { kind: 'string', default: '', help: 'Ignored, as by kube-proxy before 1.31.', isHidden: true },
-  v: { kind: 'int', default: 0, help: 'number for the log level verbosity', shorthand: 'v' },
-  version: { kind: 'bool', default: false, help: 'print version information and quit' },
-  vmodule: {
-    kind: 'string',
-    default: '',
-    help: 'Ignored: there is no per-file verbosity; use --v.',
-  },
-  'log-flush-frequency': { kind: 'duration', default: 5000, help: ignoredBufferingHelp },
-  'log-json-info-buffer-size': { kind: 'string', default: '0', help: ignoredBufferingHelp },
-  'log-json-split-stream': { kind: 'bool', default: false, help: ignoredBufferingHelp },
-  'log-text-info-buffer-size': { kind: 'string', default: '0', help: ignoredBufferingHelp },
-  'log-text-split-stream': { kind: 'bool', default: false, help: ignoredBufferingHelp },
-  'write-config-to': {
-    kind: 'string',
-    default: '',
-    help: 'If set, write the default configuration values to this file and exit.',
-  },
-} as const satisfies FlagTable
-
-/** The definitions of all flags, for parsing and for the usage text. */
-export const flagTable: FlagTable = {
-  ...Object.fromEntries(
-    configFields.flatMap((field) => (field.flag === undefined ? [] : [[field.flag, buildFlagDefinition(field)]])),
-  ),
-  ...nonFieldFlags,
-}
-
-/** Defines the flag for a configuration field. The flag has the field's default, unless `flagDefault` overrides it. */
-function buildFlagDefinition(field: ConfigField): FlagTable[string] {
-  const { help = '', flagDefault: defaultValue = field.default } = field
-  switch (field.kind) {
-    case 'bool':
-      return { kind: 'bool', default: defaultValue === true, help }
-    case 'int':
-      return { kind: 'int', default: Number(defaultValue), help }
-    case 'float':
-      return { kind: 'float', default: Number(defaultValue), help }
-    case 'duration':
-      return { kind: 'duration', default: Number(defaultValue), help }
-    case 'strings':
-      return { kind: 'list', default: [], help }
-    case 'gates':
-      return { kind: 'map', default: {}, help }
-    default:
-      return { kind: 'string', default: String(defaultValue ?? ''), help }
-  }
 }
 
 /** Interprets a command line that was parsed with `flagTable`. */
@@ -253,7 +151,9 @@ function readLoggingFlags(explicitFlagValue: (name: string) => unknown): GivenVa
   return values
 }
 
-/** Converts the values of `--feature-gates` to booleans. An invalid one becomes false; `validateFlagValues` reports it. */
+/**
+ * Converts the values of `--feature-gates` to booleans. An invalid one becomes false; `validateFlagValues` reports it.
+ */
 function parseFeatureGates(map: Readonly<Record<string, string>>): { readonly [name: string]: boolean } {
   return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, parseGoBool(value) === true]))
 }

@@ -18,8 +18,8 @@ export interface IpvsMigrationNote {
  *
  * @param configuration - the configuration with the new mode, and every other field unchanged. Its `values` has the
  * value of each field by path, such as `ipvs.scheduler`, with defaults applied.
- * @param asIpvs - the same file loaded in IPVS mode; if given, the result includes settings that the new mode reads
- * from a different field
+ * @param ipvsConfiguration - the same file loaded in IPVS mode; if given, the result includes settings that the new
+ * mode reads from a different field
  */
 export function listIpvsMigrationNotes(
   configuration: ProxyConfiguration,
