@@ -1,7 +1,7 @@
 // Prints, parses and simulates the iptables match `-m addrtype`, which tests an address's type in the routing table,
 // such as LOCAL.
 
-import { type Cidr, contains, parseCidr } from '@kubewire/kube-model'
+import { type Cidr, contains, type Ip, parseCidr } from '@kubewire/kube-model'
 import { isLocalAddress, type PacketState, resultIfPresumed } from '../packet.ts'
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, type MatchEvaluation, negationPrefix } from './define.ts'
@@ -79,6 +79,11 @@ export function hasAddressType(
   // The REDIRECT target changes the destination to an address of this host.
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
+  return hasNonLocalAddressType(packet, ip, types)
+}
+
+/** Like `hasAddressType`, for an address that is not local, multicast, 0.0.0.0 or 255.255.255.255. */
+function hasNonLocalAddressType(packet: PacketState, ip: Ip, types: readonly string[]): boolean | undefined {
   // A broadcast address has its two lowest bits set, because the smallest subnet that has one is a /30.
   const mayBeBroadcast = (ip.value & 0b11n) === 0b11n
   const impossibleTypes = mayBeBroadcast ? ['LOCAL', 'MULTICAST'] : ['LOCAL', 'MULTICAST', 'BROADCAST']

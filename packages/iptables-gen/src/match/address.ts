@@ -24,7 +24,7 @@ export interface DestinationMatch {
   readonly asPrefix?: boolean
 }
 
-/** Defines `-s`. Its syntax is `header` because it needs no `-m` module, and `valueCountByOption` says that it takes one value. */
+/** Defines `-s`. Its syntax is `header` because it needs no `-m` module. */
 export const sourceDefinition: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   kind: 'source',
   syntax: 'header',

@@ -15,7 +15,6 @@ export const commentDefinition: MatchDefinition<CommentMatch> = defineMatch<Comm
   kind: 'comment',
   syntax: 'module',
   modules: ['comment'],
-  // The option takes one value.
   valueCountByOption: { '--comment': 1 },
   print: ({ text }, { form }) => {
     // The `save` form imitates iptables-save, which quotes a comment that contains `/` or a space. All of kube-proxy's

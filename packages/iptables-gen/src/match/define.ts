@@ -38,7 +38,7 @@ export interface MatchDefinition<M extends { readonly kind: string }> {
   /** Prints the match's options, quoted where necessary and without `-m NAME`. */
   print(match: M, style: PrintStyle): string
   /** Builds the match from its options. Returns `undefined` if an option or value is not supported. */
-  parse(valueCountByOption: readonly RuleOption[], module: string): M | undefined
+  parse(options: readonly RuleOption[], module: string): M | undefined
   /** Evaluates the match against a simulated packet, including any negation. */
   evaluate(match: M, packet: PacketState): MatchEvaluation
   /** Describes the condition in English, for traces. */

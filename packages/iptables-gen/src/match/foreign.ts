@@ -11,38 +11,43 @@ import type { MatchEvaluation } from './define.ts'
 /** Evaluates match arguments against a packet. Returns `undefined` if the result cannot be determined. */
 type MatchEvaluator = (args: readonly string[], packet: PacketState) => boolean | undefined
 
-/**
- * Tests for options that are independent conditions, by `module option`. Each test receives the arguments after its
- * option.
- */
-const optionEvaluators: ReadonlyMap<string, MatchEvaluator> = new Map<string, MatchEvaluator>([
-  // `-f` needs no module, so the module part of its key is empty. It matches only the second and later fragments, so
-  // never a first packet.
-  [' -f', () => false],
-  ['tcp --syn', () => true],
-  // The first packet of a TCP connection has only SYN set, so masking its flags gives SYN or nothing.
-  ['tcp --tcp-flags', ([mask = '', set = '']) => set.toUpperCase() === (/SYN|ALL/i.test(mask) ? 'SYN' : 'NONE')],
-  ['tcp --dport', ([range], packet) => isPortInRange(range, packet.destinationPort)],
-  ['tcp --sport', ([range], packet) => testPortRange(range, (first, last) => hasSourcePortIn(packet, first, last))],
-  ['iprange --src-range', ([range], packet) => isAddressInRange(range, packet.source)],
-  [
-    'iprange --dst-range',
-    ([range], packet) => (packet.isDestinationUnknown ? undefined : isAddressInRange(range, packet.destination)),
-  ],
-  ['connmark --mark', ([text = ''], packet) => matchesMark(text, packet.connectionMark ?? 0)],
-  ['conntrack --ctstate', ([states = ''], packet) => isInAnyState(packet, states)],
-  ['conntrack --ctdir', ([direction = '']) => direction.toUpperCase() === 'ORIGINAL'],
-  ['conntrack --ctorigdst', ([range], packet) => isAddressInRange(range, (packet.original ?? packet).destination)],
-  ['conntrack --ctorigdstport', ([range], packet) => isPortInRange(range, (packet.original ?? packet).destinationPort)],
-  ['pkttype --pkt-type', ([type = ''], packet) => hasPacketType(packet, type)],
-])
+/** Evaluators by option name. Each receives the arguments after its option. */
+type OptionEvaluators = Readonly<Record<string, MatchEvaluator>>
+
+/** The evaluators of options that are independent conditions, by module. */
+const optionEvaluatorsByModule: ReadonlyMap<string, OptionEvaluators> = new Map(
+  Object.entries<OptionEvaluators>({
+    // `-f` needs no module. It matches only the second and later fragments, so never a first packet.
+    '': { '-f': () => false },
+    tcp: {
+      '--syn': () => true,
+      // The first packet of a TCP connection has only SYN set, so masking its flags gives SYN or nothing.
+      '--tcp-flags': ([mask = '', set = '']) => set.toUpperCase() === (/SYN|ALL/i.test(mask) ? 'SYN' : 'NONE'),
+      '--dport': ([range], packet) => isPortInRange(range, packet.destinationPort),
+      '--sport': ([range], packet) => testPortRange(range, (first, last) => hasSourcePortIn(packet, first, last)),
+    },
+    iprange: {
+      '--src-range': ([range], packet) => isAddressInRange(range, packet.source),
+      '--dst-range': ([range], packet) =>
+        packet.isDestinationUnknown ? undefined : isAddressInRange(range, packet.destination),
+    },
+    connmark: { '--mark': ([text = ''], packet) => matchesMark(text, packet.connectionMark ?? 0) },
+    conntrack: {
+      '--ctstate': ([states = ''], packet) => isInAnyState(packet, states),
+      '--ctdir': ([direction = '']) => direction.toUpperCase() === 'ORIGINAL',
+      '--ctorigdst': ([range], packet) => isAddressInRange(range, (packet.original ?? packet).destination),
+      '--ctorigdstport': ([range], packet) => isPortInRange(range, (packet.original ?? packet).destinationPort),
+    },
+    pkttype: { '--pkt-type': ([type = ''], packet) => hasPacketType(packet, type) },
+  }),
+)
 
 /**
- * Tests for modules whose options together form one condition. Each test receives all arguments.
+ * The evaluators of modules whose options together form one condition. Each receives all arguments.
  *
- * Most depend on kernel state that the simulator lacks. `presuming(packet, condition, result)` returns `result` if the
- * simulator was told to assume `condition`, and otherwise `undefined`. For example, `new-client` assumes that the
- * client is new and that no rate limit is reached.
+ * Most depend on kernel state that the simulator lacks. `resultIfPresumed(packet, condition, result)` returns `result`
+ * if the simulator was told to assume `condition`, and otherwise `undefined`. For example, `new-client` assumes that
+ * the client is new and that no rate limit is reached.
  */
 const moduleEvaluators: ReadonlyMap<string, MatchEvaluator> = new Map<string, MatchEvaluator>([
   ['limit', (_, packet) => resultIfPresumed(packet, 'new-client', true)],
@@ -69,7 +74,7 @@ export function evaluateForeignMatch(module: string, args: readonly string[], pa
   return evaluateEachOption(module, args, packet)
 }
 
-/** Evaluates a match whose options are independent conditions (`optionEvaluators`). */
+/** Evaluates a match whose options are independent conditions (`optionEvaluatorsByModule`). */
 function evaluateEachOption(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   // A packet has no conntrack entry if it is exempt from tracking, or is still in the raw table. `-m connmark` then
   // never matches. `-m conntrack` tests only `--ctstate`, and never matches if that option is absent.
@@ -81,7 +86,7 @@ function evaluateEachOption(module: string, args: readonly string[], packet: Pac
   for (const [i, arg] of args.entries()) {
     if (!arg.startsWith('-')) continue
     if (lacksConntrackEntry && arg !== '--ctstate') continue
-    const result = optionEvaluators.get(`${module} ${arg}`)?.(args.slice(i + 1), packet)
+    const result = optionEvaluatorsByModule.get(module)?.[arg]?.(args.slice(i + 1), packet)
     const isNegated = args[i - 1] === '!'
     results.push(isNegated && result !== undefined ? !result : result)
   }

@@ -18,7 +18,7 @@ export interface OutInterfaceMatch {
 }
 
 /**
- * The `-i` match. Its syntax is `header` because it needs no `-m` module, and its option takes one value. At hooks that
+ * The `-i` match. Its syntax is `header` because it needs no `-m` module. At hooks that
  * have no input interface, the kernel compares it with an empty name (netfilter's `ip_packet_match`).
  */
 export const inInterfaceDefinition: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({

@@ -14,7 +14,6 @@ export const physdevDefinition: MatchDefinition<PhysdevMatch> = defineMatch<Phys
   kind: 'physdev',
   syntax: 'module',
   modules: ['physdev'],
-  // The number of values that each option takes.
   valueCountByOption: {
     '--physdev-in': 1,
     '--physdev-out': 1,

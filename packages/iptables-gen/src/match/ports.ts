@@ -25,7 +25,6 @@ export const portsDefinition: MatchDefinition<PortsMatch> = defineMatch<PortsMat
   kind: 'ports',
   syntax: 'module',
   modules: ['tcp', 'udp', 'sctp'],
-  // The number of values that each option takes.
   valueCountByOption: { '--sport': 1, '--dport': 1, '--source-port': 1, '--destination-port': 1 },
   print: ({ source, destination }) => {
     const from = source ? printRange('--sport ', source) : ''
@@ -74,7 +73,6 @@ function evaluatePortRange(range: PortRange | undefined, port: number | undefine
 }
 
 function printRange(option: string, { negated, first, last }: PortRange): string {
-  // `negationPrefix` returns the `! ` of a negated option.
   return `${negationPrefix(negated)}${option}${first === last ? first : `${first}:${last}`}`
 }
 

@@ -11,7 +11,7 @@ export interface ProtocolMatch {
 
 export const protocolDefinition: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
   kind: 'protocol',
-  // `-p` tests the IP header and needs no `-m` module. The option takes one value.
+  // `-p` tests the IP header and needs no `-m` module.
   syntax: 'header',
   modules: [],
   valueCountByOption: { '-p': 1 },

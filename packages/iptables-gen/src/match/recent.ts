@@ -21,7 +21,7 @@ const fullMaskByFamily: { readonly [family: number]: string } = {
 }
 
 /**
- * The `recentDefinition` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
+ * The `recent` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
  * `undefined` for a negated option, a partial mask, or anything but exactly one of `--set` and `--rcheck`. The rule
  * parser keeps such forms as opaque matches.
  */
@@ -29,7 +29,6 @@ export const recentDefinition: MatchDefinition<RecentMatch> = defineMatch<Recent
   kind: 'recent',
   syntax: 'module',
   modules: ['recent'],
-  // The number of values that each option takes.
   valueCountByOption: {
     '--name': 1,
     '--set': 0,
