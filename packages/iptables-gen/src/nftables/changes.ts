@@ -3,15 +3,15 @@
 
 import type { NftChain, NftEndpointMap, NftSet, NftTable, NftVerdictMap } from './table.ts'
 
-/** A set or a map, which this package collectively calls containers. */
+/** A set or a map. Fields of this type are named `container` or `containers`. */
 export type NftSetOrMap = NftSet | NftVerdictMap | NftEndpointMap
 
 /** An element of a set or a map. */
 export type NftSetOrMapElement = NftSetOrMap['elements'][number]
 
 /**
- * Reports whether a container is a map whose values are endpoints instead of verdicts. Such maps exist only with
- * `--nftables-layout flat`, and no other container has a `protocol`.
+ * Reports whether a set or map is a map whose values are endpoints instead of verdicts. Such maps exist only with
+ * `--nftables-layout flat`, and no other set or map has a `protocol`.
  */
 export function isEndpointMap(container: NftSetOrMap): container is NftEndpointMap {
   return 'protocol' in container
@@ -55,6 +55,7 @@ export interface NftChanges {
   readonly containers: readonly NftSetOrMap[]
   /** Groups of new chains and sets. Each is a function, which is called only when its transaction is printed. */
   readonly fresh: readonly (() => NftChainsAndSets)[]
+  /** The changed chains, and the new chains that had to be generated for a comparison and so are not in `fresh`. */
   readonly chains: readonly ChainChange[]
   readonly elements: readonly ElementChange[]
   readonly removedChains: readonly string[]

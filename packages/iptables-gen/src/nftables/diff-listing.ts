@@ -2,8 +2,8 @@
 // apply, or messages for the daemon's periodic check for outside modifications. `diffFromNothing` gives the changes for
 // a table that does not exist yet.
 //
-// A "container" is a set or a map. `printListedChain` and `printListedDefinition` render a desired object as `nft list` would
-// print it, so that it can be compared with the listing as text.
+// A `container` is a set or a map. `printListedChain` and `printListedDefinition` render a desired object as `nft list`
+// would print it, so that it can be compared with the listing as text.
 
 import type { BuiltNftTable } from './build-table.ts'
 import type { ElementChange, NftChanges, NftSetOrMap } from './changes.ts'

@@ -41,7 +41,7 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
 }
 
 /**
- * Returns the sets and maps to declare in a transaction: those in `toDeclare`, and those that the rules of `chains`
+ * Returns the sets and maps to declare in a transaction: those in `newOrChanged`, and those that the rules of `chains`
  * reference.
  */
 export function setsAndMapsToDeclare(

@@ -1,26 +1,33 @@
 // Defines how the nftables rules of `--nftables-layout flat` pick a random endpoint. In this layout, all Services share
 // the same rules and maps, so a rule does not know how many endpoints there are to pick from.
 //
-// The N endpoints of a destination (a Service address and port) occupy slots 0 to N-1 of a shared map. A "ladder" is a
-// sequence of rules, each of which draws a random slot number. If the slot is empty (a miss), the next rule draws
-// again. For example, with 3 endpoints, the first rule draws from 4 slots, and after a miss the second draws from 3.
+// The N endpoints of a destination (a Service address and port) occupy slots 0 to N-1 of a shared map. Each rule in a
+// sequence draws a random slot number below its "draw size". If the slot is empty (a miss), the next rule draws again.
+// For example, with 3 endpoints, the first rule draws from 4 slots, and after a miss the second draws from 3.
+//
 // A draw from N or more slots is uniform: it gives each endpoint the same chance. To keep misses rare, destinations are
-// grouped into "size classes" by N, and each class has a ladder that needs fewer than three draws on average.
+// grouped into "size classes" by N. Each class has draw sizes that need fewer than three draws on average:
+//
+//   endpoints   size class   draw sizes
+//   1 to 4      none         4, 3, 2, 1
+//   5 to 16     0            16, 15, …, 5
+//   17 to 32    1            32 (11 times), 16
+//   33 to 64    2            64 (11 times), 32
 
 /** Destinations with at most this many endpoints have no size class, and use `smallDrawSizes`. */
 const maxSmallEndpoints = 4
 
 /**
- * Up to this many endpoints, the ladder has a rule that draws from exactly N slots. That rule cannot miss, so the
+ * Up to this many endpoints, there is a rule that draws from exactly N slots. That rule cannot miss, so the
  * distribution is exactly uniform.
  */
 export const maxExactDrawEndpoints = 16
 
-// Above class 0, a ladder draws this many times from the largest N of its class. Each draw misses with a probability
+// Above class 0, the rules draw this many times from the largest N of the class. Each draw misses with a probability
 // below 1/2, so fewer than 1 in 2,048 packets reach the final draw, which covers only some of the endpoints.
 const uniformDrawCount = 11
 
-/** The ladder for destinations too small to have a size class, as the number of slots that each rule draws from. */
+/** The draw sizes for destinations too small to have a size class. */
 export const smallDrawSizes: readonly number[] = countDown(maxSmallEndpoints, 1)
 
 /**
@@ -40,7 +47,7 @@ export function sizeClassOf(count: number): number | undefined {
   return sizeClasses.find((sizeClass) => count <= maxExactDrawEndpoints << sizeClass) ?? sizeClasses.length - 1
 }
 
-/** Returns the ladder of a size class, as the number of slots that each rule draws from. The last rule cannot miss. */
+/** Returns the draw sizes of a size class, one for each rule. The last rule cannot miss. */
 export function drawSizesForClass(sizeClass: number): readonly number[] {
   if (sizeClass === 0) return countDown(maxExactDrawEndpoints, maxSmallEndpoints + 1)
   const slots = maxExactDrawEndpoints << sizeClass

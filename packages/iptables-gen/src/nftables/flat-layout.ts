@@ -12,18 +12,15 @@
 //   10.96.0.1 . 80 . 1 : 10.244.2.7 . 8080
 //
 // An external destination (external IP, load balancer IP or NodePort) is also added to a set that tells the static
-// rules its traffic policy. `handlingSetName` returns the name of such a set.
+// rules its traffic policy.
 //
-// `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `SetOrMapEntry` is the name
-// of a set or map, and one element for it.
+// `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
 import { sizeClassBits, sizeClassOf } from './flat-ladder.ts'
-import { orderEndpointsBySlot } from './flat-slots.ts'
 import {
   buildFlatSetsAndMaps,
-  buildFlatStaticChains,
   endpointMapName,
   handlingSetName,
   type NftDestinationKind,
@@ -31,17 +28,20 @@ import {
   sizeClassSetName,
   sourceRangeSetName,
   sourceRestrictedSetName,
-} from './flat-static-chains.ts'
-import { elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
+} from './flat-sets.ts'
+import { orderEndpointsBySlot } from './flat-slots.ts'
+import { buildFlatStaticChains } from './flat-static-chains.ts'
+import { elementGroupId, elementGroupOf, kubeProxyLayout } from './kube-proxy-layout.ts'
 import type { DestinationElementGroup, NftTableLayout, SetOrMapEntry } from './layout.ts'
 import { printDisjointCidrs } from './list-ranges.ts'
 import type { NftOptions } from './nft-options.ts'
-import { allowedSourceRanges, buildDnatChainsAndSets, dispatchEntries, noEndpointEntries } from './service-chains.ts'
+import { allowedSourceRanges, buildDnatChainsAndSets } from './service-chains.ts'
+import { dispatchEntries, noEndpointEntries } from './service-elements.ts'
 
 /**
- * The flat layout. `sharedSetsAndMaps` are the shared sets and maps, and `perPortObjects` are the chains and sets of a single port.
- * `elementGroups` returns a port's elements, in groups with an ID for each destination. If two Services produce the
- * same ID, only one group is installed. The IDs are those of kube-proxy's layout, so both layouts pick the same one.
+ * The flat layout. `elementGroups` returns a port's elements, in groups with an ID for each destination. If two
+ * Services produce the same ID, only one group is installed. The IDs are those of kube-proxy's layout, so both layouts
+ * pick the same one.
  */
 export const flatLayout: NftTableLayout = {
   staticChains: buildFlatStaticChains,
@@ -58,7 +58,7 @@ export const flatLayout: NftTableLayout = {
 /** An IP address and port, or a NodePort, at which clients reach a Service port. */
 interface Destination {
   /** `ips` or `nodeports`, each of which has its own sets and maps. */
-  readonly destinationKind: NftDestinationKind
+  readonly kind: NftDestinationKind
   readonly protocol: string
   /** The lookup key in nft syntax, such as `10.96.0.1 . tcp . 80`, or `tcp . 30080` for a NodePort. */
   readonly key: string
@@ -69,7 +69,7 @@ interface Destination {
 function ipDestination({ facts: portInfo }: PortView, ip: string): Destination {
   const protocol = portInfo.protocol.toLowerCase()
   return {
-    destinationKind: 'ips',
+    kind: 'ips',
     protocol,
     key: `${ip} . ${protocol} . ${portInfo.port}`,
     keyWithoutProtocol: `${ip} . ${portInfo.port}`,
@@ -83,7 +83,7 @@ function externalDestinations(port: PortView): readonly Destination[] {
   const protocol = port.facts.protocol.toLowerCase()
   return [
     ...ips,
-    { destinationKind: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, keyWithoutProtocol: String(nodePort) },
+    { kind: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, keyWithoutProtocol: String(nodePort) },
   ]
 }
 
@@ -108,12 +108,9 @@ function endpointElementGroups(port: PortView): readonly DestinationElementGroup
   if (!hasEndpoints) return []
   const external = externalDestinations(port).map(
     (destination): DestinationElementGroup => ({
-      id: `service-${destination.destinationKind} ${destination.key}`,
+      id: elementGroupId(`service-${destination.kind}`, destination.key),
       entries: () => [
-        [
-          handlingSetName(isExternalLocal ? 'external-local' : 'external', destination.destinationKind),
-          destination.key,
-        ],
+        [handlingSetName(isExternalLocal ? 'external-local' : 'external', destination.kind), destination.key],
         // Under the Local policy, traffic from Pods and from the node may still use all endpoints. So store two pools
         // of endpoints: all of them, and those on this node.
         ...buildSlotEntries(destination, 'endpoints', cluster),
@@ -126,7 +123,7 @@ function endpointElementGroups(port: PortView): readonly DestinationElementGroup
   const destination = ipDestination(port, clusterIp.text)
   return [
     {
-      id: `service-ips ${destination.key}`,
+      id: elementGroupId('service-ips', destination.key),
       entries: () => buildSlotEntries(destination, 'endpoints', isInternalLocal ? local : cluster),
     },
     ...external,
@@ -146,7 +143,7 @@ function buildSlotEntries(
   pool: NftEndpointPool,
   endpoints: readonly EndpointInfo[],
 ): readonly SetOrMapEntry[] {
-  const map = endpointMapName(pool, destination.destinationKind, destination.protocol)
+  const map = endpointMapName(pool, destination.kind, destination.protocol)
   const entries = orderEndpointsBySlot(endpoints).map(
     ({ ip, port }, slot): SetOrMapEntry => [
       map,
@@ -156,9 +153,9 @@ function buildSlotEntries(
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass === undefined) return entries
   // Without a bit, `sizeClassSetName` names the set of all destinations that have a size class.
-  entries.push([sizeClassSetName(pool, destination.destinationKind), destination.key])
+  entries.push([sizeClassSetName(pool, destination.kind), destination.key])
   for (const bit of sizeClassBits)
-    if (sizeClass & bit) entries.push([sizeClassSetName(pool, destination.destinationKind, bit), destination.key])
+    if (sizeClass & bit) entries.push([sizeClassSetName(pool, destination.kind, bit), destination.key])
   return entries
 }
 
@@ -184,7 +181,7 @@ function sourceRangeElementGroups(port: PortView, options: NftOptions): readonly
     const { key, keyWithoutProtocol, protocol } = ipDestination(port, ip.text)
     const entry = (prefix: string): SetOrMapEntry => [sourceRangeSetName(protocol), `${keyWithoutProtocol} . ${prefix}`]
     return {
-      id: `firewall-ips ${key}`,
+      id: elementGroupId('firewall-ips', key),
       entries: () => [[sourceRestrictedSetName, key], ...printDisjointCidrs(sources).map(entry)],
     }
   })

@@ -12,8 +12,8 @@ import { maxExactDrawEndpoints } from './flat-ladder.ts'
 const slotOrderCache = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
- * Returns the endpoints in slot order. A list of at most `maxExactDrawEndpoints` (16) endpoints keeps its order. In a longer list,
- * each endpoint takes the first free slot in its own pseudo-random sequence.
+ * Returns the endpoints in slot order. A list of at most `maxExactDrawEndpoints` (16) endpoints keeps its order. In a
+ * longer list, each endpoint takes the first free slot in its own pseudo-random sequence.
  */
 export function orderEndpointsBySlot(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
   if (endpoints.length <= maxExactDrawEndpoints) return endpoints
@@ -45,12 +45,18 @@ function consistentSlot(key: number, count: number): number {
   // result from 16 to 19 is the slot. A lower one is discarded, and the next iteration proceeds exactly as for a
   // `count` of 16. So a key that is not in the upper half has the same slot for both counts.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
-    let slot = drawSlot(seed, bits, 0)
-    for (let round = 1; slot >= count; round++) slot = drawSlot(seed, bits, round)
+    const slot = drawSlotBelow(count, seed, bits)
     const isInUpperHalf = slot >= 1 << (bits - 1)
     if (isInUpperHalf) return slot
   }
   return 0
+}
+
+/** Draws numbers of `bits` bits until one is below `count` (rejection sampling). */
+function drawSlotBelow(count: number, seed: number, bits: number): number {
+  let slot = drawSlot(seed, bits, 0)
+  for (let round = 1; slot >= count; round++) slot = drawSlot(seed, bits, round)
+  return slot
 }
 
 /** Returns a pseudo-random number of `bits` bits. Each pair of `bits` and `round` gives an independent draw. */

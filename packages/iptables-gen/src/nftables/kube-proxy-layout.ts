@@ -5,20 +5,12 @@
 import { isLoopback } from '../proxy/node-addresses.ts'
 import type { DestinationElementGroup, NftTableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
-import {
-  buildDnatChainsAndSets,
-  buildFirewallChains,
-  type VerdictMapEntry,
-  verdictMapEntries,
-} from './service-chains.ts'
+import { buildDnatChainsAndSets, buildFirewallChains } from './service-chains.ts'
+import { type VerdictMapEntry, verdictMapEntries } from './service-elements.ts'
 import { buildNftStaticChains, nodePortKeyFields, serviceIpKeyFields } from './static-chains.ts'
 import type { NftSet, NftVerdictMap } from './table.ts'
 
-/**
- * kube-proxy's layout. `chains` and `sharedSetsAndMaps` return the chains, sets and maps that exist without any Service. For
- * one Service port, `perPortObjects` returns the chains and sets that only it uses, and `elementGroups` returns its elements
- * in the shared maps.
- */
+/** kube-proxy's layout, in which every Service port has chains of its own. */
 export const kubeProxyLayout: NftTableLayout = {
   staticChains: buildNftStaticChains,
   sharedSetsAndMaps: (options) => [...sharedSets(options), ...sharedMaps],
@@ -35,7 +27,12 @@ export const kubeProxyLayout: NftTableLayout = {
  * a map, for example through a shared external IP. Their groups then have the same ID, and only one is installed.
  */
 export function elementGroupOf({ map, element }: VerdictMapEntry): DestinationElementGroup {
-  return { id: `${map} ${element.key}`, entries: () => [[map, element]] }
+  return { id: elementGroupId(map, element.key), entries: () => [[map, element]] }
+}
+
+/** Returns the ID for a key of one of kube-proxy's verdict maps, such as `service-ips 10.96.0.1 . tcp . 80`. */
+export function elementGroupId(map: string, key: string): string {
+  return `${map} ${key}`
 }
 
 const keyFieldsOfMaps = [

@@ -1,6 +1,6 @@
 // The interface of an nftables layout, which decides how Service ports are represented as chains, sets and maps. There
 // are two layouts: kube-proxy-layout.ts gives each port its own chains, as upstream kube-proxy does, and flat-layout.ts
-// represents most ports only as elements of shared sets and maps. A "container" is an nftables set or map.
+// represents most ports only as elements of shared sets and maps.
 
 import type { PortView } from '../proxy/sections/section.ts'
 import type { NftChainsAndSets, NftSetOrMap, NftSetOrMapElement } from './changes.ts'
@@ -8,7 +8,7 @@ import type { NftOptions } from './nft-options.ts'
 import type { NftChain } from './table.ts'
 
 /** An element, with the name of the set or map that it goes into. */
-export type SetOrMapEntry = readonly [container: string, element: NftSetOrMapElement]
+export type SetOrMapEntry = readonly [setOrMapName: string, element: NftSetOrMapElement]
 
 /**
  * The set and map elements that a Service port needs for one destination, such as 10.96.0.1 TCP 80, which `id`

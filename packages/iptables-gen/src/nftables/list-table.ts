@@ -49,7 +49,7 @@ export function printListedChain({ hook, rules }: NftChain, family: NftTable['fa
   return [...head, ...rules.map((rule) => printNftRule(rule, family, 'list'))]
 }
 
-/** Returns the type, flags and timeout of a set or map (a "container"), as nft lists them. */
+/** Returns the type, flags and timeout of a set or map, as nft lists them. */
 export function printListedDefinition(container: NftSetOrMap, family: NftTable['family']): Omit<ListedSet, 'elements'> {
   const type = printSetOrMapType(container, family)
   if (container.kind === 'map') return { type }

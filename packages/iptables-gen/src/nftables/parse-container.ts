@@ -1,15 +1,15 @@
-// Parses one set or map (a "container") from the output of `nft list`. The lines of its body look like this:
+// Parses one set or map from the output of `nft list`. The lines of its body look like this:
 //
 //   type ipv4_addr . inet_proto . inet_service : verdict
 //   elements = { 10.96.0.1 . tcp . 443 : goto service-X, 10.96.0.10 . udp . 53 : goto service-Y }
 //
-// ` . ` joins the fields of a key. `listIfAllDefined` returns a list only if none of its items is `undefined`.
+// ` . ` joins the fields of a key.
 
 import { parseIp } from '@kubewire/kube-model'
 import type { NftSetOrMap } from './changes.ts'
 import { parseAddressRange } from './match-packet.ts'
 import { splitElements } from './parse-listing.ts'
-import { listIfAllDefined, parseDnatTarget, parsePacketFields, parseVerdict, protocolName } from './parse-rule.ts'
+import { listIfAllDefined, parseDnatTarget, parsePacketFields, parseVerdict, protocolName } from './parse-values.ts'
 import type { NftEndpointMapElement, NftVerdictMapElement } from './table.ts'
 
 /**
@@ -20,20 +20,14 @@ import type { NftEndpointMapElement, NftVerdictMapElement } from './table.ts'
  */
 export function parseSetOrMap(name: string, lines: readonly string[]): NftSetOrMap | undefined {
   if (!lines.every((line) => supportedLinePattern.test(line))) return undefined
-  // Returns the rest of the first line that starts with the pattern, or an empty string.
-  const textAfter = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
-  // A map's type is `KEY : VALUE`, so a missing value type means a set.
-  const [keyType = '', valueType] = textAfter(/^type(?:of)? /).split(' : ')
-  const hasRanges = valueType === undefined && textAfter(/^flags /).includes('interval')
+  const { keyType, valueType, hasRanges, timeout, elementList } = parseDeclaration(lines)
   const types = keyType.split(' . ')
-  const elementList = textAfter(/^elements = \{/).replace(/\}$/, '')
   const listedElements = listIfAllDefined(
     splitElements(elementList).map((text) => parseElement(text, types, hasRanges)),
   )
   if (listedElements === undefined) return undefined
   const fields = parsePacketFields(keyType)
   if (valueType === undefined) {
-    const timeout = textAfter(/^timeout /)
     const elements = listedElements.map(({ key }) => key)
     return {
       kind: 'set',
@@ -53,6 +47,32 @@ export function parseSetOrMap(name: string, lines: readonly string[]): NftSetOrM
   const protocol = /(\w+) dport/.exec(keyType)?.[1] ?? ''
   const elements = listIfAllDefined(listedElements.map(toEndpointElement))
   return elements && { kind: 'map', name, protocol, fields, elements }
+}
+
+/** The parts of a set's or map's body, as text. A part that is absent is empty. */
+interface SetOrMapDeclaration {
+  readonly keyType: string
+  /** `undefined` for a set. */
+  readonly valueType: string | undefined
+  /** True for a set with `flags interval`. */
+  readonly hasRanges: boolean
+  readonly timeout: string
+  /** The comma-separated elements, without the braces. */
+  readonly elementList: string
+}
+
+function parseDeclaration(lines: readonly string[]): SetOrMapDeclaration {
+  // Returns the rest of the first line that starts with the pattern, or an empty string.
+  const textAfter = (start: RegExp): string => lines.find((line) => start.test(line))?.replace(start, '') ?? ''
+  // A map's type is `KEY : VALUE`, so a missing value type means a set.
+  const [keyType = '', valueType] = textAfter(/^type(?:of)? /).split(' : ')
+  return {
+    keyType,
+    valueType,
+    hasRanges: valueType === undefined && textAfter(/^flags /).includes('interval'),
+    timeout: textAfter(/^timeout /),
+    elementList: textAfter(/^elements = \{/).replace(/\}$/, ''),
+  }
 }
 
 function toVerdictElement({ value, ...keyAndComment }: ListedElement): NftVerdictMapElement | undefined {

@@ -2,9 +2,8 @@
 // It supports the rules of kube-proxy 1.29 to 1.37, and those of this project's `flat` layout, which keeps the
 // endpoints of Services in shared maps instead of per-Service chains. Called by parse-ruleset.ts.
 
-import { parseIp } from '@kubewire/kube-model'
 import { parseAddressRange } from './match-packet.ts'
-import type { DnatAddress, NftVerdict, PacketField } from './table.ts'
+import { listIfAllDefined, parseDnatTarget, parsePacketFields, parseVerdict, protocolName } from './parse-values.ts'
 import type { ParsedNftRule, TraceableCondition, TraceableStatement, TraceableTable } from './traceable.ts'
 
 /** The sets and maps that were parsed successfully. A rule that looks up any other is treated as unsupported. */
@@ -29,40 +28,6 @@ export function parseNftRule(text: string, setsAndMaps: ParsedSetsAndMaps): Pars
   }
 }
 
-/** Parses `drop`, `jump CHAIN` or `goto CHAIN`. */
-export function parseVerdict(text: string): NftVerdict | undefined {
-  const [, kind, chain = ''] = /^(goto|jump) "?([^\s"]+)"?$/.exec(text) ?? []
-  if (kind === 'goto' || kind === 'jump') return { kind, chain }
-  return text === 'drop' ? { kind: 'drop' } : undefined
-}
-
-/** Parses a DNAT target, which is `ADDRESS . PORT`, `IPV4:PORT` or `[IPV6]:PORT`. */
-export function parseDnatTarget(text: string): DnatAddress | undefined {
-  const [, joined, v4, v6, port] = /^(?:(\S+) \. |([\d.]+):|\[(\S+)\]:)(\d+)$/.exec(text) ?? []
-  const ip = parseIp(joined ?? v4 ?? v6 ?? '')
-  return ip && { address: ip.text, port: Number(port) }
-}
-
-/** Extracts the packet fields from a key expression such as `ip daddr . tcp dport`. */
-export function parsePacketFields(text: string): readonly PacketField[] {
-  return (text.match(/saddr|daddr|l4proto|dport/g) ?? []) as readonly PacketField[]
-}
-
-/** Converts a protocol number to its name. nft prints numbers with `-n`, and on hosts without /etc/protocols. */
-export function protocolName(text: string): string {
-  return protocolNames.get(text) ?? text
-}
-
-/** Returns the list, or `undefined` if any item is `undefined`. */
-export function listIfAllDefined<T>(items: readonly (T | undefined)[]): readonly T[] | undefined {
-  return items.includes(undefined) ? undefined : (items as readonly T[])
-}
-
-const protocolNames = new Map([
-  ['6', 'tcp'],
-  ['17', 'udp'],
-  ['132', 'sctp'],
-])
 const counterPattern = /(?<=^| )counter (?:packets \d+ bytes \d+ |name \S+ )?/g
 
 /** One supported syntax: a pattern, and a function that builds the value from its capture groups or rejects them. */
@@ -92,19 +57,22 @@ function parsePrefix<T>(
 const fieldPattern = '(?:ip6? [sd]addr|meta l4proto|th dport)'
 const keyPattern = `(${fieldPattern}(?: \\. ${fieldPattern})*)`
 
-// The conditions that can precede a rule's action.
+// The conditions that can precede a rule's action. A comment above an entry shows an example of what it matches.
 // The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
 const conditionSyntaxes: readonly Syntax<TraceableCondition>[] = [
   [/^ct state (?:new|0x8) /, () => ({ kind: 'new-connection' })],
   [/^ct status (?:dnat|0x20) /, () => ({ kind: 'translated' })],
+  // fib daddr type local
   [
     /^fib ([sd]addr) type (!= )?(?:local|2) /,
     ([name, notEquals]) => negatedIf(notEquals !== undefined, { kind: 'local-address', field: addressField(name) }),
   ],
+  // iifname != "cni0"
   [
     /^iif(?:name)? (!= )?"([^"]+)" /,
     ([notEquals, name = '']) => ({ kind: 'in-interface', name, isNegated: notEquals !== undefined }),
   ],
+  // meta mark & 0x00004000 != 0x00000000
   [
     /^meta mark & (0x[\da-f]+) (==|!=) 0x0+ /,
     ([mark, operator]) => negatedIf(operator === '==', { kind: 'marked', mark: Number(mark) }),
@@ -112,8 +80,9 @@ const conditionSyntaxes: readonly Syntax<TraceableCondition>[] = [
   // nft lists a test of the highest bit as a prefix: `0x00000000/1` means that the bit is clear, and `!=` that it is
   // set.
   [/^meta mark (!= )?0x0+\/1 /, ([notEquals]) => negatedIf(notEquals === undefined, { kind: 'marked', mark: 2 ** 31 })],
-  // The lookbehind leaves `meta l4proto vmap @MAP` to `statementSyntaxes`.
+  // meta l4proto tcp. The lookbehind leaves `meta l4proto vmap @MAP` to `statementSyntaxes`.
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
+  // tcp dport 80
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
   // ip daddr . tcp dport . ip saddr != @SET, the flat layout's check of source ranges
   [
@@ -145,8 +114,9 @@ const statementSyntaxes: readonly Syntax<TraceableStatement>[] = [
   [/^return$/, () => ({ kind: 'return' })],
   [/^accept$/, () => ({ kind: 'accept' })],
   [/^reject(?: with .*)?$/, () => ({ kind: 'reject' })],
-  // Adds the source address to a session affinity set
+  // update @SET { ip saddr }, which adds the source address to a session affinity set
   [/^update @(\S+) \{ ip6? saddr \}$/, ([set = '']) => ({ kind: 'remember', set })],
+  // meta mark set meta mark | 0x00004000, or with ^ to toggle the bits
   [
     /^meta mark set meta mark ([|^]) (0x[\da-f]+)$/,
     ([operator, mark]) => ({ kind: operator === '|' ? 'mark' : 'toggle-mark', mark: Number(mark) }),

@@ -4,6 +4,7 @@
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
 import { isEndpointMap } from './changes.ts'
+import { type Block, parseBlocks } from './parse-blocks.ts'
 import { parseSetOrMap } from './parse-container.ts'
 import { type ParsedSetsAndMaps, parseNftRule } from './parse-rule.ts'
 import { type NftEndpointMap, type NftHook, type NftSet, type NftVerdictMap, nftTableName } from './table.ts'
@@ -38,6 +39,23 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
   const chains = proxyTable.blocks
     .filter(({ head }) => head.startsWith('chain '))
     .map((block) => parseChain(block, setsAndMaps, assumptions))
+  assumptions.push(...listingAssumptions(text, tables, proxyTable, chains))
+  const isDormant = proxyTable.lines.some((line) => /^flags .*dormant/.test(line))
+  return {
+    // The kernel does not run the chains of a dormant table.
+    table: { ...setsAndMaps, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
+    assumptions,
+  }
+}
+
+/** Returns the assumptions needed because the listing has other tables, seems incomplete, or has stray lines. */
+function listingAssumptions(
+  text: string,
+  tables: readonly Block[],
+  proxyTable: Block,
+  chains: readonly TraceableChain[],
+): readonly string[] {
+  const assumptions: string[] = []
   const otherTableNames = tables
     .filter((table) => table !== proxyTable && table.blocks.length > 0)
     .map(({ head }) => head.replace('table ', ''))
@@ -50,69 +68,11 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
   const strayLine = proxyTable.lines.find((line) => !line.startsWith('flags '))
   if (strayLine !== undefined)
     assumptions.push(`lines outside of chains, such as ${quoteFound(strayLine)}, have no effect`)
-  const isDormant = proxyTable.lines.some((line) => /^flags .*dormant/.test(line))
-  return {
-    // The kernel does not run the chains of a dormant table.
-    table: { ...setsAndMaps, chains: new Map(isDormant ? [] : chains.map((chain) => [chain.name, chain])) },
-    assumptions,
-  }
-}
-
-/** A table, chain, set or map. `head` is the text before `{`, and `isClosed` is false if the listing ends early. */
-interface Block {
-  readonly head: string
-  readonly lines: string[]
-  readonly blocks: Block[]
-  isClosed: boolean
-}
-
-// Splits the listing into nested `{ … }` blocks. Indentation is ignored, because pasted listings often lose it.
-function parseBlocks(text: string): readonly Block[] {
-  const tables: Block[] = []
-  // The stack of blocks that have not been closed yet.
-  let openBlocks: Block[] = []
-  for (const line of splitListingLines(text)) {
-    const parent = openBlocks.at(-1)
-    if (line.endsWith(' {')) {
-      const block: Block = { head: line.slice(0, -2).replaceAll('"', ''), lines: [], blocks: [], isClosed: false }
-      const isTable = line.startsWith('table ')
-      if (isTable) {
-        tables.push(block)
-        openBlocks = []
-      } else {
-        parent?.blocks.push(block)
-        // A block nested in a chain or set is also recorded there as a line, which is later treated as unsupported.
-        if (openBlocks.length > 1) parent?.lines.push(line)
-      }
-      openBlocks.push(block)
-    } else if (line === '}' && parent !== undefined) {
-      parent.isClosed = true
-      openBlocks.pop()
-    } else parent?.lines.push(line)
-  }
-  return tables
+  return assumptions
 }
 
 /**
- * Splits the listing into trimmed lines. It joins element lists that continue after a comma, and removes `#` comments
- * and `comment` lines.
- */
-function splitListingLines(text: string): readonly string[] {
-  return text
-    .replaceAll(/\r\n?/g, '\n')
-    .replaceAll(/,[ \t]*\n/g, ', ')
-    .split('\n')
-    .map((line) => withoutHashComment(line).replaceAll(/\s+/g, ' ').trim())
-    .filter((line) => line !== '' && !line.startsWith('comment "'))
-}
-
-/** Removes everything from a `#` that is outside quotes. */
-function withoutHashComment(line: string): string {
-  return line.replaceAll(/("[^"]*")|#.*/g, '$1')
-}
-
-/**
- * Parses the sets and maps ("containers") of a table, and skips those that are not supported. Maps whose values are
+ * Parses the sets and maps of a table, and skips those that are not supported. Maps whose values are
  * endpoint addresses are returned separately, as `endpointMaps`.
  */
 function parseSetsAndMaps({ blocks }: Block, family: IpFamily): ParsedSetsAndMaps {

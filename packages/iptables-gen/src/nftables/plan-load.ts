@@ -4,23 +4,14 @@
 // new chains, they are created first, in batches, while nothing refers to them yet. A final transaction then switches
 // traffic over and deletes what is no longer needed.
 //
-// Terms:
-// - A "container" is a set or a map.
-// - An "endpoint map" holds the DNAT targets of all Services. Only `--nftables-layout flat` has such maps.
-// - `changes.fresh` has one function for each new Service or Service port, which generates its chains and sets.
-//   `changes.chains` has the other chains that are new or changed.
+// In `NftChanges`, `fresh` has one function for each new Service or Service port, which generates its chains and sets.
+// `chains` has the other chains that are new or changed, and `containers` the sets and maps to declare.
 
 import { memoizeByIdentity } from '../once-per.ts'
-import {
-  type ElementChange,
-  isEndpointMap,
-  type NftChainsAndSets,
-  type NftChanges,
-  type NftSetOrMap,
-} from './changes.ts'
+import { type ElementChange, isEndpointMap, type NftChanges } from './changes.ts'
 import { diffNftTables } from './diff-tables.ts'
-import { printNftRule, printSetOrMapType } from './print-rule.ts'
-import { type NftChain, type NftTable, nftTableName } from './table.ts'
+import { createCommandPrinter, type NftCommandPrinter } from './print-commands.ts'
+import type { NftTable } from './table.ts'
 
 /**
  * One nft transaction. `create` adds objects that traffic does not use yet, and `switch` activates the change. The text
@@ -61,13 +52,13 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const { fresh: newPortGenerators, isNewTable } = changes
   const { replaces = false, keepsChains = false } = options
   const { batchPorts = options.takesRulesInChains ? 500 : 2500 } = options
-  const printer = createPrinter(options)
+  const printer = createCommandPrinter(options)
   const tableCommands = isNewTable || replaces ? printer.createTable({ replaces }) : ''
   if (tableCommands === '' && isEmpty(changes)) return []
   // If the new chains do not fit into one batch, they are created before the final transaction.
   const createsChainsEarly = !replaces && newPortGenerators.length > batchPorts
-  // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
-  // before the last transaction.
+  // With `--nftables-layout flat`, endpoint maps contain the DNAT targets of all Services. The large ones of a new
+  // table are filled in earlier batches. That is safe because no packet reaches them before the last transaction.
   const fillsMapsEarly = isNewTable && !replaces
   const isFilledEarly = ({ container, added }: ElementChange): boolean =>
     fillsMapsEarly && isEndpointMap(container) && added.length > maxElementsPerBatch
@@ -79,7 +70,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
       transactions.push(() => batch.map((generate) => printer.createChainsAndSets(generate())).join(''))
   for (const { container, added } of changes.elements.filter(isFilledEarly))
     for (const batch of inBatches(added, maxElementsPerBatch))
-      transactions.push(() => printer.declareContainer(container) + printer.addElements(container, batch))
+      transactions.push(() => printer.declareSetOrMap(container) + printer.addElements(container, batch))
   const finalChanges = {
     ...changes,
     fresh: createsChainsEarly ? [] : newPortGenerators,
@@ -98,8 +89,8 @@ const maxElementsPerBatch = 10_000
 
 /** Prints a transaction that deletes chains which an earlier transaction flushed because of `keepsChains`. */
 export function printNftRemoval(chains: readonly string[], family: NftTable['family']): string {
-  const printer = createPrinter({ family, takesRulesInChains: false })
-  return chains.map((name) => printer.deletion('chain', name)).join('')
+  const printer = createCommandPrinter({ family, takesRulesInChains: false })
+  return chains.map((name) => printer.deleteObject('chain', name)).join('')
 }
 
 /**
@@ -118,7 +109,7 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
  * between calls.
  */
 export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
-  const basePrinter = createPrinter({ family, takesRulesInChains: false })
+  const basePrinter = createCommandPrinter({ family, takesRulesInChains: false })
   const printer = { ...basePrinter, addRules: memoizeByIdentity(basePrinter.addRules) }
   return (wanted) =>
     printer.createTable({ replaces: true }) + printFinalTransaction(diffNftTables(undefined, wanted), printer)
@@ -136,7 +127,7 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
-function printFinalTransaction(changes: NftChanges, printer: Printer, { keepsChains = false } = {}): string {
+function printFinalTransaction(changes: NftChanges, printer: NftCommandPrinter, { keepsChains = false } = {}): string {
   const {
     fresh: newPortGenerators,
     containers,
@@ -147,78 +138,19 @@ function printFinalTransaction(changes: NftChanges, printer: Printer, { keepsCha
     removedMaps = [],
   } = changes
   return [
-    ...containers.map(printer.declareContainer),
+    ...containers.map(printer.declareSetOrMap),
     ...chains.filter(({ isNew }) => isNew).map(({ chain }) => printer.declareChain(chain)),
     ...newPortGenerators.map((generate) => printer.createChainsAndSets(generate())),
     ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flushChain(chain.name)) + printer.addRules(chain)),
     // An element whose value changed is in both lists, so deletions come first.
     ...elements.flatMap(({ container, gone: deletedKeys }) =>
-      deletedKeys.map((key) => printer.deletion('element', container.name, key)),
+      deletedKeys.map((key) => printer.deleteObject('element', container.name, key)),
     ),
     ...elements.map(({ container, added }) => printer.addElements(container, added)),
     // An object can be deleted only when nothing refers to it: rules refer to maps and sets, and maps to chains.
     ...removedChains.map(printer.flushChain),
-    ...removedMaps.map((name) => printer.deletion('map', name)),
-    ...(keepsChains ? [] : removedChains.map((name) => printer.deletion('chain', name))),
-    ...removedSets.map((name) => printer.deletion('set', name)),
+    ...removedMaps.map((name) => printer.deleteObject('map', name)),
+    ...(keepsChains ? [] : removedChains.map((name) => printer.deleteObject('chain', name))),
+    ...removedSets.map((name) => printer.deleteObject('set', name)),
   ].join('')
-}
-
-type Printer = ReturnType<typeof createPrinter>
-
-/** Returns functions that print nft commands. */
-function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
-  const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
-  const printHook = ({ hook }: NftChain): string =>
-    hook === undefined ? '' : `type ${hook.type} hook ${hook.hook} priority ${hook.priority}; `
-  const declareChain = (chain: NftChain): string => {
-    const body = chain.hook === undefined ? '' : ` { ${printHook(chain)}}`
-    return `add chain ${table} ${chain.name}${body}\n`
-  }
-  const addRulesWithHook = ({ name, rules }: NftChain, hook: string): string => {
-    if (rules.length === 0) return ''
-    const lines = rules.map((rule) => printNftRule(rule, family, 'load'))
-    return takesRulesInChains
-      ? `add chain ${table} ${name} { ${hook}${lines.join('; ')}; }\n`
-      : lines.map((line) => `add rule ${table} ${name} ${line}\n`).join('')
-  }
-  const addRules = (chain: NftChain): string => addRulesWithHook(chain, '')
-  const declareWithElements = (container: NftSetOrMap, elementsClause: string): string => {
-    const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
-    const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
-    // The key of an endpoint map includes a random number, for which nft has no type name. `typeof` declares the key
-    // by its expressions instead.
-    const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printSetOrMapType(container, family)}`
-    const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
-    return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${elementsClause} }\n`
-  }
-  const declareSetOrMap = (container: NftSetOrMap): string => declareWithElements(container, '')
-  const createChain = (chain: NftChain): string => {
-    // If nft supports it, a single command creates the chain with its rules.
-    if (takesRulesInChains && chain.rules.length > 0) return addRulesWithHook(chain, printHook(chain))
-    return declareChain(chain) + addRules(chain)
-  }
-  return {
-    createTable: ({ replaces }: { readonly replaces: boolean }): string => {
-      // Adding the table first makes the deletion succeed even if the table does not exist.
-      const deleteObject = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
-      return `${deleteObject}add table ${table} { comment "rules for kube-proxy"; }\n`
-    },
-    declareContainer: declareSetOrMap,
-    declareChain,
-    addRules,
-    // Creates the sets and chains of a new Service or port, with their rules.
-    createChainsAndSets: ({ sets, chains }: NftChainsAndSets): string =>
-      sets.map(declareSetOrMap).join('') + chains.map(createChain).join(''),
-    flushChain: (name: string): string => `flush chain ${table} ${name}\n`,
-    // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
-    // all sets first.
-    addElements: (container: NftSetOrMap, added: readonly string[]): string => {
-      if (!takesRulesInChains)
-        return added.map((text) => `add element ${table} ${container.name} { ${text} }\n`).join('')
-      return added.length === 0 ? '' : declareWithElements(container, ` elements = { ${added.join(', ')} };`)
-    },
-    deletion: (kind: 'element' | 'chain' | 'set' | 'map', name: string, key?: string): string =>
-      `delete ${kind} ${table} ${name}${key === undefined ? '' : ` { ${key} }`}\n`,
-  }
 }

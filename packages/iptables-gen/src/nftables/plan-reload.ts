@@ -9,7 +9,7 @@ import { type NftTable, nftTableName } from './table.ts'
 
 /**
  * Returns the input for `nft -f`, or an empty string if nothing differs. If the table is missing or cannot be edited in
- * place, it returns `printLoad(wanted)`, which must replace the whole table. Session affinity is then lost.
+ * place, it returns `printFullReplacement(wanted)`, which must replace the whole table. Session affinity is then lost.
  */
 export function planNftReload(
   listing: string,

@@ -48,7 +48,7 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
 }
 
 /**
- * Prints the type in the definition of a set or map (a "container"), without the keyword `type` or `typeof`.
+ * Prints the type in the definition of a set or map, without the keyword `type` or `typeof`.
  *
  * Sets and verdict maps get data types. An endpoint map is keyed by packet fields and a random number, and gives an
  * endpoint's address and port. nft has no name for that number's type, so such a map gets expressions for `typeof`.

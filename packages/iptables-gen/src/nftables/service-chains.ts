@@ -1,15 +1,14 @@
-// Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
-// shared sets and verdict maps. A verdict map sends a packet to a chain, or drops it, by its destination.
+// Generates the nftables chains and session affinity sets of one Service port, for the table layouts. The verdict map
+// elements that send packets to these chains are in service-elements.ts.
 //
 // The input is a `PortView`, which has two parts:
 // - `facts` (here also `portInfo`): the port's settings from its Service. `vips` are the load balancer IPs.
 // - `endpoints`: those for the Cluster traffic policy (`cluster`), for the Local policy (`local`), and their union
-//   (`reachable`). `hasEndpoints` is true if any node has a usable endpoint. `hasInternal` and `hasExternal` are true
-//   if the internal or external traffic policy leaves this node an endpoint to send to.
+//   (`reachable`).
 //
-// In a rule, the action `dnatRule` DNATs to a random address, and `pick` goes to a random chain.
+// In a rule, the action `translate` DNATs to a random address, and `pick` goes to a random chain.
 
-import { type Cidr, cidrOf, contains, familyBits, type Ip } from '@kubewire/kube-model'
+import { type Cidr, cidrOf, contains, familyBits } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -17,13 +16,7 @@ import type { NftChainsAndSets } from './changes.ts'
 import { nftEndpointName, nftServicePortName } from './names.ts'
 import type { NftOptions } from './nft-options.ts'
 import { podTrafficCondition } from './static-chains.ts'
-import type { NftChain, NftCondition, NftRule, NftSet, NftVerdict, NftVerdictMapElement } from './table.ts'
-
-/** An element, with the name of the verdict map that it goes into. */
-export interface VerdictMapEntry {
-  readonly map: string
-  readonly element: NftVerdictMapElement
-}
+import type { NftChain, NftCondition, NftRule, NftSet, NftVerdict } from './table.ts'
 
 /** Returns the chains and affinity sets that DNAT the traffic of one Service port. */
 export function buildDnatChainsAndSets(port: PortView, options: NftOptions): NftChainsAndSets {
@@ -33,40 +26,12 @@ export function buildDnatChainsAndSets(port: PortView, options: NftOptions): Nft
   }
 }
 
-/** Returns the port's elements in the shared verdict maps. Another port may need the same key. */
-export function verdictMapEntries(port: PortView): readonly VerdictMapEntry[] {
-  return [...dispatchEntries(port), ...noEndpointEntries(port)]
-}
-
-/**
- * Returns the port's members of the shared sets `cluster-ips` and `hairpin-connections`. Other ports may add the same
- * members.
- */
-export function sharedSetMembers(port: PortView): readonly (readonly [set: string, member: string])[] {
-  const members: (readonly [string, string])[] = [['cluster-ips', port.facts.clusterIp.text]]
-  for (const endpoint of port.endpoints.reachable)
-    if (endpoint.isLocal) members.push(['hairpin-connections', hairpinKey(port, endpoint)])
-  return members
-}
-
-/**
- * Returns the key of a connection from an endpoint to itself. Such a connection must be masqueraded, or its reply would
- * bypass the NAT.
- */
-function hairpinKey({ facts: portInfo }: PortView, { ip, port }: EndpointInfo): string {
-  return `${ip.text} . ${ip.text} . ${portInfo.protocol.toLowerCase()} . ${port}`
-}
-
-function protocolOf({ facts: portInfo }: PortView): string {
+/** Returns the port's protocol as nft spells it, such as `tcp`. */
+export function protocolOf({ facts: portInfo }: PortView): string {
   return portInfo.protocol.toLowerCase()
 }
 
-/** Returns the verdict map key for one IP of a Service port, such as `10.96.0.1 . tcp . 80`. */
-function ipKey(port: PortView, ip: Ip): string {
-  return `${ip.text} . ${protocolOf(port)} . ${port.facts.port}`
-}
-
-function goto(chain: string): NftVerdict {
+export function goto(chain: string): NftVerdict {
   return { kind: 'goto', chain }
 }
 
@@ -109,6 +74,7 @@ function endpointChoiceRules(port: PortView, endpoints: readonly EndpointInfo[])
 function buildExternalChains({ facts: portInfo, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
   if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
   const name = nftServicePortName(portInfo)
+  // `hasExternal`: the external traffic policy leaves this node an endpoint to send to.
   const rules = portInfo.isExternalLocal
     ? localPolicyRules(`service-${name}`, endpoints.hasExternal ? `local-${name}` : undefined, options)
     : clusterPolicyRules(`service-${name}`, options)
@@ -209,49 +175,4 @@ function affinitySets({ facts: portInfo, endpoints }: PortView): readonly NftSet
     elements: [],
     timeoutSeconds: affinitySeconds,
   }))
-}
-
-/** Returns the verdict map elements that dispatch to the chains of a Service port. */
-export function dispatchEntries(port: PortView): readonly VerdictMapEntry[] {
-  const { facts: portInfo, endpoints } = port
-  const name = nftServicePortName(portInfo)
-  const protocol = protocolOf(port)
-  const entries: VerdictMapEntry[] = []
-  const add = (map: string, key: string, chain: string): void => {
-    entries.push({ map, element: { key, verdict: goto(chain) } })
-  }
-  if (endpoints.hasInternal) {
-    const chain = portInfo.isInternalLocal ? `local-${name}` : `service-${name}`
-    add('service-ips', ipKey(port, portInfo.clusterIp), chain)
-  }
-  if (endpoints.hasEndpoints) {
-    for (const ip of [...portInfo.externalIps, ...portInfo.vips])
-      add('service-ips', ipKey(port, ip), `external-${name}`)
-    if (portInfo.nodePort !== undefined)
-      add('service-nodeports', `${protocol} . ${portInfo.nodePort}`, `external-${name}`)
-  }
-  if (portInfo.sourceRanges.length > 0)
-    for (const ip of portInfo.vips) add('firewall-ips', ipKey(port, ip), `firewall-${name}`)
-  return entries
-}
-
-/**
- * Returns the verdict map elements for traffic without a usable endpoint. It is rejected if the Service has no
- * endpoints at all, and dropped if it only lacks local ones.
- */
-export function noEndpointEntries(port: PortView): readonly VerdictMapEntry[] {
-  const { facts: portInfo, endpoints } = port
-  const protocol = protocolOf(port)
-  const verdict: NftVerdict = endpoints.hasEndpoints ? { kind: 'drop' } : goto('reject-chain')
-  const entry = (map: string, key: string): VerdictMapEntry => ({
-    map,
-    element: { key, verdict, comment: portInfo.id },
-  })
-  const entries = endpoints.hasInternal ? [] : [entry('no-endpoint-services', ipKey(port, portInfo.clusterIp))]
-  if (endpoints.hasExternal) return entries
-  for (const ip of [...portInfo.externalIps, ...portInfo.vips])
-    entries.push(entry('no-endpoint-services', ipKey(port, ip)))
-  if (portInfo.nodePort !== undefined)
-    entries.push(entry('no-endpoint-nodeports', `${protocol} . ${portInfo.nodePort}`))
-  return entries
 }

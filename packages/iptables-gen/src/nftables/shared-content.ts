@@ -5,7 +5,7 @@
 import { compareText } from '@kubewire/kube-model'
 import type { PortView } from '../proxy/sections/section.ts'
 import type { DestinationElementGroup, SetOrMapEntry } from './layout.ts'
-import { sharedSetMembers } from './service-chains.ts'
+import { sharedSetMembers } from './service-elements.ts'
 
 /** The elements that a change of ports may have affected, before and after it. An entry is `[set or map, element]`. */
 export interface SharedElementChange {
@@ -16,14 +16,14 @@ export interface SharedElementChange {
 /**
  * A mutable index of the shared elements, which are of two kinds:
  *
- * - An `DestinationElementGroup` holds the elements for one address and port, which its ID identifies. Several Service ports may
- *   claim the same ID, for example through a shared external IP. They are sorted by their Service's `namespace/name`,
- *   and only the group of the last one (the winner) is installed.
+ * - A `DestinationElementGroup` holds the elements for one address and port, which its ID identifies. Several Service
+ *   ports may claim the same ID, for example through a shared external IP. They are sorted by their Service's
+ *   `namespace/name`, and only the group of the last one is installed.
  * - A member of the set `cluster-ips` or `hairpin-connections` is installed as long as any port needs it.
  */
 export class SharedElementIndex {
   readonly #groupsOf: (port: PortView) => readonly DestinationElementGroup[]
-  // The ports that have an element group, by the group's ID. The winner is last.
+  // The ports that have an element group, by the group's ID. The last port's group is installed.
   readonly #portsByGroupId = new Map<string, readonly PortView[]>()
   // The number of ports that need a set member. The key is the set's name, a space and the member.
   readonly #memberCounts = new Map<string, number>()

@@ -3,9 +3,10 @@
 
 import { memoizeByIdentity } from '../once-per.ts'
 import { initialPacketState, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
+import type { NftPathState } from './path-state.ts'
 import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
-import { type NftPathState, runChain } from './walk-chain.ts'
+import { runChain } from './walk-chain.ts'
 
 /** The result of one path that the packet can take. `packet` is its final state, including any address translation. */
 export interface NftOutcome {
@@ -21,6 +22,15 @@ export interface NftOutcome {
  * effect, and `assumptions` says what was assumed about rules that could not be evaluated.
  */
 export type NftPath = NftOutcome & NftPathState
+
+// The hooks that a packet passes. After the `first` ones, its possibly translated destination decides which follow.
+const arrivingPacketHooks = {
+  first: ['prerouting'],
+  toOtherHost: ['forward', 'postrouting'],
+  toThisNode: ['input'],
+} as const
+// For a locally generated packet to this node, `prerouting` is not simulated.
+const localPacketHooks = { first: ['output', 'postrouting'], toOtherHost: [], toThisNode: ['input'] } as const
 
 /**
  * Returns the outcome of every path that the first packet of a connection can take. For a readable explanation, use
@@ -47,16 +57,18 @@ export function simulateNftPaths(table: TraceableTable, packet: Packet, machine:
     assumptions: [],
   }
   const blockedPaths: EndedPath[] = []
-  const run = (hook: NftHook['hook'], branches: readonly NftPathState[]): readonly NftPathState[] =>
-    runHook(table, hook, branches, blockedPaths)
+  // Runs the hooks in order, and returns the paths that pass them all. The others are appended to `blockedPaths`.
+  const passHooks = (hooks: readonly NftHook['hook'][], branches: readonly NftPathState[]): readonly NftPathState[] => {
+    let remaining = branches
+    for (const hook of hooks) remaining = runHook(table, hook, remaining, blockedPaths)
+    return remaining
+  }
   const isForThisNode = (branch: NftPathState): boolean => isLocalAddress(machine, branch.packet.destination)
-  const isLocallyGenerated = packet.entry === 'local'
-  // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
-  const afterNat = isLocallyGenerated ? run('postrouting', run('output', [start])) : run('prerouting', [start])
+  const hooks = packet.entry === 'local' ? localPacketHooks : arrivingPacketHooks
+  const afterNat = passHooks(hooks.first, [start])
   const leaving = afterNat.filter((branch) => !isForThisNode(branch))
-  // A locally generated packet has already passed `postrouting`. If it is for this node, `prerouting` is not simulated.
-  const sent = isLocallyGenerated ? leaving : run('postrouting', run('forward', leaving))
-  const delivered = run('input', afterNat.filter(isForThisNode))
+  const sent = passHooks(hooks.toOtherHost, leaving)
+  const delivered = passHooks(hooks.toThisNode, afterNat.filter(isForThisNode))
   const acceptedPaths = [...sent, ...delivered].map((branch): EndedPath => ({ ...branch, verdict: 'accept' }))
   return [...blockedPaths, ...acceptedPaths].map(withChains)
 }
@@ -64,7 +76,10 @@ export function simulateNftPaths(table: TraceableTable, packet: Packet, machine:
 /** A path that has reached its verdict. */
 type EndedPath = Omit<NftPath, 'chains'>
 
-/** Adds `chains`, the names of the entered chains in order. `path.lastEnteredChain` has them as a linked list, newest first. */
+/**
+ * Adds `chains`, the names of the entered chains in order. `path.lastEnteredChain` has them as a linked list, newest
+ * first.
+ */
 function withChains(path: EndedPath): NftPath {
   const chains: string[] = []
   for (let chain = path.lastEnteredChain; chain !== undefined; chain = chain.previous) chains.push(chain.name)

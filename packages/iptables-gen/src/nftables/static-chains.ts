@@ -22,7 +22,7 @@ function baseChain(name: string, hook: NftHook, ...rules: readonly NftRule[]): N
   return { name, hook, rules }
 }
 
-/** Builds a `jumpRule` rule, which runs another chain and then returns. */
+/** Builds a `jump` rule, which runs another chain and then returns. */
 export function jumpRule(chain: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'verdict', verdict: { kind: 'jump', chain } } }
 }
@@ -120,7 +120,7 @@ function clusterIpMasqueradeRules({ masqueradeAll, detector }: NftOptions, mark:
   return [markRule('masquerade clusterIP traffic from outside cluster', toClusterIp, nonPodTrafficCondition(detector))]
 }
 
-/** Builds a rule that looks up packet fields in a verdict map. service-chains.ts generates the elements. */
+/** Builds a rule that looks up packet fields in a verdict map. service-elements.ts generates the elements. */
 function verdictMapRule(fields: readonly PacketField[], map: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'vmap', fields, map } }
 }

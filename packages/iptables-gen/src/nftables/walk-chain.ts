@@ -2,49 +2,22 @@
 // so that all outcomes are found. Called by simulate.ts for each base chain. Where a rule cannot be evaluated, the path
 // continues under an assumption, which is recorded as text for the user.
 //
-// An `NftPathState` is one path so far. Each of its `steps` describes a rule: `where` is its position, such as
-// `services rule 2`, `what` is its text, and `why` is the verdict map element that matched, if any.
+// A `branch` is one path so far. Each of its `steps` describes a rule: `where` is its position, such as `services rule
+// 2`, `what` is its text, and `why` is the verdict map element that matched, if any.
 //
-// With `--nftables-layout flat`, a Service's endpoints are stored in an "endpoint map" under consecutive numbers
-// ("slots"). A `runDrawStatement` statement picks a random slot and DNATs to its endpoint. If it is empty, the next rule runs.
+// A rule's `exitReason` is a verdict, `fall-through` (the next rule runs) or `returned` (the rest of the chain is
+// skipped). A chain that gives no verdict always reports `fall-through`.
 
-import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
+import { type Explanation, groupBy } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
 import { memoizeByIdentity } from '../once-per.ts'
 import type { PacketState } from '../packet.ts'
 import { matchesCondition, packetLookupKey } from './match-packet.ts'
+import { applyDnat, fallThrough, type NftPathState, type NftRunResult, withAssumption, withStep } from './path-state.ts'
 import { printNftElement, printNftRule } from './print-rule.ts'
-import type { DnatAddress, NftEndpointMapElement, NftStatement, NftVerdict, NftVerdictMapElement } from './table.ts'
+import { mergeDraws, runDrawStatement } from './simulate-draw.ts'
+import type { NftVerdict, NftVerdictMapElement } from './table.ts'
 import type { TraceableChain, TraceableStatement, TraceableTable } from './traceable.ts'
-
-/** The state of one path through the table. */
-export interface NftPathState {
-  readonly packet: PacketState
-  readonly probability: number
-  readonly lastEnteredChain: EnteredChain | undefined
-  /** The rules that had an effect. Paths share the same objects for their common steps. */
-  readonly steps: readonly Explanation[]
-  readonly assumptions: readonly string[]
-}
-
-/** A linked list of the chains that a path entered, newest first. Paths share its tail. */
-interface EnteredChain {
-  readonly name: string
-  /** The length of the list up to and including this chain. */
-  readonly chainCount: number
-  readonly previous: EnteredChain | undefined
-}
-
-/**
- * How a path left a rule or chain. With `fall-through`, the next rule runs. With `returned`, evaluation resumes after
- * the last jump.
- */
-export interface NftRunResult {
-  readonly branch: NftPathState
-  readonly exitReason: 'fall-through' | 'returned' | 'accept' | 'drop' | 'reject'
-  /** The endpoint map element that a `runDrawStatement` statement selected. */
-  readonly drawnElement?: NftEndpointMapElement
-}
 
 // These limits bound the simulator's stack, time and memory. Exceeding one throws a `LimitError`.
 const maxDepth = 500
@@ -52,7 +25,7 @@ const maxChainsOnPath = 100_000
 const maxPaths = 200_000
 
 /**
- * Runs a chain and returns the result of every path through it. `chainStack` names the chains on the stack, for loop and
+ * Runs a chain and returns the result of every path through it. `chainStack` names the calling chains, for loop and
  * depth checks.
  */
 export function runChain(
@@ -93,18 +66,6 @@ interface WalkContext {
   readonly chainStack: readonly string[]
 }
 
-function fallThrough(branch: NftPathState): NftRunResult {
-  return { branch, exitReason: 'fall-through' }
-}
-
-function withStep(branch: NftPathState, step: Explanation): NftPathState {
-  return { ...branch, steps: [...branch.steps, step] }
-}
-
-function withAssumption(branch: NftPathState, assumption: string): NftPathState {
-  return { ...branch, assumptions: [...branch.assumptions, assumption] }
-}
-
 function runRule(
   rule: TraceableChain['rules'][number],
   where: string,
@@ -141,8 +102,8 @@ function runAction(
   before: NftPathState,
   walk: WalkContext,
 ): readonly NftRunResult[] {
-  // Most actions continue from `branchWithStep`, which has this rule as its last step. Those that have no effect, or that add
-  // a more detailed step of their own, continue from `before`.
+  // Most actions continue from `branchWithStep`, which has this rule as its last step. Those that have no effect, or
+  // that add a more detailed step of their own, continue from `before`.
   const branchWithStep = withStep(before, step)
   const { packet } = branchWithStep
   const withPacketChanges = (changes: Partial<PacketState>): NftPathState => ({
@@ -163,7 +124,7 @@ function runAction(
       if (element === undefined) return [fallThrough(before)]
       return applyVerdict(element.verdict, withStep(before, { ...step, why: printNftElement(element) }), walk)
     }
-    // `pick` goes to a random chain, and `applyDnat` DNATs to a random address. Each choice becomes its own path.
+    // `pick` goes to a random chain, and `translate` DNATs to a random address. Each choice becomes its own path.
     case 'pick': {
       const probability = branchWithStep.probability / action.chains.length
       return action.chains.flatMap((chain) =>
@@ -172,6 +133,7 @@ function runAction(
     }
     case 'translate':
       return action.to.map((to) => applyDnat(to, action.to.length, step.where, before))
+    // `draw` DNATs to a random endpoint from a map of `--nftables-layout flat`.
     case 'draw':
       return runDrawStatement(action, before, walk.table)
     case 'mark':
@@ -221,62 +183,4 @@ function applyVerdict(
   return results.map((result) =>
     result.exitReason === 'fall-through' ? { ...result, exitReason: 'returned' } : result,
   )
-}
-
-/** Returns the path on which DNAT goes to this address, which is one of `choiceCount` equally likely ones. */
-function applyDnat(
-  { address, port }: DnatAddress,
-  choiceCount: number,
-  where: string,
-  before: NftPathState,
-): NftRunResult {
-  const branch = withStep(before, { where, what: `dnat to ${joinHostPort(address, port)}` })
-  const destination = parseIp(address) ?? branch.packet.destination
-  const packet = { ...branch.packet, destination, destinationPort: port, isDnat: true }
-  return { branch: { ...branch, packet, probability: branch.probability / choiceCount }, exitReason: 'accept' }
-}
-
-/**
- * Simulates a `runDrawStatement` statement that picks among the slots 0 to `slots - 1`. Returns one path for each filled slot, and
- * one that continues to the next rule if some slots are empty.
- */
-function runDrawStatement(
-  { protocol, fields, slots, map }: Extract<NftStatement, { readonly kind: 'draw' }>,
-  branch: NftPathState,
-  table: TraceableTable,
-): readonly NftRunResult[] {
-  if (branch.packet.protocol !== protocol) return [fallThrough(branch)]
-  // The key of an element is the destination and then the slot number, as in `10.96.0.1 . 80 . 3`.
-  const keyPrefix = `${packetLookupKey(fields, branch.packet)} . `
-  const hits = (table.endpointMaps?.get(map)?.elements ?? [])
-    .filter(({ key }) => key.startsWith(keyPrefix) && Number(key.slice(keyPrefix.length)) < slots)
-    .map((drawnElement) => ({
-      ...applyDnat(drawnElement, slots, `map ${map} element ${drawnElement.key}`, branch),
-      drawnElement,
-    }))
-  const probability = branch.probability * (1 - hits.length / slots)
-  return probability > 0 ? [...hits, fallThrough({ ...branch, probability })] : hits
-}
-
-// A chain may have several `runDrawStatement` rules, each of which retries after the previous one hit an empty slot. One endpoint
-// can then be reached on several paths. This merges them into the first, and adds up their probabilities. Paths whose
-// marks or assumptions differ stay separate.
-function mergeDraws(results: readonly NftRunResult[]): readonly NftRunResult[] {
-  const merged = new Map<string | NftRunResult, NftRunResult>()
-  for (const result of results) {
-    const { drawnElement, branch } = result
-    // A result without a slot is its own key, so it is never merged.
-    const id =
-      drawnElement === undefined
-        ? result
-        : `${printNftElement(drawnElement)} ${branch.packet.mark} ${branch.assumptions}`
-    const first = merged.get(id)
-    if (first === undefined) {
-      merged.set(id, result)
-      continue
-    }
-    const probability = first.branch.probability + branch.probability
-    merged.set(id, { ...first, branch: { ...first.branch, probability } })
-  }
-  return [...merged.values()]
 }
