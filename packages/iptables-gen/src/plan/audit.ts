@@ -8,7 +8,7 @@ import { PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { parseSave } from '../text/parse-save.ts'
 import { printSaveRule } from '../text/print-rule.ts'
-import { isKubeletOnlyFirewall } from './diff-table.ts'
+import { isKubeletOnlyFirewall } from './diff-chain.ts'
 
 /** A chain to audit, with the rules that it should have. */
 export interface AuditedChain {

@@ -52,7 +52,7 @@ export function isRemovedByCleanup(table: string, name: string, scope: CleanupSc
  * built-in chains. A chain that is still referenced from a chain that stays cannot be deleted, so it is only flushed.
  * The exception is KUBE-MARK-MASQ: CNI plugins rely on its rules, so it is left intact while it is referenced.
  *
- * @param saved - the output of iptables-save
+ * @param saveOutput - the output of iptables-save
  * @param scope - `obsolete` keeps the chains of iptables mode
  */
 export function planCleanup(saveOutput: string, scope: 'all' | 'obsolete'): string {

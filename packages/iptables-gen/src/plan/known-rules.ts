@@ -11,7 +11,7 @@ import { printRestoreRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import { type CleanupScope, isRemovedByCleanup, obsoleteChains } from './cleanup.ts'
 
-/** A jump from the built-in chain `from`. `args` are the rule's arguments for `iptables -D`. */
+/** A jump from the built-in chain `fromChain`. `args` are the rule's arguments for `iptables -D`. */
 export interface CleanupJump {
   readonly fromChain: string
   readonly args: readonly string[]

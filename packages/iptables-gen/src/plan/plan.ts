@@ -11,7 +11,8 @@
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { type Ruleset, type TableName, tableNames } from '../ruleset/ruleset.ts'
-import { diffTable, type NewChainGroup, type RewrittenChains, type RuleInChain, type TableDiff } from './diff-table.ts'
+import type { NewChainGroup, RewrittenChains, RuleInChain, TableDiff } from './diff-model.ts'
+import { diffTable } from './diff-table.ts'
 
 /** The changes that one transaction makes to one table. */
 export interface TableEdit {
