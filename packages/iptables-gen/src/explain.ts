@@ -1,18 +1,24 @@
 // Turns a packet trace from the simulator into a readable tree, for `kubewire proxy explain` and for test failure
-// reports. A rule is attributed to its Service if it has one. Steps that paths share before they fork appear once.
+// reports. A rule is attributed to its Service if it has one.
 //
 // A trace has one `Outcome` for each path that the packet can take. Paths fork at a random choice, and at a match that
 // the simulator cannot evaluate. In the second case, each path records what it assumed.
 //
 // An `Explanation` is one line of the tree, with its children in `steps`. `where` names the rule, `what` its action and
-// `why` its conditions and comment. For example, `where` may be "nat PREROUTING rule 1".
+// `why` its conditions and comment. The steps that paths share appear once, and a chain's rules are nested under the
+// jump to it. With only `where` shown, a tree starts like this:
+//
+//   tcp 10.244.1.9 → 10.96.0.10:80
+//     nat PREROUTING rule 1
+//       nat PREROUTING KUBE-SERVICES rule 3
 
 import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
+import { describeOutcome, describeOutcomes, printDestination } from './explain-outcomes.ts'
 import { matchDefinition } from './match/registry.ts'
 import type { PacketState } from './packet.ts'
 import type { Rule } from './ruleset/rule.ts'
-import { type Outcome, type Trace, type TraceStep, unmodelledTargetPrefix } from './simulate/trace.ts'
+import type { Outcome, Trace, TraceStep } from './simulate/trace.ts'
 import { targetDefinition } from './target/registry.ts'
 
 const maxSteps = 20_000
@@ -36,76 +42,6 @@ export function explainPacket(trace: Trace): Explanation {
     ...(trace.isCut ? { why: 'too many matches are unknown; some paths were not followed' } : {}),
     steps: nestUnderJumps(buildLinesFrom(trace.outcomes, 0)),
   }
-}
-
-/** Describes each distinct outcome, with the assumptions shared by all paths that lead to it. */
-function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
-  const assumptionsByResult = groupAssumptions(outcomes)
-  const descriptions: string[] = []
-  const statedAssumptions = new Set<string>()
-  for (const [result, { commonAssumptions, fewestAssumptions }] of assumptionsByResult) {
-    // If the paths share no assumption and other results are possible, show one set of assumptions that leads here.
-    const needsExample = fewestAssumptions.length > 0 && assumptionsByResult.size > 1
-    if (commonAssumptions.length > 0) descriptions.push(`${result}, assuming ${commonAssumptions.join(' and ')}`)
-    else if (needsExample) descriptions.push(`${result}, assuming for example ${fewestAssumptions.join(' and ')}`)
-    else descriptions.push(result)
-    for (const assumption of commonAssumptions) statedAssumptions.add(assumption)
-  }
-  // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
-  const unstatedAssumptions = unmodelledTargetAssumptions(outcomes).filter(
-    (assumption) => !statedAssumptions.has(assumption),
-  )
-  if (unstatedAssumptions.length > 0) descriptions.push(`something else, unless ${unstatedAssumptions.join(' and ')}`)
-  return descriptions
-}
-
-/** Returns the distinct assumptions of the form "the unmodelled target NAME neither changes nor drops the packet". */
-function unmodelledTargetAssumptions(outcomes: readonly Outcome[]): readonly string[] {
-  const distinct = new Set(outcomes.flatMap(({ assumptions }) => assumptions))
-  return [...distinct].filter((assumption) => assumption.startsWith(unmodelledTargetPrefix))
-}
-
-/** The assumptions of the paths that have the same result. */
-interface ResultAssumptions {
-  /** The assumptions that all these paths make. */
-  commonAssumptions: readonly string[]
-  /** The assumptions of the path that makes the fewest. */
-  fewestAssumptions: readonly string[]
-}
-
-function groupAssumptions(outcomes: readonly Outcome[]): ReadonlyMap<string, ResultAssumptions> {
-  const byResult = new Map<string, ResultAssumptions>()
-  for (const outcome of outcomes) {
-    const result = describeOutcome(outcome)
-    const assumptions = [...new Set(outcome.assumptions)]
-    const group = byResult.get(result) ?? { commonAssumptions: assumptions, fewestAssumptions: assumptions }
-    group.commonAssumptions = group.commonAssumptions.filter((assumption) => assumptions.includes(assumption))
-    if (assumptions.length < group.fewestAssumptions.length) group.fewestAssumptions = assumptions
-    byResult.set(result, group)
-  }
-  return byResult
-}
-
-/** Describes the outcome in words that complete "The packet …", such as "is dropped". */
-function describeOutcome({ verdict, packet, rejectsWith, path }: Outcome): string {
-  if (verdict === 'drop') return 'is dropped'
-  if (verdict === 'reject') return `is rejected${rejectsWith ? ` with ${rejectsWith}` : ''}`
-  const source = packet.isSnat ? `from ${packet.snatSource ?? 'an address of this node'}` : 'with its own source'
-  if (packet.proxyPort !== undefined) return `is intercepted by the proxy on port ${packet.proxyPort} of this node`
-  if (packet.isRedirected) {
-    const port = packet.destinationPort === undefined ? '' : `port ${packet.destinationPort} of `
-    return `is redirected to ${port}this node ${source}`
-  }
-  if (packet.isDnat) return `reaches ${printDestination(packet)} ${source}`
-  if (path === 'input') return `is delivered to this node ${source}`
-  if (packet.snatSource !== undefined) return `continues with source ${packet.snatSource}`
-  if (packet.isSnat) return 'continues, masqueraded to an address of this node'
-  return `continues untranslated ${source}`
-}
-
-function printDestination(packet: PacketState): string {
-  const { destination, destinationPort } = packet
-  return destinationPort === undefined ? destination.text : joinHostPort(destination.text, destinationPort)
 }
 
 /** One line of the explanation, and the trace step that it describes. */
@@ -140,24 +76,25 @@ function buildForkLines(outcomes: readonly Outcome[], index: number): Explanatio
   return lines
 }
 
-/**
- * Nests each chain's rules under the jump to that chain. It removes the lines that it uses from the front of `lines`.
- *
- * @param onlyChain - stops at the first line of another chain, and leaves the rest to the caller
- */
-function nestUnderJumps(lines: ExplanationLine[], onlyChain?: string): Explanation[] {
-  const nested: Explanation[] = []
-  while (lines[0] !== undefined) {
-    const { step, explanation } = lines[0]
-    if (onlyChain !== undefined && step?.chain !== onlyChain) break
-    lines.shift()
-    const target = step?.rule?.target
-    // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
-    const entersChain = target?.kind === 'jump' && explanation.steps === undefined
-    const steps = entersChain ? nestUnderJumps(lines, target.chain) : []
-    nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
+/** Nests each chain's rules under the jump to that chain. */
+function nestUnderJumps(lines: readonly ExplanationLine[]): Explanation[] {
+  let nextIndex = 0
+  // Reads lines from `nextIndex` on. With `onlyChain`, it stops at the first line of another chain.
+  const readLevel = (onlyChain?: string): Explanation[] => {
+    const nested: Explanation[] = []
+    for (let line = lines[nextIndex]; line !== undefined; line = lines[nextIndex]) {
+      const { step, explanation } = line
+      if (onlyChain !== undefined && step?.chain !== onlyChain) break
+      nextIndex++
+      const target = step?.rule?.target
+      // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
+      const entersChain = target?.kind === 'jump' && explanation.steps === undefined
+      const steps = entersChain ? readLevel(target.chain) : []
+      nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
+    }
+    return nested
   }
-  return nested
+  return readLevel()
 }
 
 function explainResult(outcome: Outcome): Explanation {
