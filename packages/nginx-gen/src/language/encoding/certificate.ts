@@ -1,12 +1,27 @@
-// Parses X.509 certificates (RFC 5280), and checks whether one covers a host and whether a private key belongs to it.
+// Parses X.509 certificates (RFC 5280), and checks whether one covers a host.
 // Used when TLS Secrets are read. Signatures and chains are not verified: that is the client's job, and this code only
 // decides which certificate to serve.
 
 import { decodeBase64Bytes } from './base64.ts'
 import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
 
+export { keyMatches } from './embedded-key.ts' // MOVED
+
+/** The fields that `readCertificate` extracts from a certificate. No signature has been checked. */
+export interface CertificateFacts {
+  readonly commonName: string | undefined
+  readonly dnsNames: readonly string[]
+  readonly ipAddresses: readonly string[]
+  readonly notBeforeMs: number
+  readonly notAfterMs: number
+  readonly serialNumber: string
+  readonly issuerCommonName: string
+  readonly issuerOrganization: string
+  readonly publicKeyAlgorithm: 'RSA' | 'ECDSA' | 'Ed25519' | 'unknown'
+}
+
 // Certificates and keys are encoded in DER, as nested elements that each have a tag (the type) and content bytes.
-const tags = {
+export const tags = {
   integer: 0x02,
   octetString: 0x04,
   sequence: 0x30,
@@ -67,27 +82,6 @@ export function readCertificate(pem: string): CertificateFacts | undefined {
   }
 }
 
-/**
- * Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. It compares the
- * public key that is embedded in the private key. If there is none (Ed25519 and some EC keys), at most the algorithm is
- * compared, so a wrong key can pass. An encrypted or unreadable key never matches. key-matcher.ts has a complete check.
- */
-export function keyMatches(certificatePem: string, keyPem: string): boolean {
-  try {
-    const [key] = pemBlocks(keyPem, /PRIVATE KEY$/)
-    if (key === undefined || /ENCRYPTED/.test(keyPem)) return false
-    const [certificateAlgorithm, publicKey] = childrenOf(publicKeyInfo(certificateFields(certificatePem)))
-    const fields = firstElementFields(key)
-    // A PKCS#8 key names its algorithm, which must be that of the certificate.
-    const [, keyAlgorithm] = fields
-    if (keyAlgorithm?.tag === tags.sequence && algorithmOid(keyAlgorithm) !== algorithmOid(certificateAlgorithm))
-      return false
-    return containsPublicKey(fields, bitStringBytes(publicKey?.content ?? new Uint8Array()))
-  } catch {
-    return false
-  }
-}
-
 /** Reports whether the certificate is valid for `host`, by a subject alternative name or else by its common name. */
 export function coversHost(certificate: CertificateFacts, host: string): boolean {
   if (matchesSubjectAltName(certificate, host)) return true
@@ -119,16 +113,12 @@ function matchesName(pattern: string, host: string): boolean {
 }
 
 /** Returns the fields of the SEQUENCE at the start of `der`. */
-function firstElementFields(der: Uint8Array): DerElement[] {
+export function firstElementFields(der: Uint8Array): DerElement[] {
   return childrenOf(readElements(der)[0])
 }
 
-/** Returns the data of a BIT STRING, without the first byte, which only counts the unused bits. */
-function bitStringBytes(content: Uint8Array): Uint8Array {
-  return content.subarray(1)
-}
-
-function algorithmOid(algorithmIdentifier: DerElement | undefined): string {
+/** Returns the OID of an AlgorithmIdentifier, in dotted form. */
+export function algorithmOid(algorithmIdentifier: DerElement | undefined): string {
   return readOid(childrenOf(algorithmIdentifier)[0])
 }
 
@@ -136,7 +126,7 @@ function algorithmOid(algorithmIdentifier: DerElement | undefined): string {
  * Returns the fields of the first certificate's signed part (TBSCertificate): serial number, signature algorithm,
  * issuer, validity, subject, public key info, and then the optional ones.
  */
-function certificateFields(pem: string): DerElement[] {
+export function certificateFields(pem: string): DerElement[] {
   const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
   const [signedPart] = firstElementFields(certificate)
@@ -164,7 +154,7 @@ function describeCertificate(fields: readonly DerElement[]): CertificateFacts {
 }
 
 /** Returns the public key info, which is the sixth of the `certificateFields`. It has the algorithm and the key. */
-function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
+export function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
   return fields[5]
 }
 
@@ -205,44 +195,7 @@ function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts,
   return { dnsNames: [], ipAddresses: [] }
 }
 
-/**
- * Reports whether a private key contains the given public key, or contains none to compare. `fields` are the top-level
- * fields of a PKCS#8, PKCS#1 (RSA) or SEC1 (EC) key.
- */
-function containsPublicKey(fields: readonly DerElement[], publicBits: Uint8Array): boolean {
-  const [version, second, third] = fields
-  if (version === undefined || second === undefined) return false
-  // PKCS#8: version, algorithm, OCTET STRING with the actual key.
-  if (second.tag === tags.sequence && third?.tag === tags.octetString) {
-    const inner = third.content
-    // For Ed25519 and similar keys, the actual key is an OCTET STRING without a public half.
-    return inner[0] === tags.sequence ? containsPublicKey(firstElementFields(inner), publicBits) : true
-  }
-  if (second.tag === tags.integer) {
-    // PKCS#1: version, modulus; the public key is SEQUENCE { modulus, exponent }.
-    const [modulus] = firstElementFields(publicBits)
-    return modulus !== undefined && hex(modulus.content) === hex(second.content)
-  }
-  // SEC1: version, OCTET STRING, [0] parameters, [1] BIT STRING with the public key.
-  const publicKey = fields.find(({ tag }) => tag === tags.ecPublicKey)
-  if (publicKey === undefined) return true
-  const [bitString] = childrenOf(publicKey)
-  return hex(bitStringBytes(bitString?.content ?? publicBits)) === hex(publicBits)
-}
-
-function hex(bytes: Uint8Array): string {
+/** Returns two lower-case hex digits for each byte. */
+export function hex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
-}
-
-/** The fields that `readCertificate` extracts from a certificate. No signature has been checked. */
-export interface CertificateFacts {
-  readonly commonName: string | undefined
-  readonly dnsNames: readonly string[]
-  readonly ipAddresses: readonly string[]
-  readonly notBeforeMs: number
-  readonly notAfterMs: number
-  readonly serialNumber: string
-  readonly issuerCommonName: string
-  readonly issuerOrganization: string
-  readonly publicKeyAlgorithm: 'RSA' | 'ECDSA' | 'Ed25519' | 'unknown'
 }

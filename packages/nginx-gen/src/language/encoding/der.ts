@@ -1,4 +1,4 @@
-// A minimal DER reader, with which certificate.ts extracts names, dates and keys from certificates and private keys.
+// A minimal DER reader, used to extract names, dates and keys from certificates and private keys.
 // Source: ITU-T X.690 (DER).
 
 /** One DER element: its tag byte, its content, and its complete encoding including the header (`bytes`). */

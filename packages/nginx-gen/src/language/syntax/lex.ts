@@ -15,7 +15,7 @@ export interface ConfigStatement {
   readonly nextOffset: number
 }
 
-/** Reads the statement that begins at or after `offset`. A comment between the words of a directive is skipped. */
+/** Reads the statement that begins at or after `offset`. A comment between the tokens of a directive is skipped. */
 export function lexStatement(text: string, offset: number): ConfigStatement {
   const tokens: string[] = []
   let position = offset

@@ -58,7 +58,7 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
     state.offset = statement.nextOffset
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
-    // The only word of an `error` statement is its message.
+    // The only token of an `error` statement is its message.
     if (statement.kind === 'error') report(state, statement.tokens[0] ?? '', statement.start)
     else children.push(parseStatement(state, statement))
   }
@@ -67,7 +67,7 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
 function parseStatement(state: ParserState, statement: ConfigStatement): ConfigNode {
   const position = positionAt(state, statement.start)
   const [name = '', ...tokens] = statement.tokens
-  // The only word of a comment is its text.
+  // The only token of a comment is its text.
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
   // An `interpolated` argument is one in which `$variables` expand.
   const args = tokens.map(interpolated)
@@ -87,7 +87,7 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
   return { kind: 'block', name, args: name === 'if' ? parseIfCondition(state, statement) : args, children, position }
 }
 
-/** Parses the body of a Lua block, which has Lua's syntax. `findLuaBlockEnd` returns -1 if the block is never closed. */
+/** Parses the body of a Lua block, which has Lua's syntax. A block that is never closed extends to the end. */
 function parseLua(state: ParserState, name: string, position: ConfigPosition): ConfigNode {
   const end = findLuaBlockEnd(state.text, state.offset)
   if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.offset)

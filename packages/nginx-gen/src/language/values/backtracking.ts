@@ -4,38 +4,14 @@
 // A choice between alternatives or repetitions is free if the next character decides it, as in `([a-z]+\.)*`. Every
 // other choice multiplies the work.
 //
-// The pattern is parsed into `PatternPart`s, which `sequence`, `choice` and `repeat` combine. A part is evaluated in two
-// stages: `part.matchCount(follow)` runs once for the pattern, and the function that it returns runs for each subject
-// length. For `a*` followed by `a`, that function gives `length + 1`. Followed by `b`, it gives 1.
+// For example, take `(a|ab)*c` and a subject of length n. Both alternatives start with `a`, so each repetition can
+// match in 2 ways, and n repetitions in 2ⁿ. The next character decides whether to repeat or to go on to `c`, so that
+// choice is free. The pattern is not anchored and has 8 tokens, so the bound is 2ⁿ · (n + 1)² · 2.
+//
+// This file parses the pattern. match-count.ts counts the ways in which its parts can match.
 
-/**
- * A set of characters as a bit mask. Bits 0 to 127 are the ASCII characters. Three more bits stand for any non-ASCII
- * character, the end of the subject, and the end of the pattern.
- */
-type Characters = bigint
-const nonAscii = 1n << 128n
-const endOfSubject = 1n << 129n
-const endOfPattern = 1n << 130n
-/** All bits below `endOfPattern`. */
-const anyCharacter = endOfPattern - 1n
-
-/** The analysis of one part of a pattern. */
-interface PatternPart {
-  /** The characters that a match of this part can start with. */
-  readonly firstCharacters: Characters
-  readonly mayBeEmpty: boolean
-  /**
-   * Returns a bound on the number of ways in which this part can match. `followCharacters` has the characters that the rest of
-   * the pattern can start with: for `a*` in `a*[bc]`, these are `b` and `c`.
-   */
-  readonly matchCountGiven: (followCharacters: Characters) => MatchCountBound
-}
-
-/** Maps the length of the subject to the number of different matches that the engine may have to try. */
-type MatchCountBound = (length: number) => number
-
-const singleMatch: MatchCountBound = () => 1
-const empty: PatternPart = { firstCharacters: 0n, mayBeEmpty: true, matchCountGiven: () => singleMatch }
+import { anyCharacter, bitOf, charactersOf, endOfPattern, endOfSubject } from './character-set.ts'
+import { choice, empty, lookAround, type PatternPart, repeat, sequence, singleMatch } from './match-count.ts'
 
 /**
  * Splits a pattern into back references, escapes, character classes, group openers, quantifiers and single characters.
@@ -99,117 +75,4 @@ function atom(text: string): PatternPart {
   // `$` also matches before a final newline.
   const firstCharacters = text === '$' ? endOfSubject | bitOf('\n'.charCodeAt(0)) : charactersOf(text)
   return { firstCharacters, mayBeEmpty: false, matchCountGiven: () => singleMatch }
-}
-
-/**
- * Returns the characters that a literal, escape or class matches. Both cases of a letter are included, so the bound is
- * valid with and without the `i` flag.
- */
-function charactersOf(text: string): Characters {
-  if (text.length === 1 && text !== '.')
-    return bitOf(text.toLowerCase().charCodeAt(0)) | bitOf(text.toUpperCase().charCodeAt(0))
-  const matchers = [new RegExp(text, 's'), new RegExp(text, 'is')]
-  // These tokens may match a non-ASCII character: `.`, a negated class, `\s`, `\S`, `\D`, `\W`,
-  // a numeric escape (`\x`, `\u` or octal), or a non-ASCII literal.
-  let characters = /^\.|^\[\^|\\[sSDWxu0-7]|[^\0-\x7f]/.test(text) ? nonAscii : 0n
-  for (let code = 0; code < 128; code++)
-    if (matchers.some((matcher) => matcher.test(String.fromCharCode(code)))) characters |= bitOf(code)
-  return characters
-}
-
-function bitOf(code: number): Characters {
-  return code < 128 ? 1n << BigInt(code) : nonAscii
-}
-
-/**
- * Returns the characters that the part and the rest of the pattern, taken together, can start with. The first
- * characters of the rest (`followCharacters`) count only if the part may match the empty string.
- */
-function firstCharactersWith({ firstCharacters, mayBeEmpty }: PatternPart, followCharacters: Characters): Characters {
-  return mayBeEmpty ? firstCharacters | followCharacters : firstCharacters
-}
-
-function sequence(items: readonly PatternPart[]): PatternPart {
-  return {
-    firstCharacters: items.reduceRight((followCharacters, item) => firstCharactersWith(item, followCharacters), 0n),
-    mayBeEmpty: items.every(({ mayBeEmpty }) => mayBeEmpty),
-    matchCountGiven: (followCharacters) => {
-      const factors: MatchCountBound[] = []
-      let next = followCharacters
-      // Go from right to left, because each item needs the characters that may follow it.
-      for (const item of items.toReversed()) {
-        factors.push(item.matchCountGiven(next))
-        next = firstCharactersWith(item, next)
-      }
-      const ambiguousFactors = factors.filter((matchCount) => matchCount !== singleMatch)
-      return ambiguousFactors.length === 0
-        ? singleMatch
-        : (length) => ambiguousFactors.reduce((product, matchCount) => product * matchCount(length), 1)
-    },
-  }
-}
-
-/** One alternative of a choice, given what follows the choice. */
-interface Branch {
-  readonly firstCharacters: Characters
-  readonly matchCount: MatchCountBound
-}
-
-function choice(alternatives: readonly PatternPart[]): PatternPart {
-  return {
-    firstCharacters: alternatives.reduce((characters, { firstCharacters }) => characters | firstCharacters, 0n),
-    mayBeEmpty: alternatives.some(({ mayBeEmpty }) => mayBeEmpty),
-    matchCountGiven: (followCharacters) => {
-      const branches = alternatives.map(
-        (part): Branch => ({
-          firstCharacters: firstCharactersWith(part, followCharacters),
-          matchCount: part.matchCountGiven(followCharacters),
-        }),
-      )
-      // The engine may have to try all branches that can start with the same character, so their counts add up. The
-      // largest such sum is the bound.
-      const overlapSets = branches.map(({ firstCharacters }) =>
-        branches.filter((other) => (other.firstCharacters & firstCharacters) !== 0n),
-      )
-      return (length) => Math.max(1, ...sumsOfCounts(overlapSets, branches, length))
-    },
-  }
-}
-
-/** Returns, for each set of branches, the sum of their match counts for a subject of this length. */
-function sumsOfCounts(sets: readonly (readonly Branch[])[], allBranches: readonly Branch[], length: number): number[] {
-  const counts = new Map(allBranches.map((branch) => [branch, branch.matchCount(length)]))
-  return sets.map((set) => set.reduce((sum, branch) => sum + (counts.get(branch) ?? 1), 0))
-}
-
-/** A lookahead or lookbehind consumes nothing, but each attempt at it may scan the subject. */
-function lookAround(body: PatternPart): PatternPart {
-  const matchCount = body.matchCountGiven(endOfPattern)
-  return { ...empty, matchCountGiven: () => (length) => matchCount(length) * (length + 1) }
-}
-
-function repeat(body: PatternPart, [min, max]: readonly [number, number]): PatternPart {
-  return {
-    firstCharacters: body.firstCharacters,
-    mayBeEmpty: min === 0 || body.mayBeEmpty,
-    matchCountGiven: (followCharacters) => {
-      // If the body can repeat, it may be followed by itself.
-      const bodyCount = body.matchCountGiven(max > 1 ? body.firstCharacters | followCharacters : followCharacters)
-      // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
-      const hasChoice = min < max && (body.mayBeEmpty || (body.firstCharacters & followCharacters) !== 0n)
-      return (length) => {
-        // Beyond the required `min`, each repetition must consume a character, so `length` limits their number.
-        const rounds = Math.min(max, Math.max(min, length))
-        // A repeated body that may be empty, as in `(a?)*`, counts as at least two ways: it consumes text, or it does
-        // not.
-        const countPerRound = Math.max(bodyCount(length), body.mayBeEmpty && max > 1 ? 2 : 1)
-        // If the body matches in only one way, the engine tries at most each number of repetitions. Otherwise, the
-        // body's ways multiply with every repetition. With `hasChoice`, the engine also tries fewer repetitions, which
-        // at most doubles the total: 1 + 2 + 4 + 8 is less than 2 * 8.
-        if (countPerRound === 1) return hasChoice ? rounds + 1 : 1
-        const total = countPerRound ** rounds
-        return hasChoice ? 2 * total : total
-      }
-    },
-  }
 }
