@@ -5,8 +5,8 @@
 //
 // The steps are: select this controller's Ingresses, parse them, decide which may use which host names, build the
 // servers and backends, and add the Gateways. The `base` has what depends only on the flags and the main ConfigMap: the
-// `context` (the snapshot, options and settings), and the `ingressReader`, which parses one Ingress. A function that takes
-// `problems` appends to that list.
+// `context` (the snapshot, options and settings), and the `ingressReader`, which parses one Ingress. A function that
+// takes `problems` appends to that list.
 
 import {
   type ClusterSnapshot,
@@ -20,7 +20,7 @@ import {
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { buildIngressClaimant, type HostClaimant } from '../read/claims/claims.ts'
 import { readRecordedOwners } from '../read/claims/owner-record.ts'
-import { decideAliasOwnership, decideHostOwnership } from '../read/claims/ownership.ts'
+import { decideAliasOwnership, decideHostOwnership, type HostOwnershipDecision } from '../read/claims/ownership.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../read/model/extended-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { restrictIngress } from '../read/translate/allowed-part.ts'
@@ -75,8 +75,8 @@ export function translateCluster(snapshot: ClusterSnapshot, options: Partial<Ext
 }
 
 /**
- * The translation steps for Gateway API. `translateWithSteps` takes them as an argument instead of calling the imports, so
- * that a bundler can omit them from a program that only uses `generateNginx`.
+ * The translation steps for Gateway API. `translateWithSteps` takes them as an argument instead of calling the imports,
+ * so that a bundler can omit them from a program that only uses `generateNginx`.
  */
 interface GatewaySteps {
   readonly readGateways: typeof readGateways
@@ -91,7 +91,6 @@ export function translateWithSteps(
 ): Translation {
   const base = buildTranslationBase(snapshot, options)
   const { context, ingressReader } = base
-  const { hostOwnership, annotationsPrefix } = context.options
   const { selected, invalid, problems: selectionProblems } = selectControllerIngresses(context)
   const parsedIngresses = selected.map((ingress) => ingressReader(ingress))
   const problems = [
@@ -101,21 +100,14 @@ export function translateWithSteps(
   ]
   const candidates = withDenialPlaceholders(parsedIngresses, invalid, base)
   const gateways = steps?.readGateways(context, ingressReader)
-  // A claimant is an object that wants to use host names. `ownership` decides which namespace may use each name, given
-  // the owners already recorded in the cluster. Without `--host-ownership`, only `server-alias` names can be rejected.
-  const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
-  const ownership = hostOwnership
+  // A claimant is an object that wants to use host names.
+  const claimants = joinClaimants([...selected, ...invalid], gateways, context.options.annotationsPrefix)
+  // `ownership` says which namespace may use each host name, given the owners already recorded in the cluster. Without
+  // `--host-ownership`, only `server-alias` names can be rejected.
+  const ownership = context.options.hostOwnership
     ? decideHostOwnership(claimants, readRecordedOwners(snapshot, options))
     : decideAliasOwnership(claimants)
-  const overLimitIngresses = overServerBlockLimit(candidates, context.options)
-  // Keeps the part of each Ingress that host ownership and the limit on server blocks allow.
-  const allowedIngresses = candidates.flatMap((parsed) => {
-    const decisions = {
-      rejectedClaims: ownership.rejectedClaims.get(printRef(parsed.ref)) ?? [],
-      exceedsServerBlockLimit: overLimitIngresses.has(parsed),
-    }
-    return restrictIngress(parsed, decisions, base, problems) ?? []
-  })
+  const { allowedIngresses, overLimitIngresses } = applyOwnershipAndLimits(candidates, ownership, base, problems)
   const endpointSlicesOf = indexEndpointSlices(snapshot)
   const defaultBackend = buildDefaultBackend(context, endpointSlicesOf, problems)
   const hosts = translateHosts(allowedIngresses, base, { defaultBackend, endpointSlicesOf }, problems)
@@ -129,14 +121,44 @@ export function translateWithSteps(
     problems,
     // Omits the placeholders that `withDenialPlaceholders` has added to answer 503, which are not real Ingresses.
     accepted: hosts.ingresses.filter((parsed) => !denialMarkerOf(parsed.ingress)).map((parsed) => parsed.ref),
-    refused: [
-      ...selectionProblems.filter(mayKeepLastValidVersion).map(({ object }) => object),
-      ...parsedIngresses
-        .filter((parsed) => parsed.isRejected || overLimitIngresses.has(parsed))
-        .map((parsed) => parsed.ref),
-    ],
+    refused: listRefused(selectionProblems, parsedIngresses, overLimitIngresses),
   }
   return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, endpointSlicesOf) : translation
+}
+
+/**
+ * Keeps the part of each Ingress that host ownership and the limit on server blocks allow. Also returns the Ingresses
+ * that exceed that limit.
+ */
+function applyOwnershipAndLimits(
+  candidates: readonly ParsedIngress[],
+  ownership: HostOwnershipDecision,
+  base: TranslationBase,
+  problems: Problem[],
+): { readonly allowedIngresses: readonly ParsedIngress[]; readonly overLimitIngresses: ReadonlySet<ParsedIngress> } {
+  const overLimitIngresses = overServerBlockLimit(candidates, base.context.options)
+  const allowedIngresses = candidates.flatMap((parsed) => {
+    const decisions = {
+      rejectedClaims: ownership.rejectedClaims.get(printRef(parsed.ref)) ?? [],
+      exceedsServerBlockLimit: overLimitIngresses.has(parsed),
+    }
+    return restrictIngress(parsed, decisions, base, problems) ?? []
+  })
+  return { allowedIngresses, overLimitIngresses }
+}
+
+/** Returns the rejected Ingresses whose last valid version a controller may keep serving. */
+function listRefused(
+  selectionProblems: readonly Problem[],
+  parsedIngresses: readonly ParsedIngress[],
+  overLimitIngresses: ReadonlySet<ParsedIngress>,
+): readonly ObjectRef[] {
+  return [
+    ...selectionProblems.filter(mayKeepLastValidVersion).map(({ object }) => object),
+    ...parsedIngresses
+      .filter((parsed) => parsed.isRejected || overLimitIngresses.has(parsed))
+      .map((parsed) => parsed.ref),
+  ]
 }
 
 /**
@@ -221,7 +243,7 @@ function selectControllerIngresses({ snapshot, options }: TranslationBase['conte
 
 /**
  * Reports whether an Ingress that `selectIngresses` rejected with this problem may keep serving its last valid version.
- * A catch-all Ingress that `--disable-catch-all` forbids may not. Only that problem has the path `spec.buildDefaultBackend`.
+ * A catch-all Ingress that `--disable-catch-all` forbids may not. Only that problem has the path `spec.defaultBackend`.
  */
 export function mayKeepLastValidVersion({ path }: Problem): boolean {
   return path !== 'spec.defaultBackend'

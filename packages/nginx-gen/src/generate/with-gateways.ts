@@ -11,6 +11,7 @@ import type { GatewayResolution, ResolvedListener, ResolvedRoute } from '@kubewi
 import { createResolverRejecting } from '@kubewire/kube-model/internal/gateway'
 import type { HostOwnershipDecision } from '../read/claims/ownership.ts'
 import { rejectedListeners, routeWithoutRejectedHosts, withForeignHosts } from '../read/claims/without-claims.ts'
+import type { GatewayModel, GatewayPort } from '../read/model/gateway.ts'
 import type { Model } from '../read/model/model.ts'
 import { memoizeByIdentity } from '../read/model/once-per-object.ts'
 import { withCurrentEndpoints } from '../read/translate/backends.ts'
@@ -24,27 +25,21 @@ import {
 import { buildGatewayHttpPorts, listenersBySocket } from '../read/translate/gateway-ports.ts'
 import { buildGatewayPassthroughs, buildGatewayStreams } from '../read/translate/gateway-streams.ts'
 import type { TranslationBase } from '../read/translate/model-parts.ts'
-import {
-  gatewayFaults,
-  gatewayProblem,
-  hasIngressHost,
-  indexIngressHosts,
-  withAllAccessConflicts,
-  withAllShadowedConditions,
-} from './routing/gateway-problems.ts'
-import { withAllLostTies } from './routing/grpc-ties.ts'
+import { gatewayFaults, gatewayProblem } from './routing/gateway-problems.ts'
+import { withAllLostTies } from './routing/grpc-tie-status.ts'
+import { hasIngressHost, indexIngressHosts } from './routing/ingress-hosts.ts'
+import { withAllAccessConflicts, withAllShadowedConditions } from './routing/route-conflicts.ts'
 import { attachmentKeys, withAcmeChallenges } from './routing/solver-routes.ts'
 
 /**
  * Returns the translation with the Gateways' ports, streams, backends and problems added. The listeners and hostnames
  * that `ownership` rejects are removed first.
  *
- * `extensionRefCache` caches the parsed ExtensionRef filters, `ingressReader` parses the annotations of an Ingress, and `slicesOf`
- * looks up the EndpointSlices of a Service.
+ * @param slicesOf - looks up the EndpointSlices of a Service
  */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
-  { resolution: initialResolution, extensionRefCache, claimants }: ParsedGateways,
+  gateways: ParsedGateways,
   ownership: HostOwnershipDecision,
   { context, ingressReader }: Pick<TranslationBase, 'context' | 'ingressReader'>,
   slicesOf: EndpointSliceLookup,
@@ -52,28 +47,15 @@ export function withGateways<T extends WithProblems<Model>>(
   const { snapshot, options } = context
   if (options.gateway === undefined) return translation
   const { value: model } = translation
-  const listenersToRemove = rejectedListeners(ownership.rejectedClaims)
-  // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
-  const withoutRejectedListeners =
-    listenersToRemove.length === 0
-      ? initialResolution
-      : createResolverRejecting(listenersToRemove)(
-          snapshot,
-          buildResolverOptions(context, ingressReader, extensionRefCache),
-        )
-  const restrictedResolution = withRestrictedRoutes(withoutRejectedListeners, claimants, ownership, model)
+  const restrictedResolution = applyOwnership(gateways, ownership, { context, ingressReader }, model)
   // Collects the certificates, files, backends and filter values that the ports and their routes need.
   const resources = new GatewayResourceCollector(context, ingressReader, model)
   const ports = buildGatewayHttpPorts(restrictedResolution.gateways, snapshot, options.gateway, resources)
   for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
-    resources.addRoute(route, extensionRefCache)
+    resources.addRoute(route, gateways.extensionRefCache)
   const { features, loadedObjects } = resources
   const backends = [...resources.backends.values()].map((backend) => withCurrentEndpoints(backend, context, slicesOf))
-  // Adds a condition to each route that has a host which an Ingress serves, that has incompatible access rules, or
-  // that is a GRPCRoute and loses to an HTTPRoute with an equally specific match.
-  const withHostConflicts = withAllShadowedConditions(restrictedResolution, ports, model)
-  const withAccessConflicts = withAllAccessConflicts(withHostConflicts, ports, features, model.settings)
-  const resolution = withAllLostTies(withAccessConflicts, ports, features)
+  const resolution = addRouteConditions(restrictedResolution, ports, features, model)
 
   const routesOf = ({ routes }: ResolvedListener): readonly ResolvedRoute[] => routes
   const isIngressHost = (name: string): boolean => hasIngressHost(model, name)
@@ -87,7 +69,7 @@ export function withGateways<T extends WithProblems<Model>>(
   )
 
   // `denied` is set if an access restriction in the controller's ConfigMap cannot be applied, and gives the reason.
-  // `reader({})` finds it by reading an empty Ingress, for which only the ConfigMap can cause an error.
+  // `ingressReader({})` finds it by reading an empty Ingress, for which only the ConfigMap can cause an error.
   const gateway = {
     resolution,
     ports,
@@ -100,6 +82,36 @@ export function withGateways<T extends WithProblems<Model>>(
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))
   return { ...translation, value, problems: [...translation.problems, ...problems] }
+}
+
+/** Returns the resolution without the listeners and route hostnames that `ownership` rejects. */
+function applyOwnership(
+  { resolution, extensionRefCache, claimants }: ParsedGateways,
+  ownership: HostOwnershipDecision,
+  { context, ingressReader }: Pick<TranslationBase, 'context' | 'ingressReader'>,
+  model: Model,
+): GatewayResolution {
+  const listenersToRemove = rejectedListeners(ownership.rejectedClaims)
+  if (listenersToRemove.length === 0) return withRestrictedRoutes(resolution, claimants, ownership, model)
+  // Rejecting a listener changes which routes attach, so the objects are resolved again without it.
+  const resolve = createResolverRejecting(listenersToRemove)
+  const newResolution = resolve(context.snapshot, buildResolverOptions(context, ingressReader, extensionRefCache))
+  return withRestrictedRoutes(newResolution, claimants, ownership, model)
+}
+
+/**
+ * Adds a condition to each route that has a host which an Ingress serves, that has incompatible access rules, or that
+ * is a GRPCRoute and loses to an HTTPRoute with an equally specific match.
+ */
+function addRouteConditions(
+  resolution: GatewayResolution,
+  ports: readonly GatewayPort[],
+  features: GatewayModel['features'],
+  model: Model,
+): GatewayResolution {
+  const afterHostCheck = withAllShadowedConditions(resolution, ports, model)
+  const afterAccessCheck = withAllAccessConflicts(afterHostCheck, ports, features, model.settings)
+  return withAllLostTies(afterAccessCheck, ports, features)
 }
 
 /**

@@ -1,5 +1,5 @@
-// Renders the variables for the scheme and port that the client used at a proxy in front of nginx, for
-// gateway-servers.ts. A Gateway API route accepts the forwarded values only from trusted proxies, whereas an Ingress
+// Renders the variables for the scheme and port that the client used at a proxy in front of nginx, for the `server`
+// blocks of Gateways. A Gateway API route accepts the forwarded values only from trusted proxies, whereas an Ingress
 // accepts them from any peer.
 //
 // A Gateway either shares the controller's HTTP and HTTPS ports with the Ingresses, or has a Service and ports of its
@@ -83,6 +83,7 @@ function renderSchemeAndPortMaps(
   // that the sender or peer is trusted.
   const map = (key: string, variable: string, ...entries: readonly ConfigNode[]): ConfigNode =>
     block('map', [interpolated(key), variable], entries)
+  // The key `1:443` (a trusted peer, and port 443 in its PROXY header) gives `443`. An untrusted peer gives no port.
   const proxyPortMap = map(
     `${peerTrust}:$proxy_protocol_server_port`,
     proxyPort,
@@ -93,6 +94,7 @@ function renderSchemeAndPortMaps(
     ...(source.usesProxyProtocol ? [renderPeerTrust(source, peerTrust)] : []),
     renderSenderTrust(source, senderTrust, peerTrust),
     ...(readsProxyPort ? [proxyPortMap] : []),
+    // The key is `PROXY_PORT:TRUST:X-Forwarded-Proto`. `:1:https` gives `https`, as does any key with port 443.
     map(
       `${readsProxyPort ? proxyPort : ''}:${senderTrust}:$http_x_forwarded_proto`,
       `$gateway_scheme_${id}`,
@@ -101,6 +103,7 @@ function renderSchemeAndPortMaps(
       directive('~*^[0-9]*:1:http$', 'http'),
       directive('~*^[0-9]*:1:https$', 'https'),
     ),
+    // The key is `TRUST:X-Forwarded-Port:X-Forwarded-Proto`. `1:8443:https` gives 8443, and `1::https` gives 443.
     map(
       `${senderTrust}:$http_x_forwarded_port:$http_x_forwarded_proto`,
       `$gateway_port_${id}`,

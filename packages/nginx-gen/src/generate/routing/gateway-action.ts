@@ -5,7 +5,14 @@
 // A *managed header* is a request header that nginx sets itself, such as `Host` or `X-Forwarded-For`. Lua cannot change
 // it in the request, and changes the nginx variable that supplies its value instead.
 
-import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
+import type {
+  CorsFilter,
+  HeaderChange,
+  RequestRedirect,
+  ResolvedAuth,
+  ResolvedRule,
+  UrlRewrite,
+} from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import { buildCorsHeaders, type EchoedRequestHeader, originsRegex } from '../../read/model/cors-policy.ts'
@@ -37,13 +44,13 @@ export function buildActionEntry(
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
   const { redirect, rewrite, cors, externalAuth } = filters
   // A RequestRedirect or a URLRewrite filter can replace the path. The action's `path` field serves both.
-  const { path, ...redirectWithoutPath } = redirect ?? rewrite ?? {}
+  const path = (redirect ?? rewrite)?.path
   // `before` has the filters that precede the ExternalAuth filter in the rule. If a redirect is among them, the request
   // is redirected without authentication.
   const authenticates = externalAuth !== undefined && externalAuth.before?.redirect === undefined
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
-    redirect: redirect && redirectWithoutPath,
+    redirect: redirect && withoutPath(redirect),
     // False becomes `undefined` here and below, so that the field is omitted from the JSON.
     redirectsLate: redirectsAfterAccessCheck(filters, features) || undefined,
     path: path && encodeReplacementPath(path),
@@ -67,6 +74,10 @@ export function buildActionEntry(
   return isEmpty ? undefined : { ...action, isHttp2: backend?.isHttp2 }
 }
 
+function withoutPath({ path: _path, ...redirect }: RequestRedirect): ActionEntry['redirect'] {
+  return redirect
+}
+
 /** Returns the changes of the RequestHeaderModifier filter, followed by the `Host` that a URLRewrite filter sets. */
 function requestChangesOf(
   { requestHeaders, rewrite }: EffectiveTarget['target']['filters'],
@@ -83,17 +94,17 @@ function requestChangesOf(
 
 /** Converts an ExternalAuth filter. */
 function buildAuthEntry(
-  { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
+  { backend, pathPrefix, requestHeaders, responseHeaders, before: precedingFilters }: ResolvedAuth,
   managedHeaders: readonly RequestHeader[],
   settings: Settings,
 ): AuthEntry {
-  // `before` has the effects of the filters that precede the ExternalAuth filter in the rule.
-  const { requestHeaders: changes = [], rewrite } = before ?? {}
+  const { requestHeaders: changes = [], rewrite } = precedingFilters ?? {}
   // A route could bypass its Gateway's source ranges by changing a header that carries the client address, such as
   // `X-Forwarded-For`. The first such change and all later ones are therefore applied after the access checks.
   const addressHeaders = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']]
   const addressVariables = addressHeaders.map(headerVariable)
-  // Headers are compared by their nginx variables. `headerVariable` includes the `$`, and `headerValueVariable` does not.
+  // Headers are compared by their nginx variables. `headerVariable` includes the `$`, and `headerValueVariable` does
+  // not.
   const firstAddressChange = changes.findIndex(({ name }) =>
     addressVariables.includes(`$${headerValueVariable(name, managedHeaders)}`),
   )

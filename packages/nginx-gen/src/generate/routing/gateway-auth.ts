@@ -1,4 +1,4 @@
-// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-settings-class.ts. The filter's Service
+// Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-transport.ts. The filter's Service
 // and path are not in nginx.conf, so that changing them needs no reload. Lua reads them from the routing table in
 // shared memory, and sets `$gateway_auth_host` and `$gateway_auth_target` (the URI) for each subrequest.
 
@@ -74,8 +74,8 @@ export function renderAuthSubrequest(
   return {
     body: [directive('auth_request', path)],
     server: [block('location', ['=', path], children)],
-    // The empty maps declare one variable for each of the `predeclaredAuthHeaders`. Lua fills it if the filter allows that
-    // header.
+    // The empty maps declare one variable for each of the `predeclaredAuthHeaders`. Lua fills it if the filter allows
+    // that header.
     http: [
       pool.node,
       ...predeclaredAuthHeaders.map((name) => block('map', [literal(''), `$${authHeaderVariable(name)}`], [])),
@@ -84,9 +84,9 @@ export function renderAuthSubrequest(
 }
 
 /**
- * Returns the headers of the auth subrequest: the filter's `allowedHeaders` headers, the `predeclaredAuthHeaders`, `Authorization`,
- * and `X-Ingress-Hops`, the counter that detects proxy loops. `managedHeaders` are the headers that nginx sets itself, such
- * as X-Forwarded-For. For those, the auth service gets nginx's value rather than the client's.
+ * Returns the headers of the auth subrequest: the filter's `allowedHeaders`, the `predeclaredAuthHeaders`,
+ * `Authorization`, and `X-Ingress-Hops`, the counter that detects proxy loops. `managedHeaders` are the headers that
+ * nginx sets itself, such as X-Forwarded-For. For those, the auth service gets nginx's value rather than the client's.
  */
 function buildSubrequestHeaders(
   allowedHeaders: readonly string[],

@@ -1,22 +1,23 @@
 // Lets Gateway API routes receive request headers that nginx's defaults drop or reject: names with underscores, and
-// long header lines. Also lists the headers that a client must not be able to spoof by using underscores.
+// long header lines.
 //
 // nginx parses headers before the route is known, so it accepts them for every request.
 // lua/kubewire/request_headers.lua then restores the default behaviour for requests that go to an Ingress.
 
 import { type ConfigNode, type ConfigTree, directive, lua } from '../../language/syntax/node.ts'
-import { printConfig } from '../../language/syntax/print.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
-import type { RequestHeader } from '../nginx-conf/request-headers.ts'
-import type { ActionEntry } from './gateway-entry.ts'
-import type { SettingsClass } from './settings-class.ts'
 
 /** The kinds of header that a server accepts in addition to what the ConfigMap allows. */
 interface HeaderRelaxations {
   readonly underscores: boolean
   readonly longLines: boolean
 }
+
+/** Matches a `server-snippet` that may read a request header before Lua has checked it, or configures underscores. */
+const mayReadHeadersEarly = /\$http_|location|_lua|underscores_in|error_page/
+
+/** Matches a snippet that may change a request header, as with `more_set_input_headers` or `ngx.req.set_header`. */
+const mayChangeHeaders = /input_headers|req\.\w+_header/
 
 /**
  * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
@@ -25,9 +26,8 @@ interface HeaderRelaxations {
  */
 export function headerRelaxationsOf({ settings }: Model): HeaderRelaxations {
   const snippet = settings['server-snippet']
-  const snippetUsesHeaders =
-    /\$http_|location|_lua|underscores_in|error_page/.test(snippet) ||
-    /input_headers|req\.\w+_header/.test([settings['http-snippet'], snippet, settings['location-snippet']].join())
+  const allSnippets = [settings['http-snippet'], snippet, settings['location-snippet']].join()
+  const snippetUsesHeaders = mayReadHeadersEarly.test(snippet) || mayChangeHeaders.test(allSnippets)
   return {
     underscores: !settings['enable-underscores-in-headers'] && !snippetUsesHeaders,
     // `4 8k` is the default, so the administrator has not chosen a limit.
@@ -36,8 +36,8 @@ export function headerRelaxationsOf({ settings }: Model): HeaderRelaxations {
 }
 
 /**
- * Like `headerRelaxationsOf`, for the address shared with Ingresses. A kind is accepted there only if all other servers on
- * that address can restore the default.
+ * Like `headerRelaxationsOf`, for the address shared with Ingresses. A kind is accepted there only if all other servers
+ * on that address can restore the default.
  */
 function sharedAddressRelaxations(model: Model): HeaderRelaxations {
   const { settings, options } = model
@@ -111,40 +111,4 @@ function renderRestoringHook(
 function nameOrSnippetText(node: ConfigNode): string {
   if (node.kind === 'raw') return node.text
   return 'name' in node ? node.name : ''
-}
-
-/** Matches a directive that sets or clears a request header, and captures the header's name. */
-const headerDirective = /(?:_set_header|more_(?:set|clear)_input_headers)\s+(?:-r\s+)?["']?([\w-]+)/g
-
-/**
- * Returns the request headers that a settings class (a named location shared by routes) sets or clears, including those
- * in auth subrequests and snippets.
- */
-const headerNamesSetBy = memoizeByIdentity(({ location, server }: SettingsClass) => {
-  const matches = printConfig([location, ...server]).matchAll(headerDirective)
-  return Array.from(matches, ([, name = '']) => name)
-})
-
-/**
- * Returns the reserved header names as JSON, for `drop_aliases` in Lua. These are headers that nginx sets or clears.
- * Lua drops their other spellings from a request, such as `X_Real_IP` for `X-Real-IP`, because CGI programs and nginx
- * variables treat both alike. `managedHeaders` has the headers that nginx sets for the backend, and `action` has the filters
- * of the Gateway API rule. `action.auth.copied` names the headers copied from the auth service's response.
- */
-export function printReservedHeaders(
-  settingsClass: SettingsClass,
-  managedHeaders: readonly RequestHeader[],
-  action: ActionEntry | undefined,
-): string {
-  const changed = [...managedHeaders, ...(action?.request ?? [])].map(({ name }) => name)
-  const names = [
-    'Content-Length',
-    'Transfer-Encoding',
-    ...changed,
-    ...(action?.auth?.copied ?? []),
-    ...headerNamesSetBy(settingsClass),
-  ]
-  const entries = names.map((name) => name.toLowerCase()).map((name) => [name.replaceAll('_', '-'), name])
-  // The names are nested, because Lua adds fields such as `version` to the top level of a table entry.
-  return JSON.stringify({ names: Object.fromEntries(entries.sort()) })
 }

@@ -9,17 +9,9 @@
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
-import {
-  challengeSocket,
-  foreignHostKey,
-  listenerKey,
-  type MatchEntry,
-  parseRulesEntry,
-  type RulesEntry,
-  rejectedHostKey,
-  rulesKey,
-  type ValueEntry,
-} from './gateway-entry.ts'
+import type { MatchEntry, RulesEntry, ValueEntry } from './gateway-entry.ts'
+import { parseRulesEntry } from './gateway-entry-json.ts'
+import { challengeSocket, foreignHostKey, listenerKey, rejectedHostKey, rulesKey } from './gateway-keys.ts'
 import type { RoutedRequest } from './match.ts'
 import { candidateRoutes } from './path-index.ts'
 import type { RouteTable } from './table.ts'
@@ -99,8 +91,8 @@ export function matchGatewayEntries(
   if (listenerHostname === undefined) return undefined
   // One entry for each route hostname that covers the host. The entry's `name` is that hostname.
   const entries = candidateHostnames.flatMap((name) => rulesEntry(rulesKey(socket, listenerHostname, name)) ?? [])
-  // A host of a rejected Gateway (`rejectedHostKey`) must not fall through to catch-all rules. It is served only by rules
-  // whose listener or route has a hostname.
+  // A host of a rejected Gateway (`rejectedHostKey`) must not fall through to catch-all rules. It is served only by
+  // rules whose listener or route has a hostname.
   const hasOnlyCatchAllRules = entries.every(({ name }) => name === anyHostname && listenerHostname === anyHostname)
   const isRejectedHost =
     hasOnlyCatchAllRules && candidateHostnames.some((name) => hasEntry(rejectedHostKey(socket, name)))

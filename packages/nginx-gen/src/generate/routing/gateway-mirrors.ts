@@ -1,4 +1,4 @@
-// Renders the directives for Gateway API RequestMirror filters, for gateway-settings-class.ts. Rules with equal
+// Renders the directives for Gateway API RequestMirror filters, for gateway-transport.ts. Rules with equal
 // settings share one named location, which has a fixed number of `mirror` directives ("slots"). Lua sets the target of
 // each, and ends the subrequests of the slots that a rule does not use.
 

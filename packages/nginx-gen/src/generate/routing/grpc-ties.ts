@@ -1,26 +1,17 @@
 // Resolves ties between a GRPCRoute and an HTTPRoute whose matches have the same precedence. Used to order the routing
-// table and to set route conditions.
+// table. grpc-tie-status.ts reports the ties that a GRPCRoute loses.
 //
 // The HTTPRoute wins by default. The GRPCRoute gets the gRPC calls only if the HTTPRoute is in the same namespace and
 // has no access rules (authentication or source ranges) that the calls would bypass. A "match" is one element of a
 // rule's `matches`.
 
-import { groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
-import {
-  type Condition,
-  compareMatches,
-  type GatewayResolution,
-  hostnamesIntersect,
-  parentKey,
-  type ResolvedListener,
-  type ResolvedMatch,
-  type ResolvedRoute,
-  type ResolvedRule,
-} from '@kubewire/kube-model/gateway'
-import { filterMayRestrictAccess, shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
-import { extensionRefKey, type GatewayModel, type GatewayPort, isSetExplicitly } from '../../read/model/gateway.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import { groupBy, type ObjectRef } from '@kubewire/kube-model'
+import { compareMatches, type ResolvedMatch, type ResolvedRoute, type ResolvedRule } from '@kubewire/kube-model/gateway'
+import { filterMayRestrictAccess } from '@kubewire/kube-model/internal/gateway'
+import { extensionRefKey, type GatewayModel, isSetExplicitly } from '../../read/model/gateway.ts'
 import { gatewayAccessAnnotations } from '../../read/translate/gateway-extensions.ts'
+
+export { competingMatchesOf, withLostTies } from './grpc-tie-status.ts' // MOVED
 
 /** A match, with the properties of its route that decide a tie. */
 export interface CompetingMatch {
@@ -83,108 +74,13 @@ export function withGrpcCallsFirst<T extends CompetingMatch & { readonly grpcOnl
   return sorted.flatMap((competingMatch) => [...(copiesBefore.get(competingMatch) ?? []), competingMatch])
 }
 
-/** Returns every match of a route as a `CompetingMatch`. */
-export function competingMatchesOf(
-  route: ResolvedRoute,
-  features: GatewayModel['features'],
-): readonly CompetingMatch[] {
-  const common = { route: route.ref, hasAccessRules: hasAccessRules(route, features) }
-  return route.rules.flatMap(({ matches }) => matches.map((match) => ({ match, ...common })))
-}
-
-/** A listener that a GRPCRoute is attached to. */
-export interface GrpcRouteListener extends Pick<ResolvedListener, 'ref' | 'hostname'> {
-  /** Returns the matches of the listener's routes that list this hostname, in the order of the routes. */
-  readonly competingMatches: (hostname: string) => readonly CompetingMatch[]
-}
-
-/**
- * Reports lost ties in the status of a GRPCRoute. Each parent (Gateway or ListenerSet) on which the route loses a tie
- * gets one condition with the reason `MatchConflict`, which describes the first such tie.
- */
-export function withLostTies(route: ResolvedRoute, listeners: readonly GrpcRouteListener[]): ResolvedRoute {
-  const parents = route.parents.map((parent) => {
-    const [lostTie] = listeners
-      .filter(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
-      .flatMap((listener) => lostTieConditions(route, listener))
-    return lostTie === undefined ? parent : { ...parent, conditions: [...parent.conditions, lostTie] }
-  })
-  return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
-}
-
-/** Applies `withLostTies` to every GRPCRoute in `resolution`, using the listeners of `ports` that it is attached to. */
-export function withAllLostTies(
-  resolution: GatewayResolution,
-  ports: readonly GatewayPort[],
-  features: GatewayModel['features'],
-): GatewayResolution {
-  const cachedMatchesOf = memoizeByIdentity((route: ResolvedRoute) => competingMatchesOf(route, features))
-  const listenersByRoute = new Map<string, GrpcRouteListener[]>()
-  for (const listener of ports.flatMap(({ listeners }) => listeners)) {
-    const grpcRoutes = listener.routes.filter(({ ref }) => ref.kind === 'GRPCRoute')
-    if (grpcRoutes.length === 0) continue
-    const indexedListener = indexListenerMatches(listener, cachedMatchesOf)
-    for (const { ref } of grpcRoutes) {
-      const listeners = listenersByRoute.get(printRef(ref)) ?? []
-      listeners.push(indexedListener)
-      listenersByRoute.set(printRef(ref), listeners)
-    }
-  }
-  return {
-    ...resolution,
-    routes: resolution.routes.map((route) => withLostTies(route, listenersByRoute.get(printRef(route.ref)) ?? [])),
-  }
-}
-
-/** Indexes the routes of a listener by their hostnames. */
-function indexListenerMatches(
-  { ref, hostname, routes }: ResolvedListener,
-  matchesOfRoute: (route: ResolvedRoute) => readonly CompetingMatch[],
-): GrpcRouteListener {
-  const routesByHostname = new Map<string, ResolvedRoute[]>()
-  for (const route of routes) {
-    for (const name of route.hostnames) {
-      if (!routesByHostname.has(name)) routesByHostname.set(name, [])
-      routesByHostname.get(name)?.push(route)
-    }
-  }
-  const competingMatches = (name: string): readonly CompetingMatch[] =>
-    (routesByHostname.get(name) ?? []).flatMap((route) => matchesOfRoute(route))
-  return { ref, hostname, competingMatches }
-}
-
-/** Returns a condition for each hostname and rule of a GRPCRoute that loses a tie on this listener. */
-function lostTieConditions(
-  { ref, hostnames, rules }: ResolvedRoute,
-  listener: GrpcRouteListener,
-): readonly Condition[] {
-  const conditions: Condition[] = []
-  for (const name of hostnames) {
-    if (!hostnamesIntersect(name, listener.hostname)) continue
-    const byPath = httpMatchesByPath(listener.competingMatches(name))
-    for (const { index, matches } of rules) {
-      const tied = matches.flatMap((match) => tiedHttpMatches(match, byPath))
-      const httpRoute = tied.find((httpMatch) => keepsGrpcCalls(httpMatch, ref))?.route
-      if (httpRoute === undefined) continue
-      const explanation = httpRoute.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
-      conditions.push({
-        type: shadowedByHttpRouteType,
-        status: 'True',
-        reason: 'MatchConflict',
-        path: `spec.rules[${index}]`,
-        message: `${printRef(httpRoute)} gets the calls for ${name}: it has a match of the same precedence, and ${explanation}`,
-      })
-    }
-  }
-  return conditions
-}
-
 /** Reports whether an HTTPRoute match keeps the gRPC calls when it ties with a match of `grpcRoute`. */
-function keepsGrpcCalls(httpMatch: CompetingMatch, grpcRoute: ObjectRef): boolean {
+export function keepsGrpcCalls(httpMatch: CompetingMatch, grpcRoute: ObjectRef): boolean {
   return httpMatch.route.namespace !== grpcRoute.namespace || httpMatch.hasAccessRules
 }
 
-function httpMatchesByPath<T extends CompetingMatch>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
+/** Groups the matches of HTTPRoutes by their path, and skips those of GRPCRoutes. */
+export function httpMatchesByPath<T extends CompetingMatch>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
   const httpMatches = all.filter(({ route }) => route.kind === 'HTTPRoute')
   return groupBy(httpMatches, ({ match }) => match.path)
 }
@@ -193,7 +89,7 @@ function httpMatchesByPath<T extends CompetingMatch>(all: readonly T[]): Readonl
  * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
  * those with identical header conditions, only the first is returned, because the others get no gRPC calls.
  */
-function tiedHttpMatches<T extends CompetingMatch>(
+export function tiedHttpMatches<T extends CompetingMatch>(
   grpc: ResolvedMatch,
   byPath: ReadonlyMap<string, readonly T[]>,
 ): readonly T[] {

@@ -26,7 +26,7 @@ export interface RoutedHost {
  * Builds the routing table entry of a server.
  *
  * @param settings - the nginx directives rendered for each of the server's locations, in the same order
- * @param splitOnce - divides those directives between the route and the settings class, and caches the result
+ * @param splitSettingsCached - divides those directives between the route and the settings class, and caches the result
  */
 export function buildHostEntry(
   server: Server,

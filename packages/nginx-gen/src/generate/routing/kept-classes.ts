@@ -18,7 +18,7 @@ export interface RunningSettingsClasses {
 }
 
 /**
- * Remembers `usedByNewRoutes`, the classes of the new routes. Returns the other classes of the running nginx that should stay in
+ * Remembers the classes of the new routes. Returns the other classes of the running nginx that should stay in
  * nginx.conf.
  */
 export type SettingsClassKeeper = (
@@ -31,13 +31,15 @@ export type SettingsClassKeeper = (
 // costs a reload.
 const maxUnused = 64
 
+/** A class, with the `map` blocks that `http` had when the class was last used. */
+interface CachedClass {
+  readonly settingsClass: SettingsClass
+  readonly maps: readonly ConfigNode[]
+}
+
 /** Creates a `SettingsClassKeeper` with an empty cache. */
 export function createSettingsClassKeeper(): SettingsClassKeeper {
-  // Each class is stored with the `http` maps that existed when it was last used.
-  const settingsClassCache = new Map<
-    string,
-    { readonly settingsClass: SettingsClass; readonly maps: readonly ConfigNode[] }
-  >()
+  const settingsClassCache = new Map<string, CachedClass>()
   return (usedByNewRoutes, running, { model, paths }) => {
     const maps = renderVariables(model)
     const runningNames = new Set(running.inNginxConf)
@@ -48,26 +50,44 @@ export function createSettingsClassKeeper(): SettingsClassKeeper {
 
     const definedMapVariables = new Set(maps.map(variableOf))
     const usedByRunningRoutes = new Set(running.inRoutingTable)
-    let unusedSlotsLeft = maxUnused
-    return running.inNginxConf.flatMap((name) => {
+    const candidates = running.inNginxConf.flatMap((name) => {
       const old = settingsClassCache.get(name)
       if (old === undefined || usedByNewRoutes.has(name)) return []
-      // The class is serialized only to search it for variable names and file paths.
-      const text = JSON.stringify(old.settingsClass)
-      // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
-      const removedMaps = old.maps.filter(
-        (map) => !definedMapVariables.has(variableOf(map)) && text.includes(variableOf(map)),
-      )
-      // A class that the running routes still use is always kept, together with any such map.
-      if (usedByRunningRoutes.has(name))
-        return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
-      // An unused class is dropped if it needs a removed map, or a file: unused files are deleted after the reload.
-      if (removedMaps.length > 0 || text.includes(paths.filesDir)) return []
-      if (unusedSlotsLeft === 0) return []
-      unusedSlotsLeft--
-      return [old.settingsClass]
+      return classToKeep(old, usedByRunningRoutes.has(name), definedMapVariables, paths.filesDir) ?? []
     })
+    return limitUnused(candidates, usedByRunningRoutes)
   }
+}
+
+/** Returns an old class in the form in which it can stay in nginx.conf, or `undefined` if it must be dropped. */
+function classToKeep(
+  { settingsClass, maps }: CachedClass,
+  isUsedByRunningRoutes: boolean,
+  definedMapVariables: ReadonlySet<string>,
+  filesDir: string,
+): SettingsClass | undefined {
+  // The class is serialized only to search it for variable names and file paths.
+  const text = JSON.stringify(settingsClass)
+  // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
+  const removedMaps = maps.filter((map) => !definedMapVariables.has(variableOf(map)) && text.includes(variableOf(map)))
+  // A class that the running routes still use is always kept, together with any such map.
+  if (isUsedByRunningRoutes) return { ...settingsClass, http: [...settingsClass.http, ...removedMaps] }
+  // An unused class is dropped if it needs a removed map, or a file: unused files are deleted after the reload.
+  if (removedMaps.length > 0 || text.includes(filesDir)) return undefined
+  return settingsClass
+}
+
+/** Keeps all classes that the running routes use, and the first `maxUnused` of the others. */
+function limitUnused(
+  classes: readonly SettingsClass[],
+  usedByRunningRoutes: ReadonlySet<string>,
+): readonly SettingsClass[] {
+  let unusedCount = 0
+  return classes.filter(({ name }) => {
+    if (usedByRunningRoutes.has(name)) return true
+    unusedCount++
+    return unusedCount <= maxUnused
+  })
 }
 
 /** Returns the variable that a `map` block defines, such as `$hsts`. */

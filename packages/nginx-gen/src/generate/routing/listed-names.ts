@@ -5,12 +5,11 @@
 // would therefore take the requests for `a.example.org` in the table. To prevent that, the name is listed in an
 // additional server block that runs the router.
 //
-// A `Server` is the model of one Ingress host. Parameters called `serversWithBlocks` contain those that have a server block.
-// A name's `match` says how it matches: `exact`, `one-label` (the wildcard of an Ingress host), `unclaimed` (the
-// catch-all), or as another wildcard or a regex.
+// A `Server` is the model of one Ingress host. A name's `match` says how it matches: `exact`, `one-label` (the wildcard
+// of an Ingress host), `unclaimed` (the catch-all), or as another wildcard or a regex.
 
 import { compareText } from '@kubewire/kube-model'
-import { coversHostname, type ResolvedListener, servedHostnames } from '@kubewire/kube-model/gateway'
+import { type ResolvedListener, servedHostnames } from '@kubewire/kube-model/gateway'
 import {
   aliasPatterns,
   createOverlapTest,
@@ -21,7 +20,9 @@ import {
 import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model, RoutingTableHost } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
-import { invalidSharedListeners } from './gateway-table.ts'
+import { invalidSharedListeners } from './gateway-placeholders.ts'
+
+export { namesUnderWildcardAliases } from './alias-certificates.ts' // MOVED
 
 /** Returns the hosts and aliases of the servers, and the hosts that `from-to-www-redirect` redirects. */
 export function namesOfHosts(
@@ -35,7 +36,7 @@ export function namesOfHosts(
 }
 
 /**
- * Returns the names that a Gateway API route with these hostnames serves on a listener with the hostname `listenerHostname`.
+ * Returns the names that a Gateway API route with these hostnames serves on a listener.
  */
 export function namesOfRoute(hostnames: readonly string[], listenerHostname: string): readonly RoutingTableHost[] {
   return servedHostnames(hostnames, listenerHostname).map((name) => ({
@@ -45,7 +46,7 @@ export function namesOfRoute(hostnames: readonly string[], listenerHostname: str
 }
 
 /**
- * Returns the listeners of the Gateways that use the same IP address as the Ingresses. Invalid ("closed") listeners are
+ * Returns the listeners of the Gateways that use the same IP address as the Ingresses. Invalid listeners are
  * included, because the hosts of their routes stay in the routing table and answer 503.
  */
 export function sharedAddressListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
@@ -98,32 +99,4 @@ export function selectListedNames(
   const listed = names.filter(needsListing).filter((name) => !isTakenByIngress(name))
   const byKey = new Map(listed.map(({ match, name }) => [`${name} ${match}`, { match, name }]))
   return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, pattern]) => pattern)
-}
-
-/**
- * Returns the served names that would wrongly get the certificate of a wildcard `server-alias`, such as the host
- * `shop.example.org` under the alias `*.example.org`. If the wildcard hostname of a Gateway API route covers the whole
- * alias, the alias itself is returned.
- */
-export function namesUnderWildcardAliases(model: Model): readonly string[] {
-  const aliases = wildcardAliasesOf(model)
-  if (aliases.length === 0) return []
-  const aliasSet = new Set(aliases)
-  const servedNames: readonly RoutingTableHost[] = [
-    ...namesOfHosts(model.servers, model.wwwRedirects),
-    ...namesWithoutServer(model),
-  ]
-  return servedNames.flatMap(({ match, name, isRoute }) => {
-    const parentWildcard = name.replace(/^[^.]+/, '*')
-    if (match === 'exact') return aliasSet.has(parentWildcard) ? [name] : []
-    return isRoute ? aliases.filter((alias) => coversHostname(name, alias)) : []
-  })
-}
-
-/** Returns the wildcards that have a certificate but are not the host of a server, and must therefore be aliases. */
-function wildcardAliasesOf({ tls, servers }: Model): readonly string[] {
-  const wildcards = Object.keys(tls.hosts).filter((name) => name.startsWith('*.'))
-  if (wildcards.length === 0) return []
-  const hosts = new Set(servers.map(({ host }) => host))
-  return wildcards.filter((name) => !hosts.has(name))
 }

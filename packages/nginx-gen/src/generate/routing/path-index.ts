@@ -1,6 +1,9 @@
 // Indexes the routes of one host by path, for the routing table in which nginx's Lua code looks up each request.
 // Ingresses and Gateway API routes use the same index. `candidateRoutes` is a TypeScript copy of the lookup in
 // lua/kubewire/match.lua, for simulating requests without nginx.
+//
+// The index refers to a route by its position in `routes`. For a host with the exact path `/login` and the prefix
+// `/api/`, it has `exact: { '/login': 0 }`, `prefix: { '/api/': 1 }` and `routes: [loginRoute, apiRoute]`.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
@@ -34,7 +37,7 @@ export interface PathIndex<R extends IndexedRoute> extends PathLookupTables {
   readonly isCaseSensitive?: boolean
 }
 
-/** A path, with the position of its first route. */
+/** A path, with the position of its first route (`route`). */
 export type IndexedPath =
   | { readonly match: Exclude<Route['match'], 'regex'>; readonly path: string; readonly route: number }
   | PathPattern
@@ -78,7 +81,7 @@ export function* candidateRoutes<R extends IndexedRoute>(
   index: PathIndex<R>,
   uri: string,
 ): Generator<RouteCandidate<R>> {
-  const { routes, exact, prefix } = index
+  const { routes, exact, prefix, odd: slashlessPrefixes } = index
   const routeAt = (position: number | undefined): R | undefined =>
     position === undefined ? undefined : routes[position]
   // Yields the route at a position, and then the routes that are chained to it by `next`.
@@ -89,15 +92,15 @@ export function* candidateRoutes<R extends IndexedRoute>(
   yield* chainFrom(lookUp(exact, uri))
 
   // The longest matching prefix that does not end in a slash, such as `/healthz`. Most URIs have none.
-  const [slashlessPrefix, slashlessPosition] = index.odd.find(([path]) => uri.startsWith(path)) ?? []
+  const [slashlessPrefix, slashlessPosition] = slashlessPrefixes.find(([path]) => uri.startsWith(path)) ?? []
 
   // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a prefix itself.
   const redirectTarget = routeAt(lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`))
   const isPrefixItself = uri === slashlessPrefix
   if (redirectTarget?.slash !== undefined && !isPrefixItself) yield { route: redirectTarget, lacksSlash: true }
 
-  for (const { pattern, route } of index.patterns)
-    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(route)
+  for (const { pattern, route: position } of index.patterns)
+    if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(position)
 
   // Try the prefixes that end in a slash, longest first: `/a/b/`, `/a/` and `/` for the URI `/a/b/c`. Those that are
   // shorter than `slashlessPrefix` lose to it, and are skipped.

@@ -41,8 +41,8 @@ export function whyNoRouter(model: Model): string | undefined {
 /**
  * Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table.
  *
- * @param rendered - for each of the server's locations, the directives inside it (`body`), those that it adds to the
- * server block (`server`), and its host-wide `hostRedirects`, such as that of `app-root`
+ * @param locationSettings - for each of the server's locations, the directives inside it (`body`), those that it adds
+ * to the server block (`server`), and its host-wide `hostRedirects`, such as that of `app-root`
  */
 export function whyNeedsServerBlock(
   server: Server,

@@ -77,7 +77,7 @@ export function renderRouterServer(
 function renderVariableDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
-    // The `earlyResponseVariables` variables make a settings class answer at once with a trailing-slash redirect or a 413.
+    // The `earlyResponseVariables` make a settings class answer at once with a trailing-slash redirect or a 413.
     ...['route_host', 'route_data', 'subdomain', earlyResponseVariables.slash, earlyResponseVariables.tooLarge],
   ]
   return block(

@@ -47,12 +47,10 @@ export function createRoutingContext(
   // `hoists` would move the default directives of locations into the `http` block. Without it, each settings class
   // contains all its directives.
   const render = buildRenderModel(model, paths, previous?.render, /* hoists */ false)
-  // `rendered` caches the directives of locations. `settingsClassRenderModel` renders them differently, so it cannot share the cache
-  // of `render`. Its previous cache is still valid if `buildRenderModel` has kept that of `render`.
-  const locationCache =
-    previous?.render.locationSettingsCache === render.locationSettingsCache
-      ? previous.settingsClassRenderModel.locationSettingsCache
-      : new WeakMap()
+  // `buildRenderModel` keeps each of its caches only while that cache is valid.
+  const canReuseLocations = previous?.render.locationSettingsCache === render.locationSettingsCache
+  // Settings classes render a location differently from `render`, so they need a cache of their own.
+  const locationCache = canReuseLocations ? previous.settingsClassRenderModel.locationSettingsCache : new WeakMap()
   // `data` selects the form of nginx.conf in which routes come from the routing table.
   const settingsClassRenderModel = {
     ...render,
@@ -67,8 +65,8 @@ export function createRoutingContext(
   })
   // If `buildRenderModel` has kept its cache of server blocks, the options and settings are unchanged, so the previous
   // `splitSettingsCached` and `splitTarget` can be kept too.
-  if (previous !== undefined && render.serverBlockCache === previous.render.serverBlockCache)
-    return { ...previous, render, settingsClassRenderModel, inspectServer }
+  const areSettingsUnchanged = previous !== undefined && render.serverBlockCache === previous.render.serverBlockCache
+  if (areSettingsUnchanged) return { ...previous, render, settingsClassRenderModel, inspectServer }
   // A settings class may inherit its `client_max_body_size` from these.
   const enclosingDirectives: readonly ConfigNode[] = [
     ...render.httpDefaults,

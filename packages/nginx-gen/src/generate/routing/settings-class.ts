@@ -1,21 +1,30 @@
 // Turns the rendered settings of a location into a settings class: a named location that all routes with equal settings
 // share, and to which the Lua router passes their requests. Called through split.ts.
 //
-// Values that belong to a single route are replaced by variables, and are *carried*: stored with the route in the
-// routing table. Routes that differ only in such values share a class, so changing the values needs no reload.
+// Values that belong to a single route are replaced by variables, and are stored with the route in the routing
+// table. Routes that differ only in such values share a class, so changing the values needs no reload.
 //
-// The code that renders an annotation marks such an argument with a `carrier`. In `rewrite ^/app/(.*) /$1`:
+// The code that renders an annotation marks such a per-route argument with a `carrier`, which says how the value
+// reaches the class. In `rewrite ^/app/(.*) /$1`:
 //
 // - The regex has a carrier of the kind `matched`. The router matches it, so the class gets `^` instead.
 // - The target `/$1` has a carrier of the kind `variable`, with the variable's `name`, and with the regex as `pattern`
 //   because it uses that regex's groups. The router computes the value, and the class gets the variable.
 
 import { hashText } from '../../language/encoding/hash.ts'
-import type { ConfigNode, PerRouteMarker, TextArgument } from '../../language/syntax/node.ts'
-import { block, directive, literal, regex, word } from '../../language/syntax/node.ts'
+import {
+  block,
+  type ConfigNode,
+  directive,
+  literal,
+  type PerRouteMarker,
+  regex,
+  type TextArgument,
+  word,
+} from '../../language/syntax/node.ts'
 import { mapTextArguments } from '../../language/syntax/replace-texts.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
-import { contentKey } from './gateway-entry.ts'
+import { contentKey } from './gateway-keys.ts'
 import { maxBodyBytes } from './max-body-bytes.ts'
 import { parseTemplate } from './template.ts'
 
@@ -67,18 +76,13 @@ export const earlyResponseVariables = { slash: 'route_slash', tooLarge: 'route_t
  */
 export function splitSettings(settings: RenderedSettings, enclosingDirectives: readonly ConfigNode[]): SplitSettings {
   const perRouteArguments: PerRouteArgument[] = []
-  // A user's snippet (a `raw` node) with `set` or `if` may change any variable after the router has run. With such a
-  // snippet, arguments that contain variables (kind `interpolated`) must stay in the class.
-  const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
-  // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
-  const keepsPatterns = setsVariables || mustKeepPattern(settings)
+  const restrictions = moveRestrictionsOf(settings)
   // Returns the argument as the class has it, and adds it to `perRouteArguments` if it moves to the routing table.
   const extractPerRouteArgument = (text: TextArgument): TextArgument => {
     const { carrier } = text
-    if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return withoutCarrier(text)
+    if (carrier === undefined || staysInClass(text, carrier, restrictions)) return withoutCarrier(text)
     // The router has already matched the regex, so the class needs only a pattern that always matches.
     if (carrier.kind === 'matched') return regex('^')
-    if (setsVariables && text.kind === 'interpolated') return withoutCarrier(text)
     const { name, pattern } = carrier
     if (!perRouteArguments.some(({ variable }) => variable === name))
       perRouteArguments.push({ variable: name, text: withoutCarrier(text), pattern })
@@ -114,8 +118,35 @@ function renderEarlyResponses(): readonly ConfigNode[] {
   ]
 }
 
-// Reports whether all variables in a text have their final value when the router runs. The router expands carried texts
-// before the class runs, so a text with any other variable must stay in the class.
+/** The properties of a location that keep some per-route arguments from moving to the routing table. */
+interface MoveRestrictions {
+  /** Whether a user's snippet has `set` or `if`, and so may change any variable after the router has run. */
+  readonly setsVariables: boolean
+  /** Whether regexes stay in the class. A regex and the texts that use its capture groups all move or all stay. */
+  readonly keepsPatterns: boolean
+}
+
+function moveRestrictionsOf(settings: RenderedSettings): MoveRestrictions {
+  // A `raw` node is the text of a snippet.
+  const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
+  return { setsVariables, keepsPatterns: setsVariables || mustKeepPattern(settings) }
+}
+
+/** Reports whether a per-route argument cannot move to the routing table. */
+function staysInClass(
+  text: TextArgument,
+  carrier: PerRouteMarker,
+  { setsVariables, keepsPatterns }: MoveRestrictions,
+): boolean {
+  const isRegexOrUsesGroups = carrier.kind === 'matched' || carrier.pattern !== undefined
+  if (isRegexOrUsesGroups) return keepsPatterns
+  if (!hasOnlyFinalVariables(text)) return true
+  // An `interpolated` argument may contain variables, which a snippet could still change.
+  return setsVariables && text.kind === 'interpolated'
+}
+
+// Reports whether all variables in a text have their final value when the router runs. The router expands per-route
+// texts before the class runs, so a text with any other variable must stay in the class.
 function hasOnlyFinalVariables({ kind, text }: TextArgument): boolean {
   if (kind !== 'interpolated') return true
   return parseTemplate(text).every(
@@ -148,12 +179,6 @@ function mustKeepPattern({ body, server }: RenderedSettings): boolean {
     })
   }
   return mustKeep
-}
-
-/** Reports whether an argument cannot move to the routing table, although it has a `carrier`. */
-function staysInClass(text: TextArgument, carrier: PerRouteMarker, keepsPatterns: boolean): boolean {
-  const isRegexOrUsesGroups = carrier.kind === 'matched' || carrier.pattern !== undefined
-  return isRegexOrUsesGroups ? keepsPatterns : !hasOnlyFinalVariables(text)
 }
 
 /** Returns the argument without its `carrier` mark. */

@@ -29,8 +29,8 @@ export interface SplitLocation extends Pick<SplitSettings, 'data'> {
 export type SettingsSplitter = (settings: RenderedSettings) => SplitSettings
 
 /**
- * Creates a `SettingsSplitter`. `enclosingDirectives` are those of the `http` and `server` blocks, from which a location may
- * inherit `client_max_body_size`.
+ * Creates a `SettingsSplitter`. `enclosingDirectives` are those of the `http` and `server` blocks, from which a
+ * location may inherit `client_max_body_size`.
  */
 export function createSettingsSplitter(enclosingDirectives: readonly ConfigNode[]): SettingsSplitter {
   const cache = new WeakMap<RenderedSettings, SplitSettings>()
@@ -81,7 +81,7 @@ function buildRouteEntry(
   // logs and metrics, such as `namespace` and `ingress_name`.
   const set: string[] = []
   for (const { name: variable, valueFor } of routeVariables) set.push(variable, valueFor(route))
-  // `perRouteArguments` has the values that the settings class reads from variables. Constants go into `set`. Templates go into
+  // The settings class reads the `perRouteArguments` from variables. Constants go into `set`. Templates go into
   // `fill`, and are expanded per request: they refer to other variables, or to capture groups of the regex `pattern`.
   for (const { variable, text } of perRouteArguments) if (!isTemplate(text)) set.push(variable, text.text)
   const templates = perRouteArguments.filter(({ text }) => isTemplate(text))

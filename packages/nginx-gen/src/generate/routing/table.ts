@@ -15,7 +15,7 @@ export interface RouteTable {
 }
 
 /**
- * Builds the table from hosts, their `server-alias` names, `from-to-www-redirect` redirects (`wwwRedirects`), and entries that
+ * Builds the table from hosts, their `server-alias` names, `from-to-www-redirect` redirects, and entries that
  * are already serialized (`extraEntries`). If a name occurs twice, the order of precedence is: extra entry, redirect,
  * host, alias.
  */

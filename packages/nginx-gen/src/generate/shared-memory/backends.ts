@@ -11,8 +11,8 @@ import { routerPortKey } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { Certificate } from '../../read/model/tls.ts'
-import { listenerKey } from '../routing/gateway-entry.ts'
-import { namesUnderWildcardAliases } from '../routing/listed-names.ts'
+import { namesUnderWildcardAliases } from '../routing/alias-certificates.ts'
+import { listenerKey } from '../routing/gateway-keys.ts'
 import type { RouteTable } from '../routing/table.ts'
 
 /**

@@ -25,7 +25,7 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
  * because new entries are written before old ones are removed. A new size needs a reload, so sizes grow in powers of
  * two, and a dictionary shrinks only when it needs less than an eighth of its current size.
  *
- * @param bytes - returns the shared memory that the entries of one kind occupy
+ * @param usedBytesOf - returns the shared memory that the entries of one kind occupy
  * @param previousSizes - the previous result of this function
  */
 export function computeDictionarySizes(
