@@ -5,7 +5,7 @@ import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { ReplaySubject, Subject } from 'rxjs'
 
 /**
- * The channels. `losses$` and `ingressClasses$` can emit before the controller subscribes, so they replay their latest
+ * `nginxFailures$` and `ingressClassesReadable$` can emit before the controller subscribes, so they replay their latest
  * value.
  */
 export interface SyncEventChannels {

@@ -7,18 +7,20 @@ import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import type { IngressFlags } from '@kubewire/nginx-gen'
-import { allDynamicData, type Pipeline } from '@kubewire/nginx-gen/internal'
+import { allDynamicData, type Pipeline, type PipelineChange } from '@kubewire/nginx-gen/internal'
 import { serveAdmission } from './admission.ts'
 import { createFakeCertificate } from './certificates/fake-certificate.ts'
+import type { ClusterState } from './cluster/cluster-state.ts'
 import { chooseTempDirectory } from './config/controller-options.ts'
 import { createDaemonContext, type DaemonContext } from './daemon-context.ts'
 import { serveDbg } from './dbg.ts'
 import { createSyncEventChannels, type SyncEventChannels } from './feedback.ts'
 import { serveHealth } from './health/health.ts'
 import { geoip2Directory } from './nginx/installed-modules.ts'
+import { detectNginxVersion } from './nginx/nginx-commands.ts'
 import { createNginxFiles, type NginxFiles } from './nginx/nginx-files.ts'
-import { detectNginxVersion } from './nginx/nginx-process.ts'
-import { findRunningNginx, killProcessGroup, type RunningNginx, waitForExit } from './nginx/running-nginx.ts'
+import { killProcessGroup, waitForExit } from './nginx/nginx-proc.ts'
+import { findRunningNginx, type RunningNginx } from './nginx/running-nginx.ts'
 import { streamDirectoryOf } from './nginx/stream-files.ts'
 import { StartError } from './start-error.ts'
 import { createNginxRuntime, type NginxRuntime, stopNginx } from './startup/start-applying.ts'
@@ -27,7 +29,8 @@ import { installAndWatchExtension, loadInitialExtension } from './startup/start-
 import { startPipeline } from './startup/start-pipeline.ts'
 import { startReporting } from './startup/start-reporting.ts'
 import { type SessionSupervisor, startSessionSupervisor } from './startup/start-sessions.ts'
-import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
+import { startWatching } from './startup/start-watching.ts'
+import type { SyncController } from './sync/controller.ts'
 
 /** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
@@ -93,7 +96,7 @@ async function runController(
     inheritedHttpNginx,
     inheritedStreamNginx,
   })
-  // The sync controller decides when to push data to nginx and when to reload it. `notifyChange` tells it of a changed object.
+  // The sync controller decides when to push data to nginx and when to reload it.
   const { controller } = nginxRuntime
   // Lets nginx's workers ask whether the current configuration still allows their sessions (open requests and
   // connections).
@@ -120,7 +123,7 @@ async function runController(
   // If a preStop hook began the shutdown, the kubelet's own SIGTERM arrives during the final wait below. Ignore it.
   process.on('SIGTERM', () => {})
 
-  await startSyncAndWebhook(context, { ...watched, ...nginxRuntime, pipeline, syncEvents })
+  await startSyncAndWebhook(context, { clusterState: watched.clusterState, controller, pipeline, syncEvents })
   await shutdown.done
   const seconds = flags['post-shutdown-grace-period']
   log.info('shutdown is complete, exiting after --post-shutdown-grace-period', { seconds })
@@ -180,7 +183,10 @@ async function serveDebugAndHealth(
         : undefined,
   })
   const endpoints = await serveHealth({
-    ...parts,
+    nginx: parts.nginx,
+    controlClient: parts.controlClient,
+    streams: parts.streams,
+    beforeScrape: parts.beforeScrape,
     address: flags['healthz-host'],
     port: flags['healthz-port'],
     healthPath: flags['health-check-path'],
@@ -192,8 +198,15 @@ async function serveDebugAndHealth(
   shutdown.defer('health endpoint', () => endpoints.close())
 }
 
-type SyncAndWebhookParts = WatchedInputs &
-  NginxRuntime & { readonly pipeline: Pipeline; readonly syncEvents: SyncEventChannels }
+interface SyncAndWebhookParts {
+  readonly clusterState: ClusterState
+  readonly controller: SyncController
+  readonly pipeline: Pipeline
+  readonly syncEvents: SyncEventChannels
+}
+
+/** A special change that makes the pipeline read the cluster state again. */
+const rereadClusterState: PipelineChange = { kind: 'kinds', key: '' }
 
 /**
  * Waits for the informer caches to sync, then triggers the first sync and forwards all later changes to the controller.
@@ -212,23 +225,30 @@ async function startSyncAndWebhook(
     if (!shutdown.signal.aborted) throw error
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
-  // Skip the updates that cannot affect the configuration, such as status updates. Only those have `previousIfSameConfig` set.
+  // Skip the updates that cannot affect the configuration, such as status updates. Only those have
+  // `previousIfSameConfig` set.
   const changes = clusterState.changes$.subscribe((change) => {
     if (change.previousIfSameConfig === undefined) controller.notifyChange(change)
   })
   shutdown.defer('changes', () => changes.unsubscribe())
   syncEvents.dnsAndPortChanges$.subscribe(controller.notifyChange)
-  // `losses$` emits when nginx has exited, or has rejected data that is pushed without a reload, such as endpoints.
+  // nginx has exited, or has rejected data that is pushed without a reload, such as endpoints.
   syncEvents.nginxFailures$.subscribe((kind) => controller.synchronizer.dispatch({ kind }))
-  // `ingressClasses$` emits when RBAC starts to allow listing IngressClasses.
   syncEvents.ingressClassesReadable$.subscribe(() => {
     log.info('IngressClasses are readable now, honouring spec.ingressClassName')
     pipeline.configure({ hasIngressClasses: true })
     controller.synchronizer.dispatch({ kind: 'changed' })
   })
-  // Trigger the first sync. The special change `kinds` makes the pipeline read the cluster state again.
-  controller.notifyChange({ kind: 'kinds', key: '' })
-  if (flags['validating-webhook'] === '') return
+  // Trigger the first sync.
+  controller.notifyChange(rereadClusterState)
+  if (flags['validating-webhook'] !== '') await startAdmissionWebhook(context, clusterState, pipeline)
+}
+
+async function startAdmissionWebhook(
+  { flags, log, shutdown, controllerMetrics }: DaemonContext,
+  clusterState: ClusterState,
+  pipeline: Pipeline,
+): Promise<void> {
   const webhook = await serveAdmission({
     listenAddress: flags['validating-webhook'],
     certificateFile: flags['validating-webhook-certificate'],
@@ -237,13 +257,12 @@ async function startSyncAndWebhook(
     snapshot: (ingress) => pipeline.admissionSnapshot(ingress),
     // With `--host-ownership`, says why an object may not use its host names.
     ownershipError: (claimant) => pipeline.whyNotAdmitted(claimant),
-    // Waits for newly referenced Secrets to be read.
     waitForNewSecrets: clusterState.waitForNewSecrets,
     // This is a getter because the options change when IngressClasses become readable.
     get controllerOptions() {
       return pipeline.options.options
     },
-    onIngressChecked: context.controllerMetrics.recordAdmission,
+    onIngressChecked: controllerMetrics.recordAdmission,
     log,
   })
   shutdown.defer('admission webhook', () => webhook.close())

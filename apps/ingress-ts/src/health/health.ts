@@ -56,8 +56,8 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 //
 // COMPAT: healthy means that the controller is not shutting down, nginx is running, and nginx has received the backends
 // at least once (ingress-nginx 1.15 checker.go). In addition, nginx must have a free connection, or it would answer
-// every request with 500. `controlClient.whyNotServing` checks the backends and the free connection. If the TCP/UDP nginx is
-// needed, it must be serving too.
+// every request with 500. `controlClient.whyNotServing` checks the backends and the free connection. If the TCP/UDP
+// nginx is needed, it must be serving too.
 export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'

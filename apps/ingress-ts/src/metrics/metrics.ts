@@ -1,13 +1,12 @@
-// The Prometheus metrics of the controller itself: reloads, admission, leadership, certificates. Names, types and
-// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors), where it has the same metric. See
-// request-metrics.ts for the metrics of requests, and nginx-metrics.ts for those of the nginx processes.
+// Updates the Prometheus metrics of the controller itself: reloads, admission, leadership, certificates. They are
+// defined in metric-definitions.ts. See request-metrics.ts for the metrics of requests, and nginx-metrics.ts for those
+// of the nginx processes.
 
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { ReloadCause } from '@kubewire/nginx-gen/internal'
-
-type Gauge = ReturnType<Metrics['gauge']>
-type Counter = ReturnType<Metrics['counter']>
+import { registerControllerMetrics } from './metric-definitions.ts'
+import type { SeriesLabels } from './series-table.ts'
 
 /** The two nginx instances: the one for HTTP, and the one for TCP and UDP. */
 type NginxInstanceKind = 'http' | 'streams'
@@ -83,10 +82,8 @@ export interface CertificateDetails {
   readonly notAfterMs: number
 }
 
-const prefix = 'nginx_ingress_controller_'
 /** How long the webhook's counters are kept for an Ingress that is not served, so that a scrape sees its rejection. */
 const keepAdmissionCountersMs = 300_000
-const commonLabelNames = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
 /** Registers the metrics. `className` is the value of the `class` label on the certificate metrics. */
 export function createControllerMetrics(
@@ -95,30 +92,17 @@ export function createControllerMetrics(
   version: string,
   className: string,
 ): ControllerMetrics {
-  const registeredMetrics = registerControllerMetrics(metrics)
-  const { hash, build, lastReloadSuccessful, lastReloadTime, reloads, reloadErrors, reloadReasons } = registeredMetrics
-  const { checks, cost, leader, setOrphans, setQuarantined, setExpiryTimes, setCertificateInfo } = registeredMetrics
-  build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
+  const registered = registerControllerMetrics(metrics)
+  registered.build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
   // Adding 0 makes the counters appear before the first reload.
-  reloads.inc({ ...labels }, 0)
-  reloadErrors.inc({ ...labels }, 0)
-  const pushFailing = metrics.gauge({
-    name: `${prefix}data_push_failing`,
-    help: 'Whether nginx rejected the last update of this kind of data (backends, routes, servers).',
-    labelNames: [...commonLabelNames, 'kind'],
-  })
-  const setRejectedSettings = registerLazyGauge(
-    metrics,
-    'rejected_setting',
-    'ConfigMap keys whose value is invalid or rejected by nginx.',
-    [...commonLabelNames, 'key'],
-  )
+  registered.reloads.inc({ ...labels }, 0)
+  registered.reloadErrors.inc({ ...labels }, 0)
   // `config_last_reload_successful` is 1 only if both nginx instances are up to date, so that one's success cannot hide
   // the other's failure.
   const isCurrent = { http: true, streams: true }
   const setCurrent = (nginx: NginxInstanceKind, isAccepted: boolean): void => {
     isCurrent[nginx] = isAccepted
-    lastReloadSuccessful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
+    registered.lastReloadSuccessful.set({ ...labels }, Number(isCurrent.http && isCurrent.streams))
   }
   // When the webhook last checked each Ingress.
   const lastCheckMs = new Map<ObjectKey, number>()
@@ -127,31 +111,33 @@ export function createControllerMetrics(
       for (const [key, atMs] of lastCheckMs) {
         if (isServed(key) || systemClock.nowMs() - atMs < keepAdmissionCountersMs) continue
         const [namespace = '', ingress = ''] = key.split('/')
-        for (const counter of Object.values(checks)) counter.remove({ ...labels, namespace, ingress })
+        for (const counter of Object.values(registered.admissionCounters))
+          counter.remove({ ...labels, namespace, ingress })
         lastCheckMs.delete(key)
       }
     },
-    recordPush: (kind, isAccepted) => pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
+    recordPush: (kind, isAccepted) => registered.pushFailing.set({ ...labels, kind }, isAccepted ? 0 : 1),
     setRejectedSettings: (keys) =>
-      setRejectedSettings(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
+      registered.setRejectedSettings(() => keys.map((key) => ({ labels: { ...labels, key }, value: 1 }))),
     recordReload: (isAccepted, causes, nginx = 'http') => {
       setCurrent(nginx, isAccepted)
-      if (!isAccepted) return reloadErrors.inc({ ...labels })
-      for (const reason of new Set(causes)) reloadReasons.inc({ ...labels, reason })
-      lastReloadTime.set({ ...labels }, Math.floor(Date.now() / 1000))
-      reloads.inc({ ...labels })
+      if (!isAccepted) return registered.reloadErrors.inc({ ...labels })
+      for (const reason of new Set(causes)) registered.reloadReasons.inc({ ...labels, reason })
+      registered.lastReloadTime.set({ ...labels }, Math.floor(Date.now() / 1000))
+      registered.reloads.inc({ ...labels })
     },
     recordOldWorkers: (running, stopped) => {
-      registeredMetrics.oldWorkers.set({ ...labels }, running)
-      registeredMetrics.stoppedWorkers.inc({ ...labels }, stopped)
+      registered.oldWorkers.set({ ...labels }, running)
+      registered.stoppedWorkers.inc({ ...labels }, stopped)
     },
     recordConfigAccepted: (nginx = 'http') => setCurrent(nginx, true),
-    setConfigHash: (value) => hash.set({ ...labels }, value),
+    setConfigHash: (value) => registered.hash.set({ ...labels }, value),
     recordAdmission: (outcome, namespace, ingress, { ingressCount, checkSeconds, totalSeconds, configBytes }) => {
       lastCheckMs.set(objectKey(namespace, ingress), systemClock.nowMs())
-      checks[outcome].inc({ ...labels, namespace, ingress })
+      registered.admissionCounters[outcome].inc({ ...labels, namespace, ingress })
       // ingress-nginx has separate metrics for rendering nginx.conf and for testing it. This webhook makes one check,
       // and never runs `nginx -t` (CVE-2025-1974), so both sets of metrics get the same values.
+      const cost = registered.admissionCostGauges
       cost.testedIngresses.set({ ...labels }, ingressCount)
       cost.renderedIngresses.set({ ...labels }, ingressCount)
       cost.testedSeconds.set({ ...labels }, checkSeconds)
@@ -159,24 +145,26 @@ export function createControllerMetrics(
       cost.totalSeconds.set({ ...labels }, totalSeconds)
       for (const gauge of cost.configSizes) gauge.set({ ...labels }, configBytes)
     },
-    isLeader: (name, isLeader) => leader.set({ ...labels, name }, isLeader ? 1 : 0),
+    isLeader: (name, isLeader) => registered.leader.set({ ...labels, name }, isLeader ? 1 : 0),
     setOrphanIngresses: (list) =>
-      setOrphans(() =>
+      registered.setOrphans(() =>
         list().map(({ isOrphan, ...objectLabels }) => ({
           labels: { ...labels, ...objectLabels },
           value: isOrphan ? 1 : 0,
         })),
       ),
     setQuarantinedIngresses: (list) =>
-      setQuarantined(() => list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 }))),
+      registered.setQuarantined(() =>
+        list.map((objectLabels) => ({ labels: { ...labels, ...objectLabels }, value: 1 })),
+      ),
     setCertificates: (list) => {
-      setExpiryTimes(() =>
+      registered.setExpiryTimes(() =>
         list.map((details) => ({
           labels: certificateLabels(details, className),
           value: Math.floor(details.notAfterMs / 1000),
         })),
       )
-      setCertificateInfo(() =>
+      registered.setCertificateInfo(() =>
         list.map((details) => ({
           labels: {
             ...certificateLabels(details, className),
@@ -192,148 +180,9 @@ export function createControllerMetrics(
   }
 }
 
-function certificateLabels({ host, namespace, secretName, identifier }: CertificateDetails, className: string): Labels {
+function certificateLabels(
+  { host, namespace, secretName, identifier }: CertificateDetails,
+  className: string,
+): SeriesLabels {
   return { class: className, host, namespace, secret_name: secretName, identifier }
-}
-
-type Labels = { readonly [name: string]: string }
-
-/** Replaces all series of a gauge. `list` is not called until the next scrape. */
-type LazyGauge = (list: () => readonly { readonly labels: Labels; readonly value: number }[]) => void
-
-function registerLazyGauge(metrics: Metrics, name: string, help: string, labelNames: readonly string[]): LazyGauge {
-  let pendingList: Parameters<LazyGauge>[0] | undefined
-  metrics.gauge({
-    name: prefix + name,
-    help,
-    labelNames: [...labelNames],
-    collect() {
-      if (pendingList === undefined) return
-      this.reset()
-      for (const { labels, value } of pendingList()) this.set(labels, value)
-      pendingList = undefined
-    },
-  })
-  return (list) => {
-    pendingList = list
-  }
-}
-
-/** Registers most of the metrics. `createControllerMetrics` adds `data_push_failing` and `rejected_setting`. */
-function registerControllerMetrics(metrics: Metrics) {
-  const gauge = (name: string, help: string, extraLabelNames: readonly string[] = []): Gauge =>
-    metrics.gauge({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })
-  const counter = (name: string, help: string, extraLabelNames: readonly string[] = []): Counter =>
-    metrics.counter({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })
-  const build = gauge('build_info', 'A metric with a constant 1 labeled with information about the build.', [
-    'release',
-    'build',
-    'repository',
-  ])
-  const hash = gauge('config_hash', 'Running configuration hash actually running')
-  const lastReloadSuccessful = gauge(
-    'config_last_reload_successful',
-    'Whether the last configuration reload attempt was successful',
-  )
-  const lastReloadTime = gauge(
-    'config_last_reload_successful_timestamp_seconds',
-    'Timestamp of the last successful configuration reload.',
-  )
-  const reloads = counter('success', 'Cumulative number of Ingress controller reload operations')
-  const reloadErrors = counter('errors', 'Cumulative number of Ingress controller errors during reload operations')
-  const reloadReasons = counter('reload_reasons', 'Reloads by cause.', ['reason'])
-  const admissionCounters = {
-    success: counter('check_success', 'Cumulative number of Ingress controller syntax check operations', [
-      'namespace',
-      'ingress',
-    ]),
-    error: counter('check_errors', 'Cumulative number of Ingress controller errors during syntax check operations', [
-      'namespace',
-      'ingress',
-    ]),
-  }
-  const admissionCostGauges = registerAdmissionCost(metrics, gauge)
-  const leader = gauge(
-    'leader_election_status',
-    'Gauge reporting status of the leader election, 0 indicates follower, 1 indicates leader.',
-    ['name'],
-  )
-  const setOrphans = registerLazyGauge(
-    metrics,
-    'orphan_ingress',
-    'Gauge reporting status of ingress orphanity, 1 indicates orphaned ingress.',
-    [...commonLabelNames, 'namespace', 'ingress', 'type'],
-  )
-  const setQuarantined = registerLazyGauge(
-    metrics,
-    'quarantined_ingress',
-    'Ingresses that are quarantined because nginx rejects their configuration.',
-    [...commonLabelNames, 'namespace', 'ingress'],
-  )
-  const certificateLabelNames = ['class', 'host', 'namespace', 'secret_name', 'identifier']
-  const setExpiryTimes = registerLazyGauge(
-    metrics,
-    'ssl_expire_time_seconds',
-    'Number of seconds since 1970 to the SSL Certificate expire.',
-    certificateLabelNames,
-  )
-  const setCertificateInfo = registerLazyGauge(
-    metrics,
-    'ssl_certificate_info',
-    'Hold all labels associated to a certificate',
-    [...certificateLabelNames, 'issuer_common_name', 'issuer_organization', 'serial_number', 'public_key_algorithm'],
-  )
-  return {
-    hash,
-    build,
-    lastReloadSuccessful,
-    lastReloadTime,
-    reloads,
-    reloadErrors,
-    reloadReasons,
-    checks: admissionCounters,
-    cost: admissionCostGauges,
-    leader,
-    setOrphans,
-    setQuarantined,
-    setExpiryTimes,
-    setCertificateInfo,
-    oldWorkers: gauge('old_workers', 'Workers that a reload has replaced and that still have sessions.'),
-    stoppedWorkers: counter(
-      'old_workers_stopped_total',
-      'Old workers that the controller stopped, ending their sessions.',
-    ),
-  }
-}
-
-/** Registers the gauges for the cost of the latest admission request. */
-function registerAdmissionCost(metrics: Metrics, gauge: (name: string, help: string) => Gauge) {
-  return {
-    testedIngresses: gauge(
-      'admission_tested_ingresses',
-      'The length of ingresses processed by the admission controller',
-    ),
-    testedSeconds: gauge('admission_tested_duration', 'The processing duration of the admission controller tests'),
-    renderedIngresses: gauge(
-      'admission_render_ingresses',
-      'The length of ingresses rendered by the admission controller',
-    ),
-    renderedSeconds: gauge(
-      'admission_render_duration',
-      'The processing duration of ingresses rendering by the admission controller',
-    ),
-    totalSeconds: gauge(
-      'admission_roundtrip_duration',
-      'The complete duration of the admission controller at the time to process a new event',
-    ),
-    // ingress-nginx has only the prefixed name. The name without the prefix is kept because an earlier release of
-    // ingress-ts exported it.
-    configSizes: [prefix, ''].map((namePrefix) =>
-      metrics.gauge({
-        name: `${namePrefix}admission_config_size`,
-        help: 'The size of the tested configuration',
-        labelNames: [...commonLabelNames],
-      }),
-    ),
-  }
 }

@@ -1,5 +1,13 @@
 // The request counters and histograms. The Lua code in nginx sends batches of finished requests over a Unix socket, and
 // `serveBatches` passes each batch to this file.
+//
+// A batch is an array of rows. A row is a flat array for requests that have the same labels: first the eight labels,
+// then seven measurements for each request. This row has one request:
+//
+//   'example.com', 'shop', 'web', 'web-svc', '', '/', 'GET', '200',  host, namespace, Ingress, Service, canary, path,
+//                                                                    method, status
+//   120, 0.012, 0.001, 0.011, 0.011, '-', 5300                       measurements, see `measurementIndexes`
+//
 // Source of names and labels: ingress-nginx 1.15.1 internal/ingress/metric/collectors/socket.go.
 
 import type { Metrics } from '@kubewire/daemon-kit'
@@ -24,10 +32,7 @@ export interface RequestMetricsOptions {
 }
 
 export interface RequestMetrics {
-  /**
-   * Counts one batch from lua/kubewire/metrics.lua. A row is a flat array for requests that have the same labels. It
-   * starts with the eight labels (see `labelsOf`), followed by seven values for each request (see `valueIndex`).
-   */
+  /** Counts one batch from lua/kubewire/metrics.lua. */
   consumeBatch(batch: readonly (readonly (string | number)[])[]): void
   /**
    * Sets the hosts that Ingresses and Gateway API routes define, including wildcards. With `perHost`, a request that
@@ -54,9 +59,12 @@ const allowedMethodLabels: ReadonlySet<string> = new Set(
 )
 
 const labelCount = 8
-const valuesPerRequest = 7
-/** The position of each of a request's values. Position 5 is unused; workers of an older release send a value there. */
-const valueIndex = {
+const measurementsPerRequest = 7
+/**
+ * The position of each of a request's measurements. Position 5 is unused; workers of an older release send a value
+ * there.
+ */
+const measurementIndexes = {
   requestLength: 0,
   requestTime: 1,
   connectTime: 2,
@@ -64,28 +72,56 @@ const valueIndex = {
   responseTime: 4,
   bytesSent: 6,
 } as const
-type ValueName = keyof typeof valueIndex
+type MeasurementName = keyof typeof measurementIndexes
 
 const prefix = 'nginx_ingress_controller_'
 
 export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOptions): RequestMetrics {
   const names = ['status', 'method', 'path', 'namespace', 'ingress', 'service', 'canary']
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
+  const table = createSeriesTable(metrics, labelNames, buildMetricDefinitions(options))
+  let hosts: KnownHosts = new Set()
+  const measurements = new Float64Array(measurementsPerRequest)
+  return {
+    consumeBatch: (batch) => {
+      for (const row of batch) {
+        const labels = labelsOf(row, options, hosts)
+        if (labels === undefined) continue
+        const observe = table.observerOf(labels)
+        for (let requestStart = labelCount; requestStart < row.length; requestStart += measurementsPerRequest) {
+          for (let at = 0; at < measurementsPerRequest; at++) measurements[at] = parseLastNumber(row[requestStart + at])
+          observe(measurements)
+        }
+      }
+    },
+    setKnownHosts: (known) => {
+      hosts = known
+    },
+    removeObsoleteSeries: (isServed) =>
+      table.retainSeries((labels) => {
+        const { ingress, host } = labels
+        const isHostKept = host === undefined || options.perUndefinedHost || hosts.has(host)
+        // Requests that matched no Ingress have an empty `ingress` label, and their series are kept.
+        return isHostKept && (ingress === '' || isServed(labels))
+      }),
+  }
+}
+
+/** Returns the request counter and the histograms, except those in `excludedMetrics`. */
+function buildMetricDefinitions(options: RequestMetricsOptions): readonly RequestMetricDefinition[] {
   const excluded = new Set(options.excludedMetrics.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  // The table's "row" is the values of one request, and not a row of a batch.
   const histogram = (
     name: string,
-    value: ValueName,
+    value: MeasurementName,
     buckets: readonly number[],
     help: string,
   ): RequestMetricDefinition => ({
     name,
     help,
-    histogram: { buckets, measurementIndex: valueIndex[value] },
+    histogram: { buckets, measurementIndex: measurementIndexes[value] },
   })
-  // The table stores the series of all metrics together. Each metric is one of its columns.
-  const columns = [
+  return [
     { name: 'requests', help: 'The total number of client requests' },
     histogram('request_duration_seconds', 'requestTime', timeBuckets, 'The request processing time in seconds'),
     histogram(
@@ -121,33 +157,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
     histogram('bytes_sent', 'bytesSent', sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
   ]
     .filter(({ name }) => !excluded.has(name))
-    .map((column) => ({ ...column, name: prefix + column.name }))
-  const table = createSeriesTable(metrics, labelNames, columns)
-  let hosts: KnownHosts = new Set()
-  const values = new Float64Array(valuesPerRequest)
-  return {
-    consumeBatch: (batch) => {
-      for (const row of batch) {
-        const labels = labelsOf(row, options, hosts)
-        if (labels === undefined) continue
-        const observe = table.observerOf(labels)
-        for (let requestStart = labelCount; requestStart < row.length; requestStart += valuesPerRequest) {
-          for (let at = 0; at < valuesPerRequest; at++) values[at] = parseLastNumber(row[requestStart + at])
-          observe(values)
-        }
-      }
-    },
-    setKnownHosts: (known) => {
-      hosts = known
-    },
-    removeObsoleteSeries: (isServed) =>
-      table.retainSeries((labels) => {
-        const { ingress, host } = labels
-        const isHostKept = host === undefined || options.perUndefinedHost || hosts.has(host)
-        // Requests that matched no Ingress have an empty `ingress` label, and their series are kept.
-        return isHostKept && (ingress === '' || isServed(labels))
-      }),
-  }
+    .map((definition) => ({ ...definition, name: prefix + definition.name }))
 }
 
 /**

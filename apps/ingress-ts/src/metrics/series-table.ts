@@ -6,8 +6,8 @@ import type { Metrics } from '@kubewire/daemon-kit'
 export type SeriesLabels = { readonly [label: string]: string }
 
 /**
- * One metric. A *row* is an array of the measurements of one request, such as its duration and size. Without
- * `histogram`, the metric counts the rows. With it, the metric observes `row[indexInRow]`; a negative value means
+ * One metric. A request is recorded as an array of measurements, such as its duration and size. Without `histogram`,
+ * the metric counts the requests. With it, the metric observes `measurements[measurementIndex]`; a negative value means
  * "absent" and is skipped.
  */
 export interface RequestMetricDefinition {
@@ -18,7 +18,9 @@ export interface RequestMetricDefinition {
 
 /** The values of all metrics, by label set. */
 export interface SeriesTable {
-  /** Returns a function that records one row under these labels. Every call must list the labels in the same order. */
+  /**
+   * Returns a function that records one request under these labels. Every call must list the labels in the same order.
+   */
   observerOf(labels: SeriesLabels): (measurements: Float64Array) => void
   /** Removes the series for which `isKept` returns false. */
   retainSeries(isKept: (labels: SeriesLabels) => boolean): void
@@ -40,7 +42,7 @@ interface MetricCellLayout {
   readonly firstCell: number
 }
 
-/** Registers a metric for each column. */
+/** Registers a metric for each definition. */
 export function createSeriesTable(
   { registry }: Metrics,
   labelNames: readonly string[],

@@ -34,7 +34,8 @@ export function createHostLookup(
     if (hostsFileAddresses.length > 0)
       return { addresses: hostsFileAddresses, ttlSeconds: fallbackTtlSeconds, hasNameServerFailed: false }
     let hasNameServerFailed = false
-    // `expandWithSearchList` lists the names to try, in order. A name with at least `ndots` dots is tried as given first.
+    // `expandWithSearchList` lists the names to try, in order. A name with at least `ndots` dots is tried as given
+    // first.
     for (const name of expandWithSearchList(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
       // COMPAT: AAAA records are used only if the name has no A records (ingress-nginx 1.15 util/dns.lua).
       for (const method of ['resolve4', 'resolve6'] as const) {

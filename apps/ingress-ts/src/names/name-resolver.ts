@@ -1,7 +1,7 @@
 // A caching DNS resolver for the host names of ExternalName Services, mirrors, auth URLs and TCP/UDP targets. It has
-// two modes: names passed to `keepResolved` are refreshed in the background, and names that nginx asks the controller for are
-// looked up on demand (`resolveOnDemand`). A cache entry has at most one lookup in flight, lasts for its TTL (limited to between
-// 1 s and 5 min), and keeps its last addresses while the name servers fail.
+// two independent caches: names passed to `keepResolved` are refreshed in the background, and names that nginx queries
+// are looked up on demand. A cache entry has at most one lookup in flight, lasts for its TTL (limited to between 1 s
+// and 5 min), and keeps its last addresses while the name servers fail.
 
 import { type Clock, systemClock } from '@kubewire/daemon-kit'
 import type { DestinationQuery } from '@kubewire/nginx-gen/internal'
@@ -23,11 +23,12 @@ export interface NameResolver {
    */
   keepResolved(names: Iterable<string>): Promise<void>
   /**
-   * Resolves a name that nginx has queried. The query has the `host`, its `purpose` (`endpoint`, `mirror` or `auth`), and
-   * the `namespace` of the object that names it. Expired addresses are returned if a refresh is slow or cannot start.
-   * Returns `undefined` if a lookup is needed, that namespace has too many in flight, and no addresses are cached.
+   * Resolves a name that nginx has queried. The query has the `host`, its `purpose` (`endpoint`, `mirror` or `auth`),
+   * and the `namespace` of the object that names it. Expired addresses are returned if a refresh is slow or cannot
+   * start. Returns `undefined` if a lookup is needed, that namespace has too many in flight, and no addresses are
+   * cached.
    */
-  resolveOnDemand(resolveOnDemand: DestinationQuery): Promise<ResolvedName | undefined>
+  resolveOnDemand(query: DestinationQuery): Promise<ResolvedName | undefined>
   close(): void
 }
 
@@ -63,13 +64,28 @@ export function createNameResolver(
   onChange: (name: string) => void,
   clock: Clock = systemClock,
 ): NameResolver {
-  // The names passed to `keepResolved`.
-  const backgroundEntries = new Map<string, DnsCacheEntry & { readonly stopRefreshing: AbortController }>()
-  const onDemandCaches = new Map<string, NamespaceCache>()
-  const closing = new AbortController()
-  // Starts a lookup for the entry, or joins the one in flight. With `isAbsoluteFirst`, the name is tried as it is
-  // before the search list of resolv.conf is applied.
-  const refresh = (entry: DnsCacheEntry, host: string, { isAbsoluteFirst = false } = {}): Promise<void> => {
+  const refresh = createRefresh(lookUp, clock)
+  const background = createBackgroundCache(refresh, onChange, clock)
+  const onDemand = createOnDemandCache(refresh, clock)
+  return {
+    cachedAddresses: background.cachedAddresses,
+    keepResolved: background.keepResolved,
+    resolveOnDemand: onDemand.resolveOnDemand,
+    close: () => {
+      onDemand.close()
+      background.close()
+    },
+  }
+}
+
+/**
+ * Starts a lookup for the entry, or joins the one in flight. With `isAbsoluteFirst`, the name is tried as it is before
+ * the search list of resolv.conf is applied.
+ */
+type Refresh = (entry: DnsCacheEntry, host: string, options?: { readonly isAbsoluteFirst?: boolean }) => Promise<void>
+
+function createRefresh(lookUp: HostLookup, clock: Clock): Refresh {
+  return (entry, host, { isAbsoluteFirst = false } = {}) => {
     entry.pendingLookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasNameServerFailed }) => {
       // Keep the last known addresses if the name servers failed.
       if (!hasNameServerFailed || entry.addresses.length === 0) entry.addresses = addresses
@@ -78,6 +94,14 @@ export function createNameResolver(
     })
     return entry.pendingLookup
   }
+}
+
+function createBackgroundCache(
+  refresh: Refresh,
+  onChange: (name: string) => void,
+  clock: Clock,
+): Pick<NameResolver, 'cachedAddresses' | 'keepResolved' | 'close'> {
+  const entries = new Map<string, DnsCacheEntry & { readonly stopRefreshing: AbortController }>()
   const refreshUntilAborted = async (name: string, entry: DnsCacheEntry, signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       const before = entry.addresses.join()
@@ -86,44 +110,52 @@ export function createNameResolver(
       await clock.sleep(entry.expiresMs - clock.nowMs(), signal)
     }
   }
-  const waitFor = async (work: Promise<unknown>, limitMs: number): Promise<void> => {
-    const done = new AbortController()
-    await Promise.race([work, clock.sleep(limitMs, done.signal)])
-    done.abort()
+  return {
+    cachedAddresses: (name) => entries.get(name)?.addresses ?? [],
+    keepResolved: async (names) => {
+      const wanted = new Set(names)
+      for (const [name, { stopRefreshing }] of entries) {
+        if (wanted.has(name)) continue
+        stopRefreshing.abort()
+        entries.delete(name)
+      }
+      const newNames = [...wanted].filter((name) => !entries.has(name))
+      const lookups = newNames.map((name) => {
+        const entry = { ...newEntry(), stopRefreshing: new AbortController() }
+        entries.set(name, entry)
+        // `refreshUntilAborted` starts the first lookup synchronously, so `entry.pendingLookup` is set afterwards.
+        void refreshUntilAborted(name, entry, entry.stopRefreshing.signal)
+        return entry.pendingLookup
+      })
+      if (lookups.length > 0) await waitAtMost(Promise.all(lookups), firstLookupWaitMs, clock)
+    },
+    close: () => {
+      for (const { stopRefreshing } of entries.values()) stopRefreshing.abort()
+    },
   }
+}
+
+function createOnDemandCache(refresh: Refresh, clock: Clock): Pick<NameResolver, 'resolveOnDemand' | 'close'> {
+  const cachesByNamespace = new Map<string, NamespaceCache>()
+  const closing = new AbortController()
   const evictExpiredPeriodically = async (): Promise<void> => {
     while (!closing.signal.aborted) {
       await clock.sleep(60_000, closing.signal)
-      for (const [namespace, { entries }] of onDemandCaches) {
+      for (const [namespace, { entries }] of cachesByNamespace) {
         for (const [key, { expiresMs, pendingLookup }] of entries)
           if (pendingLookup === undefined && expiresMs + keepExpiredMs < clock.nowMs()) entries.delete(key)
-        if (entries.size === 0) onDemandCaches.delete(namespace)
+        if (entries.size === 0) cachesByNamespace.delete(namespace)
       }
     }
   }
   void evictExpiredPeriodically()
   return {
-    cachedAddresses: (name) => backgroundEntries.get(name)?.addresses ?? [],
-    keepResolved: async (names) => {
-      const wanted = new Set(names)
-      for (const [name, { stopRefreshing }] of backgroundEntries) {
-        if (wanted.has(name)) continue
-        stopRefreshing.abort()
-        backgroundEntries.delete(name)
-      }
-      const newNames = [...wanted].filter((name) => !backgroundEntries.has(name))
-      const lookups = newNames.map((name) => {
-        const entry = { ...newEntry(), stopRefreshing: new AbortController() }
-        backgroundEntries.set(name, entry)
-        // `refreshUntilAborted` starts the first lookup synchronously, so `entry.pendingLookup` is set afterwards.
-        void refreshUntilAborted(name, entry, entry.stopRefreshing.signal)
-        return entry.pendingLookup
-      })
-      if (lookups.length > 0) await waitFor(Promise.all(lookups), firstLookupWaitMs)
-    },
     resolveOnDemand: async ({ host, purpose, namespace }) => {
-      const cache = onDemandCaches.get(namespace) ?? { entries: new Map<string, DnsCacheEntry>(), lookupsInFlight: 0 }
-      onDemandCaches.set(namespace, cache)
+      const cache = cachesByNamespace.get(namespace) ?? {
+        entries: new Map<string, DnsCacheEntry>(),
+        lookupsInFlight: 0,
+      }
+      cachesByNamespace.set(namespace, cache)
       // If the search list came first, the auth host `example.com` would be tried as `example.com.svc.cluster.local`,
       // so a Service `example` in a namespace `com` could impersonate it.
       const isAbsoluteFirst = purpose === 'auth'
@@ -134,24 +166,29 @@ export function createNameResolver(
           cache.lookupsInFlight++
           void refresh(entry, host, { isAbsoluteFirst }).then(() => cache.lookupsInFlight--)
         }
+        // No lookup is in flight only if the namespace is at its limit.
         const { pendingLookup } = entry
-        const hasAddresses = entry.addresses.length > 0
-        if (pendingLookup === undefined) {
-          // The namespace is at its limit, so only the expired addresses are available.
-          if (!hasAddresses) return undefined
-        } else if (hasAddresses) await waitFor(pendingLookup, refreshWaitMs)
-        else await pendingLookup
+        if (entry.addresses.length === 0) {
+          if (pendingLookup === undefined) return undefined
+          await pendingLookup
+        } else if (pendingLookup !== undefined) {
+          // The expired addresses can serve as the answer, so wait only briefly.
+          await waitAtMost(pendingLookup, refreshWaitMs, clock)
+        }
       }
       return {
         addresses: entry.addresses,
         ttlSeconds: Math.max(Math.floor((entry.expiresMs - clock.nowMs()) / 1000), 1),
       }
     },
-    close: () => {
-      closing.abort()
-      for (const { stopRefreshing } of backgroundEntries.values()) stopRefreshing.abort()
-    },
+    close: () => closing.abort(),
   }
+}
+
+async function waitAtMost(work: Promise<unknown>, limitMs: number, clock: Clock): Promise<void> {
+  const done = new AbortController()
+  await Promise.race([work, clock.sleep(limitMs, done.signal)])
+  done.abort()
 }
 
 function newEntry(): DnsCacheEntry {

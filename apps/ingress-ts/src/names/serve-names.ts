@@ -2,8 +2,8 @@
 // and link-local ones, and the controller's own ports. nginx resolves the hosts of auth URLs, mirrors and endpoints
 // here, and gets only the allowed addresses. The check thus applies after nginx variables and DNS names are resolved.
 //
-// The check needs more than the host, so nginx queries `HOST_.PORT.USE.NAMESPACE.destination.invalid`, where USE is
-// `endpoint`, `mirror` or `auth`. An example is `login.example.com_.443.auth.default.destination.invalid`.
+// The check needs more than the host, so nginx queries `HOST_.PORT.PURPOSE.NAMESPACE.destination.invalid`, where
+// PURPOSE is `endpoint`, `mirror` or `auth`. An example is `login.example.com_.443.auth.default.destination.invalid`.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'

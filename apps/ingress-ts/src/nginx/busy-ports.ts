@@ -9,8 +9,9 @@ import { createServer } from 'node:net'
 export interface BusyPorts {
   has(port: string): boolean
   /**
-   * Adds the busy ports to the set, after nginx has failed to load `failedConfigText`. Both arguments are the text of an
-   * nginx.conf. Each port of `failedConfigText` is tested by binding it, except those of `runningConfigText`, which nginx itself has bound.
+   * Adds the busy ports to the set, after nginx has failed to load `failedConfigText`. Both arguments are the text of
+   * an nginx.conf. Each port of `failedConfigText` is tested by binding it, except those of `runningConfigText`, which
+   * nginx itself has bound.
    */
   probeConfigPorts(failedConfigText: string, runningConfigText: string): Promise<void>
 }

@@ -72,6 +72,8 @@ export function createControlClient(socket: ControlSocket, onResult?: PushListen
       throw new PushError(`nginx answered ${result.status} to ${path}: ${result.body.trim()}`, result.status)
     return result.body
   }
+  // Throws if nginx does not respond or another controller has taken over. Any other rejection goes to `onResult`, or
+  // is thrown if there is none.
   const pushData = async (kind: 'servers' | 'backends' | 'routes', body: object): Promise<void> => {
     try {
       await post(`/configuration/${kind}`, ownerId === undefined ? body : { owner: ownerId, ...body })

@@ -17,8 +17,8 @@ const luaLinkPattern = /^lua-[0-9a-f]{12}$/
  * loaded their code, and no longer needs them.
  *
  * @param directory - the directory that contains the files listed in `luaFiles`
- * @param keepsOthers - keeps the other links; used to restore this link while a controller of another version may be
- * running
+ * @param keepsOtherVersions - keeps the other links; used to restore this link while a controller of another version
+ * may be running
  * @returns the path of the link
  */
 export function linkLua(runDir: string, directory: string, keepsOtherVersions = false): string {

@@ -31,7 +31,7 @@ import { writeAtomic } from '@kubewire/daemon-kit'
 import type { NamedFile } from '@kubewire/nginx-gen/quarantine'
 import { StartError } from '../start-error.ts'
 import { findInaccessibleDirectory } from './inaccessible-directory.ts'
-import { lookUpUserIds } from './user-ids.ts'
+import { lookUpUserIds, type UserIds } from './user-ids.ts'
 
 /** The paths in the run directory, and the operations on its files. */
 export interface NginxFiles {
@@ -81,8 +81,8 @@ export interface NginxFiles {
  *
  * @param workerUser - the user of nginx's workers, which read `files/` and write `temp/`; used only when running as
  * root
- * @param wantedTemp - a directory to use instead of `temp/`, if it is writable and owned by root or this user; the
- * default, `'temp'`, selects `temp/` in the run directory
+ * @param preferredTempDir - a directory to use instead of `temp/`, if it is writable and owned by root or this user;
+ * the default, `'temp'`, selects `temp/` in the run directory
  */
 export async function createNginxFiles(
   runDir: string,
@@ -91,34 +91,14 @@ export async function createNginxFiles(
 ): Promise<NginxFiles> {
   // Only root can give files to the workers' user. Otherwise the workers run as this process's user.
   const workerIds = process.getuid?.() === 0 ? await lookUpUserIds(workerUser) : undefined
-  const makeDirectory = (
-    name: string,
-    mode: number,
-    owner?: { readonly uid: number; readonly gid: number },
-  ): string => {
-    const path = resolve(runDir, name)
-    mkdirSync(path, { recursive: true, mode })
-    chmodSync(path, mode)
-    if (owner !== undefined) chownSync(path, owner.uid, owner.gid)
-    return path
-  }
-  makeRunDirectory(runDir)
-  // Workers must traverse the run directory to reach `files/`, `temp/` and the metrics socket. Its mode is set only if
-  // this user owns it. A mounted Pod volume may have another owner, but is already accessible.
-  if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
-  const controlDir = makeDirectory('control', 0o700)
-  const rootAndWorkerGroup = workerIds && { uid: 0, gid: workerIds.gid }
-  const filesDir = makeDirectory('files', 0o750, rootAndWorkerGroup)
-  const usesRunDirTemp = preferredTempDir === 'temp' || !ensureSafeTempDirectory(preferredTempDir)
-  const tempDir = usesRunDirTemp ? makeDirectory('temp', 0o700, workerIds) : resolve(preferredTempDir)
-  const streamDir = makeDirectory('stream', 0o750, rootAndWorkerGroup)
+  const { controlDir, filesDir, tempDir, streamDir } = createDirectories(runDir, workerIds, preferredTempDir)
   const sharedDictSeedFile = join(controlDir, 'seed.json')
   const routesFile = join(controlDir, 'routes')
   for (const file of [sharedDictSeedFile, routesFile]) rmSync(file, { force: true })
-  makeDirectory('logs', 0o755)
+  makeDirectory(runDir, 'logs', 0o755)
   // COMPAT: nginx's default document root contains an index file, so a `location = /` without a handler, as a snippet
   // annotation may define, redirects internally to /index.html. An empty file preserves that behavior.
-  writeFileSync(join(makeDirectory('html', 0o755), 'index.html'), '', { mode: 0o644 })
+  writeFileSync(join(makeDirectory(runDir, 'html', 0o755), 'index.html'), '', { mode: 0o644 })
   const controlSocket = join(controlDir, 'control.sock')
   const configFile = join(runDir, 'nginx.conf')
   const candidateFile = join(runDir, 'nginx.conf.candidate')
@@ -126,7 +106,7 @@ export async function createNginxFiles(
     runDir,
     tempDir,
     streamDir,
-    sessionsDir: makeDirectory('sessions', 0o700, workerIds),
+    sessionsDir: makeDirectory(runDir, 'sessions', 0o700, workerIds),
     sharedDictSeedFile,
     routesFile,
     configFile,
@@ -154,6 +134,34 @@ export async function createNginxFiles(
         for (const name of readdirSync(dir)) if (name !== 'token') rmSync(join(dir, name), { force: true })
     },
   }
+}
+
+/** Creates the run directory, `control/`, `files/`, `stream/` and the temporary directory. */
+function createDirectories(
+  runDir: string,
+  workerIds: UserIds | undefined,
+  preferredTempDir: string,
+): Record<'controlDir' | 'filesDir' | 'tempDir' | 'streamDir', string> {
+  makeRunDirectory(runDir)
+  // Workers must traverse the run directory to reach `files/`, `temp/` and the metrics socket. Its mode is set only if
+  // this user owns it. A mounted Pod volume may have another owner, but is already accessible.
+  if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
+  const controlDir = makeDirectory(runDir, 'control', 0o700)
+  const rootAndWorkerGroup = workerIds && { uid: 0, gid: workerIds.gid }
+  const filesDir = makeDirectory(runDir, 'files', 0o750, rootAndWorkerGroup)
+  const usesRunDirTemp = preferredTempDir === 'temp' || !ensureSafeTempDirectory(preferredTempDir)
+  const tempDir = usesRunDirTemp ? makeDirectory(runDir, 'temp', 0o700, workerIds) : resolve(preferredTempDir)
+  const streamDir = makeDirectory(runDir, 'stream', 0o750, rootAndWorkerGroup)
+  return { controlDir, filesDir, tempDir, streamDir }
+}
+
+/** Creates or reuses a subdirectory, sets its mode and owner, and returns its absolute path. */
+function makeDirectory(runDir: string, name: string, mode: number, owner?: UserIds): string {
+  const path = resolve(runDir, name)
+  mkdirSync(path, { recursive: true, mode })
+  chmodSync(path, mode)
+  if (owner !== undefined) chownSync(path, owner.uid, owner.gid)
+  return path
 }
 
 /**

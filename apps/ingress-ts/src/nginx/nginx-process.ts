@@ -2,26 +2,18 @@
 // HTTP, and one for TCP and UDP. Each runs in its own process group, so that Ctrl-C reaches only the controller, which
 // then stops nginx gracefully.
 
-import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { CommandError, type Log, runCommand } from '@kubewire/daemon-kit'
+import type { Log } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
-import { createReloadFailureCheck, hasWorker, killProcessGroup, listWorkers, waitForExit } from './running-nginx.ts'
+import { baseArgs, type NginxCommand, type NginxTestError, testConfigFile } from './nginx-commands.ts'
+import { createReloadFailureCheck, hasWorker, killProcessGroup, listWorkers, waitForExit } from './nginx-proc.ts'
+
+export { detectNginxVersion } from './nginx-commands.ts' // MOVED
 
 /** How to run nginx. */
-export interface NginxOptions {
-  readonly binary: string
-  /** nginx's prefix (`-p`), against which relative paths are resolved. */
-  readonly runDir: string
+export interface NginxOptions extends NginxCommand {
   readonly log: Log
   /** Called when nginx exits unexpectedly. */
   readonly onExit: (status: string) => void
-}
-
-/** The error message of a failed `nginx -t`, and the line number in it, if there is one. */
-export interface NginxTestError {
-  readonly message: string
-  readonly line: number | undefined
 }
 
 /** A handle on the master process. `pid` is `undefined` while nginx is not running. */
@@ -71,11 +63,11 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
   // that is still starting has no workers either, and SIGHUP would terminate it.
   let hasHadWorkers = false
   // Reports whether the latest reload has failed. Each `reload` assigns a new function.
-  let hasReloadFailed = (): boolean => false
+  let reloadFailureCheck = (): boolean => false
   // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
   const supervise = (supervised: Master): void => {
     master = supervised
-    hasReloadFailed = () => false
+    reloadFailureCheck = () => false
     hasHadWorkers = false
     let checksWithoutWorker = 0
     const timer = setInterval(() => {
@@ -101,7 +93,7 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     get pid() {
       return master?.pid
     },
-    testConfig: (file) => testFile(options, file),
+    testConfig: (file) => testConfigFile(options, file),
     start: async (file) => {
       isExitExpected = false
       supervise(await startMaster(options, file))
@@ -110,10 +102,10 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     reload: () => {
       hasHadWorkers = true
       if (master === undefined) return
-      hasReloadFailed = createReloadFailureCheck(master.pid)
+      reloadFailureCheck = createReloadFailureCheck(master.pid)
       signalMaster(master.pid, 'SIGHUP')
     },
-    hasReloadFailed: () => hasReloadFailed(),
+    hasReloadFailed: () => reloadFailureCheck(),
     quit: async (limitMs) => {
       const quitting = master
       isExitExpected = true
@@ -173,53 +165,4 @@ function startMaster(options: NginxOptions, file: string): Promise<Master> {
     )
     resolve({ pid: child.pid ?? 0, unref: () => child.unref(), exitStatus })
   })
-}
-
-function baseArgs(options: NginxOptions, file: string): string[] {
-  // `-e stderr` covers errors that occur before nginx has read the `error_log` directive.
-  return ['-p', options.runDir, '-c', file, '-e', 'stderr']
-}
-
-async function testFile(options: NginxOptions, file: string): Promise<NginxTestError | undefined> {
-  // Capture the output in a file. `nginx -t` opens the logs by path, and opening /dev/stdout or /dev/stderr fails if
-  // they are the sockets that Node uses as pipes.
-  const outputFile = `${file}.log`
-  writeFileSync(outputFile, '', { mode: 0o600 })
-  const output = openSync(outputFile, 'a')
-  const [code, signal] = await new Promise<readonly [number | null, string | null]>((resolve, reject) => {
-    const args = ['-t', '-q', ...baseArgs(options, file)]
-    const child = startProgram(options.binary, args, { stdio: ['ignore', 'ignore', output], timeout: 120_000 }, reject)
-    closeSync(output)
-    child?.once('exit', (...status) => resolve(status))
-  })
-  if (code === 0) return undefined
-  if (signal === 'SIGKILL' || signal === 'SIGTERM') throw new Error(`nginx -t was stopped by ${signal}`)
-  const text = readFileSync(outputFile, 'utf8') || `nginx -t ended with ${signal ?? `status ${code}`} and no message`
-  const emergMessage = /\[emerg\] (?:\d+#\d+: )?(.*)/.exec(text)?.[1]
-  const message = (emergMessage ?? text.trim()).slice(0, 500)
-  const line = new RegExp(`${escapeRegExp(file)}:(\\d+)`).exec(message)?.[1]
-  return { message: message.replaceAll(file, 'nginx.conf'), line: line === undefined ? undefined : Number(line) }
-}
-
-function escapeRegExp(text: string): string {
-  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
-}
-
-/**
- * Returns the version of an nginx binary, such as `1.26.3`. Returns `undefined` if the binary cannot run; starting
- * nginx reports that error later.
- */
-export async function detectNginxVersion(binary: string, log?: Log): Promise<string | undefined> {
-  // The version is read only once and affects the configuration, so retry while the machine is short of resources.
-  while (true) {
-    try {
-      const { stderr, signal } = await runCommand(binary, ['-v'])
-      if (signal !== 'SIGKILL') return /\d+\.\d+\.\d+/.exec(stderr)?.[0]
-    } catch (error) {
-      const isRetryable = error instanceof CommandError && error.isRetryable
-      if (!isRetryable) return undefined
-    }
-    log?.warn('nginx -v could not run to its end, retrying')
-    await sleep(1000, undefined, { ref: false })
-  }
 }

@@ -1,12 +1,12 @@
 // Limits old nginx workers, which keep running after a reload until their sessions (open requests and connections) end.
-// This file measures their age and memory, and stops those that `workersToStop` selects: the ones that have outlived
-// `worker-shutdown-timeout` or, if that is not set, exceed a memory budget or a maximum number of old workers.
+// This file measures their age and memory, and orders those to stop that `workersToStop` returns: the ones that have
+// outlived `worker-shutdown-timeout` or, if that is not set, exceed a memory budget or a maximum number of old workers.
 
 import { totalmem } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
 import { readTextOrEmpty } from '@kubewire/daemon-kit/internal'
 import { type MemoryUse, type OldWorker, oldWorkerBudgetBytes, workersToStop } from '@kubewire/nginx-gen/internal'
-import { listWorkers } from './running-nginx.ts'
+import { listWorkers } from './nginx-proc.ts'
 
 interface Reporting {
   readonly log: Log
@@ -15,11 +15,12 @@ interface Reporting {
 
 export interface OldWorkerLimiter {
   /**
-   * Stops the old workers that exceed a limit, and returns the remaining ones. `timeout` is `worker-shutdown-timeout`.
-   * `masterPids` are the PIDs of the nginx master processes. Call it after each reload and every few seconds.
+   * Orders the old workers that exceed a limit to stop, and returns the remaining ones. `timeout` is
+   * `worker-shutdown-timeout`. `masterPids` are the PIDs of the nginx master processes. Call it after each reload and
+   * every few seconds.
    */
   enforceLimits(masterPids: readonly number[], timeout: string): readonly OldWorker[]
-  /** Reports whether the worker has been selected to stop. Workers learn the answer when they poll the controller. */
+  /** Reports whether the worker has been ordered to stop. Workers learn the answer when they poll the controller. */
   isStopping(pid: number): boolean
 }
 
@@ -31,13 +32,14 @@ interface NginxPids {
 }
 
 /**
- * How long a selected worker has to stop by itself. After that, the next check sends it SIGTERM. The worker needs up to
- * a second to poll the controller, and two more to close its client connections and then its backend connections.
+ * How long a worker that is ordered to stop has to do so by itself. After that, the next check sends it SIGTERM. The
+ * worker needs up to a second to poll the controller, and two more to close its client connections and then its backend
+ * connections.
  */
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions itself,
+ * Creates the limiter. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions itself,
  * so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it is used only for the
  * other workers and for those that do not stop in time.
  */
@@ -64,8 +66,8 @@ export function createOldWorkerLimiter(
     return { master, oldWorkerPids, currentWorkerPids }
   }
   const measureOldWorkers = ({ oldWorkerPids, currentWorkerPids }: NginxPids, nowMs: number): OldWorker[] => {
-    // `isFromLatestReload` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. With
-    // four current workers, these are assumed to be the last four old ones.
+    // `isFromLatestReload` marks the workers that the most recent reload replaced, which `workersToStop` spares for a
+    // while. With four current workers, these are assumed to be the last four old ones.
     const firstLatest = oldWorkerPids.length - currentWorkerPids.length
     return oldWorkerPids.map((pid, at) => ({
       pid,
@@ -74,7 +76,7 @@ export function createOldWorkerLimiter(
       isFromLatestReload: at >= firstLatest,
     }))
   }
-  const check: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
+  const enforceLimits: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
     const nowMs = performance.now()
     followUpStopOrders(nowMs)
     const nginxInstances = masterPids.map(listNginxPids)
@@ -88,8 +90,8 @@ export function createOldWorkerLimiter(
     const memory = measureMemoryUse(
       nginxInstances.flatMap(({ master, currentWorkerPids }) => [master, ...currentWorkerPids]),
     )
-    const stopped = workersToStop(oldWorkers, memory, timeout)
-    for (const { pid, memoryBytes, ageMs } of stopped) {
+    const toStop = workersToStop(oldWorkers, memory, timeout)
+    for (const { pid, memoryBytes, ageMs } of toStop) {
       const logFields = {
         pid,
         seconds: Math.round(ageMs / 1000),
@@ -104,12 +106,12 @@ export function createOldWorkerLimiter(
       stopOrderedAtMs.set(pid, nowMs)
       if (!endsOwnSessions(pid)) terminate(pid)
     }
-    controllerMetrics.recordOldWorkers(oldWorkers.length - stopped.length, stopped.length)
+    controllerMetrics.recordOldWorkers(oldWorkers.length - toStop.length, toStop.length)
     return oldWorkers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
   }
   const tryEnforceLimits: OldWorkerLimiter['enforceLimits'] = (masterPids, timeout) => {
     try {
-      return check(masterPids, timeout)
+      return enforceLimits(masterPids, timeout)
     } catch (error) {
       log.warn('failed to look at the nginx workers, retrying', { error: String(error) })
       return []

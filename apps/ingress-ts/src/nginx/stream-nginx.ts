@@ -42,10 +42,15 @@ export function createStreamNginx(
   busyPorts: BusyPorts,
 ): StreamNginx {
   const { runDir, configFile } = files
+  // Three variables track which configuration the workers run. With configuration A running and B being loaded:
+  //
+  //                                     loadedConfig  lastConfirmedConfig  unconfirmedIds
+  //   before the reload                 A             A                    none
+  //   during it, or after it failed     undefined     A                    B's ID, as B may take effect late
+  //   after it failed on a busy port    A             A                    B's ID
+  //   after a worker has reported B     B             B                    none
   let loadedConfig = runningNginx?.configText
-  // The last configuration that a worker was seen to run. Unlike `loadedConfig`, it is kept during a reload.
   let lastConfirmedConfig = loadedConfig
-  // The IDs of the configurations that were sent to nginx after `lastConfirmedConfig`. Any of them may have taken effect late.
   const unconfirmedIds = new Set<string | undefined>()
   const nginx = createNginxProcess({ ...options, runDir }, runningNginx?.pid)
   // Looks for ports that another process uses. nginx's own ports would look busy too, so the search excludes those of
@@ -56,8 +61,8 @@ export function createStreamNginx(
     if (runningText !== undefined) await busyPorts.probeConfigPorts(failedText, runningText)
   }
   // If a busy port caused the failure, nginx should still run the previous configuration, unless a worker reports a
-  // newer ID. The next configuration omits that port and may equal `loadedConfig`, in which case the caller can skip a reload
-  // that would end the UDP sessions.
+  // newer ID. The next configuration omits that port and may equal `loadedConfig`, in which case the caller can skip a
+  // reload that would end the UDP sessions.
   const restoreLoadedIfPortIsBusy = async (failedText: string): Promise<void> => {
     const hasBusyPort = parseListenDirectives(failedText).some(({ protocolAndPort }) => busyPorts.has(protocolAndPort))
     if (!hasBusyPort) return

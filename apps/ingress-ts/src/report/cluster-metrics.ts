@@ -9,8 +9,9 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { buildOrphanSeries, createIsSeriesServed, listServedCertificates } from './model-metrics.ts'
-import { isRejectedSetting } from './problem-reporter.ts'
+import { createIsSeriesServed, listServedCertificates } from './model-metrics.ts'
+import { buildOrphanSeries } from './orphan-ingresses.ts'
+import { isRejectedSetting } from './problem-classes.ts'
 
 export interface ClusterMetrics {
   /**
@@ -54,7 +55,7 @@ export function createClusterMetrics(
         if (requestMetrics !== undefined) isServed = createIsSeriesServed(model)
       }
       isStale = false
-      // Remove the request series and the admission webhook's counters (`pruneAdmissionCounters`) of what is no longer served.
+      // Remove the request series and the admission webhook's counters of what is no longer served.
       requestMetrics?.removeObsoleteSeries(isServed)
       metrics.pruneAdmissionCounters((key) => quarantine.lastGood.ingresses.has(key))
       metrics.setQuarantinedIngresses(quarantine.list('ingress').map(({ ingress }) => ingressLabelsOf(ingress)))

@@ -1,6 +1,6 @@
 // Writes the statuses of Gateway API objects while this replica is the leader. The statuses describe the configuration
-// that nginx has accepted, which comes from `Pipeline`, the configuration generator. To "check" an object is to compute
-// its status and write it if it differs. Routes can be numerous, so only those that may have changed are checked.
+// that nginx has accepted, which comes from `Pipeline`, the configuration generator. Routes can be numerous, so only
+// those that may have changed are reconciled. Objects of other kinds, such as Gateways, are reconciled in every pass.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
@@ -21,11 +21,12 @@ export interface GatewayStatusWriterParts {
 }
 
 export interface GatewayStatusWriter {
-  /**
-   * Schedules a check of these routes, given as `KIND namespace/name`, or of all routes if `routeKeys` is undefined. Objects
-   * of other kinds are checked every time.
-   */
-  scheduleReconcile(routeKeys: readonly string[] | undefined): void
+  /** Schedules a pass that includes all routes. */
+  reconcileAll(): void
+  /** Schedules a pass that includes these routes, given as `KIND namespace/name`. */
+  reconcileRoutes(routeKeys: readonly string[]): void
+  /** Schedules a pass without adding any route to it. */
+  reconcileGateways(): void
   /** Sets the controller's load balancer addresses, which Ingress statuses list and Gateways may share. */
   setAddresses(addresses: readonly LoadBalancerIngress[]): void
   /**
@@ -50,12 +51,20 @@ export function createGatewayStatusWriter({
    * key is the cached `metadata` object, so an entry no longer matches once the cache has a newer version.
    */
   const writtenStatuses = new WeakMap<object, string>()
-  const scheduleReconcile = (routeKeys: readonly string[] | undefined): void => {
-    // A replica that is not the leader does not track changed routes, so it checks all routes if it becomes the leader.
-    if (routeKeys === undefined || !isLeader()) staleRoutes = undefined
-    else for (const key of routeKeys) staleRoutes?.add(key)
+  const reconcileAll = (): void => {
+    staleRoutes = undefined
     if (isLeader()) loop.markDirty()
   }
+  const reconcileRoutes = (routeKeys: readonly string[]): void => {
+    if (isLeader()) {
+      for (const key of routeKeys) staleRoutes?.add(key)
+      loop.markDirty()
+    } else {
+      // Only the leader tracks changed routes, so this replica reconciles all routes if it becomes the leader.
+      staleRoutes = undefined
+    }
+  }
+  const reconcileGateways = (): void => reconcileRoutes([])
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
     const { metadata = {}, apiVersion = '' } = object
     if (!isLeader()) return
@@ -65,8 +74,8 @@ export function createGatewayStatusWriter({
       subresource: 'status',
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
-      // The write queue does not retry a 409 Conflict, so schedule a new check of this object.
-      if (error instanceof WatchError && error.status?.code === 409) scheduleReconcile([`${kind} ${keyOf(object)}`])
+      // The write queue does not retry a 409 Conflict, so reconcile this object again.
+      if (error instanceof WatchError && error.status?.code === 409) reconcileRoutes([`${kind} ${keyOf(object)}`])
       throw error
     })
     writtenStatuses.set(metadata, serializeStatus(object.status))
@@ -94,14 +103,15 @@ export function createGatewayStatusWriter({
     }
     const wasReconciled = (object: PendingApiWrite['objectRef']): boolean =>
       reconciledRoutes === undefined || !object.kind.endsWith('Route') || reconciledRoutes.has(printRef(object))
-    // Replace the pending writes of the objects just checked. The queue keeps those of the other routes.
+    // Replace the pending writes of the objects just reconciled. The queue keeps those of the other routes.
     queue.replacePending(writes, wasReconciled)
   })
   return {
-    scheduleReconcile,
+    reconcileAll,
+    reconcileRoutes,
+    reconcileGateways,
     setAddresses(newAddresses) {
-      // `check([])` adds no route, but it schedules a pass, and every pass checks the Gateways.
-      if (!deepEqual(addresses, newAddresses)) scheduleReconcile([])
+      if (!deepEqual(addresses, newAddresses)) reconcileGateways()
       addresses = newAddresses
     },
     hasWrittenStatusOver: ({ metadata = {} }) => writtenStatuses.has(metadata),

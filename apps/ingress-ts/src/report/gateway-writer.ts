@@ -12,7 +12,7 @@ import type { StateChange } from '../cluster/cluster-state.ts'
 import { createGatewayStatusWriter } from './gateway-status-writer.ts'
 import { createWriteLoop } from './write-loop.ts'
 import { writeObject } from './write-object.ts'
-import type { PendingApiWrite } from './write-queue.ts'
+import type { PendingApiWrite, WriteQueue } from './write-queue.ts'
 
 export interface GatewayWriterParts {
   readonly cluster: Cluster
@@ -39,37 +39,89 @@ export interface GatewayWriter {
   close(): Promise<void>
 }
 
-export function createGatewayWriter({ cluster, log, pipeline, controllerService }: GatewayWriterParts): GatewayWriter {
+export function createGatewayWriter(parts: GatewayWriterParts): GatewayWriter {
+  const { cluster, log, pipeline, controllerService } = parts
   let isLeader = false
-  // `statusWriter.scheduleReconcile` schedules a status check of the listed routes, or of all routes for `undefined`. Objects of other
-  // kinds, such as Gateways, are checked every time, even for `[]`.
   const statusWriter = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
-  const serviceLoop = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
-    // The model describes what nginx serves. The empty list selects no routes, because they are not needed here.
-    const model = pipeline.acceptedState([])?.model
-    // Gateways get their own Services only with `--gateway-service-type`.
-    if (model?.options.gateway?.serviceType === undefined) return
-    const snapshot = pipeline.view.snapshot()
-    const writes = [
-      // Every replica writes the EndpointSlices, so that a rollout need not wait for a new leader.
-      ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
-      ...(isLeader ? planGatewayServices(model, snapshot) : []),
-    ]
-    queue.replacePending(
-      writes.map((write) => ({
-        objectRef: refOf(write.object),
-        fingerprint: JSON.stringify(write),
-        send: () => writeObject(cluster, write),
-      })),
-    )
-  })
-  // With `isLastReplicaStopping`, the writes remove this controller's finalizer from the GatewayClasses.
-  const finalizerWrites = ({
-    isLastReplicaStopping,
-  }: {
-    readonly isLastReplicaStopping: boolean
-  }): readonly PendingApiWrite[] =>
-    planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map((object) => {
+  const serviceLoop = createWriteLoop('the Service or ports of a Gateway', log, (queue) =>
+    queueServiceWrites(queue, parts, isLeader),
+  )
+  const finalizerLoop = createWriteLoop('the finalizer of a GatewayClass', log, (queue) =>
+    queue.replacePending(isLeader ? planFinalizerWrites(parts, { isLastReplicaStopping: false }) : []),
+  )
+  return {
+    onLeadershipChange: (leads) => {
+      isLeader = leads
+      statusWriter.reconcileAll()
+      finalizerLoop.markDirty()
+      serviceLoop.markDirty()
+    },
+    onAddresses: statusWriter.setAddresses,
+    onConfigAccepted: ({ routes, haveGatewaysChanged }) => {
+      if (haveGatewaysChanged) {
+        serviceLoop.markDirty()
+        statusWriter.reconcileAll()
+      } else if (routes.length > 0) statusWriter.reconcileRoutes(routes)
+    },
+    onChange: ({ kind, key, previousIfSameConfig }) => {
+      // The change `kinds` means that the set of watched Gateway API kinds has changed.
+      if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizerLoop.markDirty()
+      // `previousIfSameConfig`, the object before the change, is set only if the spec is unchanged, as in a status
+      // update. Reconcile that status again, unless this writer made the update itself. Ingress statuses have their own
+      // writer.
+      const isStatusUpdate = previousIfSameConfig !== undefined && kind !== 'ingresses'
+      if (isStatusUpdate && !statusWriter.hasWrittenStatusOver(previousIfSameConfig))
+        statusWriter.reconcileRoutes([`${previousIfSameConfig.kind} ${key}`])
+      if (kind !== 'services' && kind !== 'endpointSlices') return
+      // `key` is `namespace/name`, and the names of the Services of Gateways start with `gateway-`.
+      const affectsGateways = key === controllerService || key.includes('/gateway-')
+      if (!affectsGateways) return
+      serviceLoop.markDirty()
+      statusWriter.reconcileGateways()
+    },
+    removeClassFinalizers: async () => {
+      isLeader = false
+      await finalizerLoop.close()
+      await Promise.all(planFinalizerWrites(parts, { isLastReplicaStopping: true }).map(({ send }) => send()))
+    },
+    close: async () => {
+      await Promise.all([statusWriter.close(), serviceLoop.close(), finalizerLoop.close()])
+    },
+  }
+}
+
+/** Queues the writes of the Services and EndpointSlices that expose Gateways. */
+function queueServiceWrites(
+  queue: WriteQueue,
+  { cluster, pipeline, controllerService }: GatewayWriterParts,
+  isLeader: boolean,
+): void {
+  // The model describes what nginx serves. The empty list selects no routes, because they are not needed here.
+  const model = pipeline.acceptedState([])?.model
+  // Gateways get their own Services only with `--gateway-service-type`.
+  if (model?.options.gateway?.serviceType === undefined) return
+  const snapshot = pipeline.view.snapshot()
+  const writes = [
+    // Every replica writes the EndpointSlices, so that a rollout need not wait for a new leader.
+    ...planGatewaySlices(snapshot, model.options.gateway, controllerService),
+    ...(isLeader ? planGatewayServices(model, snapshot) : []),
+  ]
+  queue.replacePending(
+    writes.map((write) => ({
+      objectRef: refOf(write.object),
+      fingerprint: JSON.stringify(write),
+      send: () => writeObject(cluster, write),
+    })),
+  )
+}
+
+/** Returns the patches of the GatewayClasses. With `isLastReplicaStopping`, they remove this controller's finalizer. */
+function planFinalizerWrites(
+  { cluster, pipeline }: GatewayWriterParts,
+  { isLastReplicaStopping }: { readonly isLastReplicaStopping: boolean },
+): readonly PendingApiWrite[] {
+  return planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map(
+    (object) => {
       const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
       const path = resourcePath(gatewayResource('GatewayClass', object.apiVersion?.split('/')[1] ?? 'v1'), { name })
       const body = { metadata: { resourceVersion, finalizers } }
@@ -78,46 +130,6 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
         fingerprint: JSON.stringify(body),
         send: () => cluster.request({ method: 'PATCH', path, contentType: 'application/merge-patch+json', body }),
       }
-    })
-  const finalizers = createWriteLoop('the finalizer of a GatewayClass', log, (queue) =>
-    queue.replacePending(isLeader ? finalizerWrites({ isLastReplicaStopping: false }) : []),
+    },
   )
-  return {
-    onLeadershipChange: (leads) => {
-      isLeader = leads
-      statusWriter.scheduleReconcile(undefined)
-      finalizers.markDirty()
-      serviceLoop.markDirty()
-    },
-    onAddresses: statusWriter.setAddresses,
-    onConfigAccepted: ({ routes: changed, haveGatewaysChanged }) => {
-      if (haveGatewaysChanged) {
-        serviceLoop.markDirty()
-        statusWriter.scheduleReconcile(undefined)
-      } else if (changed.length > 0) statusWriter.scheduleReconcile(changed)
-    },
-    onChange: ({ kind, key, previousIfSameConfig }) => {
-      // The change `kinds` means that the set of watched Gateway API kinds has changed.
-      if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
-      // `previousIfSameConfig`, the object before the change, is set only if the spec is unchanged, as in a status update. Check
-      // that status again, unless this writer made the update itself. Ingress statuses have their own writer.
-      const isStatusUpdate = previousIfSameConfig !== undefined && kind !== 'ingresses'
-      if (isStatusUpdate && !statusWriter.hasWrittenStatusOver(previousIfSameConfig))
-        statusWriter.scheduleReconcile([`${previousIfSameConfig.kind} ${key}`])
-      if (kind !== 'services' && kind !== 'endpointSlices') return
-      // `key` is `namespace/name`, and the names of the Services of Gateways start with `gateway-`.
-      const affectsGateways = key === controllerService || key.includes('/gateway-')
-      if (!affectsGateways) return
-      serviceLoop.markDirty()
-      statusWriter.scheduleReconcile([])
-    },
-    removeClassFinalizers: async () => {
-      isLeader = false
-      await finalizers.close()
-      await Promise.all(finalizerWrites({ isLastReplicaStopping: true }).map(({ send }) => send()))
-    },
-    close: async () => {
-      await Promise.all([statusWriter.close(), serviceLoop.close(), finalizers.close()])
-    },
-  }
 }

@@ -8,6 +8,7 @@ import { addedEntries, type Pipeline } from '@kubewire/nginx-gen/internal'
 import { findInvolvedObject } from './event-object.ts'
 import type { EventWriter } from './events.ts'
 import { createLogLimiter } from './log-limiter.ts'
+import { eventReason, isMissingBackend, levelOf, summaryMessageOf } from './problem-classes.ts'
 import { explainRejections } from './rejections.ts'
 import { suggestFix } from './suggest-fix.ts'
 
@@ -25,8 +26,8 @@ export interface ProblemReporter {
 }
 
 /**
- * The interval between calls of `reportDeferredProblems`. Objects that are applied together arrive within this time, so their order
- * causes no warning.
+ * The interval between calls of `reportDeferredProblems`. Objects that are applied together arrive within this time, so
+ * their order causes no warning.
  */
 export const problemPollMs = 500
 
@@ -48,7 +49,8 @@ export function createProblemReporter(
     const level = levelOf(problem)
     const summaryMessage = summaryMessageOf(problem)
     const fix = suggestFix(problem, flags)
-    // Beyond the rate limit, a problem is logged only at debug level, and `limiter.logDueSummaries` counts it in a summary.
+    // Beyond the rate limit, a problem is logged only at debug level, and `limiter.logDueSummaries` counts it in a
+    // summary.
     const isLogged = summaryMessage === undefined || limiter.shouldLog(summaryMessage, level, printRef(problem.object))
     log[isLogged ? level : 'debug'](printProblem(problem), fix === undefined ? {} : { fix })
     const reason = eventReason(problem)
@@ -70,58 +72,11 @@ export function createProblemReporter(
         // Report the problem only if it still exists. `getAllUntracked` returns a table's current values for a key.
         if (configProblems.getAllUntracked(key).length + diagnostics.getAllUntracked(key).length > 0) report(problem)
       }
+      // `addedEntries` returns the table's entries that are new since its last `commit`.
       dueAtNextPoll = [...newlyDeferred, ...addedEntries(diagnostics).map(([, problem]) => problem)]
       newlyDeferred = []
-      // `addedEntries` returns the table's entries that are new since its last `commit`.
       diagnostics.commit()
       limiter.logDueSummaries()
     },
   }
-}
-
-/** Reports whether the problem means that a value in the controller's ConfigMap is not applied. */
-export function isRejectedSetting({ code, severity }: Problem): boolean {
-  return code === 'NGX_SETTING_VALUE' || (code === 'NGX_SETTING_UNAVAILABLE' && severity === 'error')
-}
-
-function isMissingBackend({ code, reason }: Problem): boolean {
-  return code === 'NGX_BACKEND' || reason === 'BackendNotFound'
-}
-
-/**
- * Returns the log level. It is normal for a cluster to have Ingresses that belong to another controller, so those are
- * logged only as information, even though their IngressClass has the name that this controller uses.
- */
-function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
-  if (reason === 'OtherController') return 'info'
-  return severity === 'error' ? 'error' : 'warn'
-}
-
-/**
- * Returns the summary message for a problem that can affect thousands of objects at once, or `undefined` if the problem
- * is not rate-limited.
- */
-function summaryMessageOf(problem: Problem): string | undefined {
-  if (isMissingBackend(problem)) return 'more backends name a Service or port that does not exist'
-  if (problem.code === 'NGX_NO_ENDPOINTS') return 'more Services have no ready endpoint'
-  if (problem.reason === 'OtherController') return 'more Ingresses belong to another controller'
-  return problem.code === 'NGX_INGRESS_NOT_SELECTED' ? 'more Ingresses are ignored because of their class' : undefined
-}
-
-/**
- * Returns the Event's reason, or `undefined` for no Event. Tenants cannot read the controller's log, so a problem that
- * they must fix gets an Event. Missing endpoints and certificates get none, because they usually appear without
- * intervention.
- */
-function eventReason(problem: Problem): string | undefined {
-  const { object, severity, code } = problem
-  const isIngressError = object.kind === 'Ingress' && severity === 'error'
-  if (isRejectedSetting(problem) || isIngressError)
-    return code.startsWith('NGX_ANNOTATION') ? 'AnnotationParsingFailed' : 'Rejected'
-  if (object.kind.endsWith('Route') && severity === 'error') return problem.reason ?? 'Rejected'
-  if (object.kind === 'Ingress' && code === 'NGX_BACKEND') return 'BackendNotFound'
-  if (['NGX_CONFLICT', 'NGX_HOST_OWNED', 'NGX_DESTINATION', 'NGX_CANARY'].includes(code)) return 'Ignored'
-  if (object.kind === 'Secret' && code === 'NGX_CERTIFICATE') return 'Ignored'
-  const isIgnoredAnnotation = code === 'NGX_ANNOTATION_VALUE' || code === 'NGX_ANNOTATION_UNAVAILABLE'
-  return object.kind === 'Ingress' && isIgnoredAnnotation ? 'Ignored' : undefined
 }

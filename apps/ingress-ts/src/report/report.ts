@@ -68,13 +68,7 @@ export function createReporter(
       events.record({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
   let previousKind: SyncReport['kind'] | undefined
-  // The messages of the last `rejected` and `failed` results. When a retry repeats one, it is logged at debug level.
-  let lastRejection: string | undefined
-  let lastFailure: string | undefined
-  const reportFailure = (reason: string): void => {
-    metrics.recordReload(false, [])
-    events.record({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
-  }
+  const failures = createFailureReporter(context)
   const report = (result: SyncReport): void => {
     switch (result.kind) {
       // nginx now serves the desired configuration, with or without a reload.
@@ -82,7 +76,7 @@ export function createReporter(
         reportAccepted(result)
         break
       case 'reloaded': {
-        lastFailure = undefined
+        failures.forgetLastFailure()
         const reasons = result.reasons.join('; ')
         log.info(result.causes.includes('start') ? 'nginx started' : 'nginx reloaded', { reasons })
         metrics.recordReload(true, result.causes)
@@ -95,14 +89,9 @@ export function createReporter(
         metrics.setConfigHash(fnv1aHash(result.text))
         log.info('took over the running nginx without a reload')
         break
-      // `nginx -t` failed. The same message counts as a repeat only if a sync has failed since the last reload.
-      case 'rejected': {
-        const level = lastFailure !== undefined && result.message === lastRejection ? 'debug' : 'error'
-        lastRejection = result.message
-        log[level]('nginx rejected the configuration, searching for the cause', { message: result.message })
-        reportFailure(result.message)
+      case 'rejected':
+        failures.reportRejection(result.message)
         break
-      }
       case 'quarantined':
         reportQuarantine(context, pipeline, result.entry)
         break
@@ -115,7 +104,7 @@ export function createReporter(
           file: result.file,
           message: result.message,
         })
-        reportFailure(`${result.file}: ${result.message}`)
+        failures.recordFailedReload(`${result.file}: ${result.message}`)
         break
       case 'unread-secrets':
         if (previousKind !== 'unread-secrets')
@@ -123,20 +112,11 @@ export function createReporter(
         break
       // Sending data such as endpoints to the running nginx failed. It is reported like a failed reload.
       case 'push-failed':
-        reportFailure(messageOf(result.error))
+        failures.recordFailedReload(messageOf(result.error))
         break
-      case 'failed': {
-        const level = result.failures > 1 && messageOf(result.error) === lastFailure ? 'debug' : 'error'
-        lastFailure = messageOf(result.error)
-        log[level]('sync failed, retrying; nginx keeps its current configuration', {
-          error: lastFailure,
-          failures: result.failures,
-        })
-        // When nginx rejects a configuration and no object can be identified as the cause, the same attempt reports
-        // `rejected` and then `failed`. Count it only once.
-        if (previousKind !== 'rejected') reportFailure(lastFailure)
+      case 'failed':
+        failures.reportFailedSync(result, previousKind)
         break
-      }
     }
     previousKind = result.kind
   }
@@ -147,6 +127,50 @@ export function createReporter(
     warnAboutExpiry(listServedCertificates(model), wallClockMs())
   }
   return { report, refreshMetrics, reportDeferredProblems: problemReporter.reportDeferredProblems }
+}
+
+/** Reports failures. When a retry repeats a message, it is logged only at debug level. */
+interface FailureReporter {
+  /** Counts a failed reload, and writes an Event on the controller's Pod. */
+  recordFailedReload(reason: string): void
+  /** Reports that `nginx -t` failed. */
+  reportRejection(message: string): void
+  /** Reports that a sync failed. `previousKind` is the kind of the result that came before. */
+  reportFailedSync(result: Extract<SyncReport, { kind: 'failed' }>, previousKind: SyncReport['kind'] | undefined): void
+  /** Called after a successful reload. */
+  forgetLastFailure(): void
+}
+
+function createFailureReporter(context: ReporterContext): FailureReporter {
+  const { log, events, controllerMetrics } = context
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: context.pod }
+  let lastRejection: string | undefined
+  let lastFailure: string | undefined
+  const recordFailedReload = (reason: string): void => {
+    controllerMetrics.recordReload(false, [])
+    events.record({ object: pod, type: 'Warning', reason: 'RELOAD', message: `Error reloading NGINX: ${reason}` })
+  }
+  return {
+    recordFailedReload,
+    reportRejection: (message) => {
+      // The same message counts as a repeat only if a sync has failed since the last reload.
+      const level = lastFailure !== undefined && message === lastRejection ? 'debug' : 'error'
+      lastRejection = message
+      log[level]('nginx rejected the configuration, searching for the cause', { message })
+      recordFailedReload(message)
+    },
+    reportFailedSync: ({ error, failures }, previousKind) => {
+      const level = failures > 1 && messageOf(error) === lastFailure ? 'debug' : 'error'
+      lastFailure = messageOf(error)
+      log[level]('sync failed, retrying; nginx keeps its current configuration', { error: lastFailure, failures })
+      // When nginx rejects a configuration and no object can be identified as the cause, the same attempt reports
+      // `rejected` and then `failed`. Count it only once.
+      if (previousKind !== 'rejected') recordFailedReload(lastFailure)
+    },
+    forgetLastFailure: () => {
+      lastFailure = undefined
+    },
+  }
 }
 
 function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pipeline, entry: QuarantineEntry): void {

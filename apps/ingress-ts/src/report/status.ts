@@ -1,56 +1,34 @@
-// Runs the leader election, and on the leader writes the controller's addresses to `status.loadBalancer` of the served
-// Ingresses. It runs only if `--update-status` is on. The addresses come from `--publish-status-address` or
-// `--publish-service`, or else from the Nodes that run the controller's Pods.
+// Writes the controller's addresses to `status.loadBalancer` of the served Ingresses, while this replica is the leader.
+// It runs only if `--update-status` is on.
 //
-// A "full check" reads the addresses and compares them with the status of every Ingress. The leader makes one at the
-// start of each `--status-update-interval`. In between, `scheduleReconcile` has it check the Ingresses that have changed.
+// A full reconcile reads the addresses and compares them with the status of every Ingress. The leader makes one at the
+// start of each `--status-update-interval`. In between, it reconciles only the Ingresses passed to `scheduleReconcile`.
 
-import { type Log, systemClock } from '@kubewire/daemon-kit'
-import { type Cluster, resourcePath, runAsLeader, WatchError } from '@kubewire/informer'
-import { Ingresses, Nodes, Pods, Services } from '@kubewire/informer/resources'
-import {
-  deepEqual,
-  type Ingress,
-  keyOf,
-  type LoadBalancerIngress,
-  type Node,
-  objectKey,
-  type Pod,
-  refOf,
-  type Service,
-} from '@kubewire/kube-model'
-import { statusAddresses } from '@kubewire/nginx-gen'
-import { isLastReplica, replicaSelector } from '@kubewire/nginx-gen/internal'
+import { systemClock } from '@kubewire/daemon-kit'
+import { deepEqual, type Ingress, keyOf, type LoadBalancerIngress, objectKey, refOf } from '@kubewire/kube-model'
+import { isLastReplica } from '@kubewire/nginx-gen/internal'
 import { limitParallel } from '../cluster/limit-parallel.ts'
+import { type ElectionParts, runElection } from './leader-election.ts'
+import { fetchStatusAddresses, listControllerPods, type StatusAddressParts } from './status-addresses.ts'
+import { writeIngressStatus } from './write-ingress-status.ts'
 import { createWriteQueue, type PendingApiWrite } from './write-queue.ts'
 
 /** The settings and callbacks of the status writer. */
-export interface IngressStatusWriterParts {
-  readonly cluster: Cluster
-  readonly pod: { readonly name: string; readonly namespace: string }
+export interface IngressStatusWriterParts extends StatusAddressParts, ElectionParts {
   /** Returns the Ingresses that are currently served, limited to `ingressKeys` if given. */
   readonly servedIngresses: (ingressKeys?: ReadonlySet<string>) => readonly Ingress[]
-  /** The value of `--publish-status-address`, or empty. */
-  readonly publishStatusAddress: string
-  /** The `namespace/name` of `--publish-service`, or empty. */
-  readonly publishService: string
-  /** The value of `--report-node-internal-ip-address`. */
-  readonly usesInternalAddresses: boolean
   readonly intervalMs: number
   /** The value of `--update-status-on-shutdown`. */
   readonly clearsOnShutdown: boolean
-  /** The Lease's name and duration, or `undefined` if leader election is disabled. */
-  readonly election: { readonly id: string; readonly ttlMs: number } | undefined
   readonly onLeadershipChange: (isLeader: boolean) => void
   readonly onAddresses?: ((addresses: readonly LoadBalancerIngress[]) => void) | undefined
   /** Called when the leader shuts down and no other replica is running. It removes the GatewayClass finalizers. */
   readonly onLastReplicaStopping?: (() => Promise<void>) | undefined
-  readonly log: Log
 }
 
 export interface IngressStatusWriter {
   /**
-   * Triggers a status check of these Ingresses. Without `ingressKeys`, reads the addresses again and checks all
+   * Reconciles the status of these Ingresses. Without `ingressKeys`, reads the addresses again and reconciles all
    * Ingresses.
    */
   scheduleReconcile(ingressKeys?: readonly string[]): void
@@ -68,7 +46,7 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
   // `scheduleReconcile` aborts this controller to end the leader's sleep early.
   let sleepInterrupter = new AbortController()
   let isFullReconcileDue = true
-  // The `namespace/name` of the Ingresses to check next, unless a full check is due.
+  // The `namespace/name` of the Ingresses to reconcile next, unless a full reconcile is due.
   let changedKeys = new Set<string>()
   // Runs while this replica is the leader.
   const lead = async (signal: AbortSignal): Promise<void> => {
@@ -100,14 +78,14 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
       try {
         if (isFullReconcile) {
           addresses = await fetchStatusAddresses(parts).catch((error: unknown) => {
-            // No Ingress gets checked now, so the next check must be a full one too.
+            // No Ingress is reconciled now, so the next reconcile must be a full one too.
             isFullReconcileDue = true
             throw error
           })
           parts.onAddresses?.(addresses)
         }
         const writes = planStatusWrites(parts, addresses, writtenAddressesByUid, isFullReconcile ? undefined : keys)
-        // Replace the pending writes of the Ingresses that were just checked. The queue keeps those of the others.
+        // Replace the pending writes of the Ingresses that were just reconciled. The queue keeps those of the others.
         queue.replacePending(writes, ({ namespace, name }) => isFullReconcile || keys.has(objectKey(namespace, name)))
         lastError = undefined
       } catch (error) {
@@ -146,79 +124,10 @@ export function createIngressStatusWriter(parts: IngressStatusWriterParts): Ingr
   }
 }
 
-async function runElection(
-  parts: IngressStatusWriterParts,
-  signal: AbortSignal,
-  lead: (signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  const { election, cluster, pod } = parts
-  if (election === undefined) return lead(signal)
-  const seconds = election.ttlMs / 1000
-  let lastError = { message: '', atMs: 0 }
-  const onError = ({ message }: WatchError): void => {
-    // Log a repeated error only at debug level. The election retries several times per TTL, so if the error recurs
-    // after more than a TTL, an attempt succeeded in between, and the error counts as new.
-    const isRepeat = message === lastError.message && systemClock.nowMs() - lastError.atMs < election.ttlMs
-    lastError = { message, atMs: systemClock.nowMs() }
-    parts.log[isRepeat ? 'debug' : 'error'](
-      'failed to read or write the Lease, retrying; only its holder writes statuses',
-      {
-        lease: `${pod.namespace}/${election.id}`,
-        error: message,
-      },
-    )
-  }
-  await runAsLeader(
-    cluster,
-    {
-      name: election.id,
-      namespace: pod.namespace,
-      identity: pod.name,
-      leaseDurationSeconds: seconds,
-      renewDeadlineSeconds: seconds / 2,
-      retryPeriodSeconds: seconds / 4,
-      signal,
-      onError,
-    },
-    lead,
-  )
-}
-
-async function fetchStatusAddresses(parts: IngressStatusWriterParts): Promise<readonly LoadBalancerIngress[]> {
-  // Without either flag, the addresses are those of the Nodes that run the controller's Pods.
-  const needsPods = parts.publishStatusAddress === '' && parts.publishService === ''
-  const [namespace = '', name = ''] = parts.publishService.split('/')
-  const service =
-    name === '' ? undefined : await getIfExists<Service>(parts.cluster, resourcePath(Services, { namespace, name }))
-  // Fail instead of returning no addresses, so that the existing statuses, which may be correct, are kept.
-  if (name !== '' && service === undefined) throw new Error(`the Service ${parts.publishService} does not exist`)
-  const pods = needsPods ? await listControllerPods(parts) : []
-  const nodes = pods.length === 0 ? [] : await listAll<Node>(parts.cluster, resourcePath(Nodes))
-  return statusAddresses({
-    published: parts.publishStatusAddress,
-    service,
-    pods,
-    nodes,
-    usesInternalAddresses: parts.usesInternalAddresses,
-  })
-}
-
-// Returns the controller's replicas: the Pods with the same labels as its own, apart from revision labels such as
-// `pod-template-hash`.
-async function listControllerPods({ cluster, pod }: IngressStatusWriterParts): Promise<readonly Pod[]> {
-  const ownPod = await getIfExists<Pod>(cluster, resourcePath(Pods, pod))
-  if (ownPod === undefined) {
-    const fix = 'correct POD_NAME and POD_NAMESPACE, or outside a Pod set --publish-status-address'
-    throw new Error(`the controller's Pod ${pod.namespace}/${pod.name} does not exist; ${fix}`)
-  }
-  const labelSelector = replicaSelector(ownPod)
-  if (labelSelector === undefined) return [ownPod]
-  return listAll<Pod>(cluster, resourcePath(Pods, { namespace: pod.namespace }), { labelSelector })
-}
-
 /**
- * Returns a write for each served Ingress whose status differs from `addresses`. It skips an Ingress if `writtenAddressesByUid` shows
- * that it was already given these addresses. A write that succeeds records itself in `writtenAddressesByUid`.
+ * Returns a write for each served Ingress whose status differs from `addresses`. It skips an Ingress if
+ * `writtenAddressesByUid` shows that it was already given these addresses. A write that succeeds records itself in
+ * `writtenAddressesByUid`.
  */
 function planStatusWrites(
   parts: IngressStatusWriterParts,
@@ -236,48 +145,10 @@ function planStatusWrites(
       objectRef: refOf(ingress, 'Ingress'),
       fingerprint,
       send: () =>
-        writeIngressStatus(parts, ingress, addresses).then(() => writtenAddressesByUid.set(idOf(ingress), fingerprint)),
+        writeIngressStatus(parts.cluster, ingress, addresses).then(() =>
+          writtenAddressesByUid.set(idOf(ingress), fingerprint),
+        ),
     }))
-}
-
-/** The clusters where RBAC allows `update` but not `patch` on Ingress statuses, as the roles of ingress-nginx do. */
-const clustersWithoutPatch = new WeakSet<Cluster>()
-
-/** Sets the status with PATCH, or with GET and PUT if PATCH is forbidden. */
-async function writeIngressStatus(
-  parts: IngressStatusWriterParts,
-  ingress: Ingress,
-  addresses: readonly LoadBalancerIngress[],
-): Promise<void> {
-  const { name = '', namespace = '' } = ingress.metadata ?? {}
-  const path = resourcePath(Ingresses, { namespace, name, subresource: 'status' })
-  const status = { loadBalancer: { ingress: addresses } }
-  const patchIfAllowed = async (): Promise<boolean> => {
-    const contentType = 'application/merge-patch+json'
-    try {
-      await parts.cluster.request({ method: 'PATCH', path, contentType, body: { status } })
-      return true
-    } catch (error) {
-      if (error instanceof WatchError && error.status?.code === 403) return false
-      throw error
-    }
-  }
-  try {
-    if (!clustersWithoutPatch.has(parts.cluster)) {
-      const isPatched = await patchIfAllowed()
-      if (isPatched) return
-    }
-    const current = await parts.cluster.request<Ingress>({
-      method: 'GET',
-      path: resourcePath(Ingresses, { namespace, name }),
-    })
-    await parts.cluster.request({ method: 'PUT', path, body: { ...current, status } })
-    clustersWithoutPatch.add(parts.cluster)
-  } catch (error) {
-    // The 403 for PATCH may have been temporary, so try PATCH again next time.
-    clustersWithoutPatch.delete(parts.cluster)
-    throw error
-  }
 }
 
 // COMPAT: statuses are cleared only if there is exactly one address and no other replica (ingress-nginx 1.15
@@ -297,20 +168,4 @@ async function notifyIfLastReplica(parts: IngressStatusWriterParts): Promise<voi
 
 async function checkIsLastReplica(parts: IngressStatusWriterParts): Promise<boolean> {
   return isLastReplica(parts.pod.name, await listControllerPods(parts))
-}
-
-async function getIfExists<T>(cluster: Cluster, path: string): Promise<T | undefined> {
-  return cluster.request<T>({ method: 'GET', path }).catch((error: unknown) => {
-    if (error instanceof WatchError && error.status?.code === 404) return undefined
-    throw error
-  })
-}
-
-async function listAll<T>(
-  cluster: Cluster,
-  path: string,
-  query: { readonly labelSelector?: string } = {},
-): Promise<readonly T[]> {
-  const list = await cluster.request<{ readonly items?: readonly T[] }>({ method: 'GET', path, query })
-  return list.items ?? []
 }

@@ -10,7 +10,7 @@ import { limitByNamespace } from '../cluster/limit-parallel.ts'
 /** A pending write. The queue keeps at most one per object. */
 export interface PendingApiWrite {
   readonly objectRef: ObjectRef
-  /** Identifies what is written. If a failed write is queued again with the same content, it keeps its back-off. */
+  /** Identifies what is written. If a failed write is queued again with the same fingerprint, it keeps its back-off. */
   readonly fingerprint: string
   readonly send: () => Promise<unknown>
 }

@@ -53,7 +53,7 @@ export async function serveSessions(
     // An empty response makes the worker keep its previous decisions and try again.
     if (currentRules === undefined) return ''
     const endMs = performance.now() + timeSliceMs
-    // `outcome.answer` is for the worker. The other fields, such as the newly denied sessions, are for the report.
+    // `outcome.answer` is for the worker. The other fields, such as the newly denied sessions, are for `reporter`.
     const outcome = reauthorizer.answer(
       request,
       instructionsFor(request.pid),

@@ -33,7 +33,7 @@ const eventBatchWindowMs = 4000
 /** The maximum number of causes that one Event lists. */
 const maxCauses = 5
 
-/** Creates the report and registers its metrics. */
+/** Creates the reporter and registers its metrics. */
 export function createSessionReporter({
   metrics,
   labels,
@@ -74,8 +74,8 @@ export function createSessionReporter({
       for (const [reason, count] of request.endedCountsByCause)
         if (count > 0) endedCounter.inc({ ...labels, reason }, count)
     },
-    // `newDenials` has an entry for each session whose grace period begins now. `stuckSessionReasons` lists the reasons for denying
-    // HTTP/2 streams that cannot be ended, because their connection also carries other requests.
+    // `newDenials` has an entry for each session whose grace period begins now. `stuckSessionReasons` lists the reasons
+    // for denying HTTP/2 streams that cannot be ended, because their connection also carries other requests.
     recordResponse: ({ answer, newDenials, stuckSessionReasons }) => {
       // The first revoked session starts the timer for the Event.
       if (newDenials.length > 0 && revokedCountByCause.size === 0)

@@ -18,16 +18,14 @@ import { createSyncController, type SyncController } from '../sync/controller.ts
 import { createStreamRuntime, type StreamRuntime } from './start-streams.ts'
 import type { WatchedInputs } from './start-watching.ts'
 
-/**
- * The inputs of `createNginxRuntime`. `inheritedHttpNginx` and `inheritedStreamNginx` are the HTTP and TCP/UDP nginx that a previous
- * controller left running, if any.
- */
 export interface NginxRuntimeParts extends WatchedInputs {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
   /** Carries events, such as an exit of nginx, to the sync controller. */
   readonly syncEvents: SyncEventChannels
+  /** The HTTP nginx that a previous controller left running, if any. */
   readonly inheritedHttpNginx: RunningNginx | undefined
+  /** The same for the TCP/UDP nginx. */
   readonly inheritedStreamNginx: RunningNginx | undefined
 }
 
@@ -66,14 +64,13 @@ export function createNginxRuntime(context: DaemonContext, parts: NginxRuntimePa
   )
   // After a rejected push, `data-lost` makes the controller push all data again.
   const onPushResult = trackPushFailures(context, () => syncEvents.nginxFailures$.next('data-lost'))
-  // With `--dynamic=false`, everything is in nginx.conf, so the "static" push sends nothing.
+  // With `--dynamic=false`, everything is in nginx.conf, so there is nothing to push.
   const controlClient = flags.dynamic
     ? createControlClient({ path: files.controlSocket, token: files.controlToken }, onPushResult)
     : createNoOpControlClient(() => nginx.pid)
   const onPortsChanged = (): void => streamPortsChanged$.next()
   const streams = createStreamRuntime(context, {
     ...parts,
-    inheritedHttpNginx: parts.inheritedStreamNginx,
     controlClient,
     onPortsChanged,
     beforeRestart,

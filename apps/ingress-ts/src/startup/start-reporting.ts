@@ -3,7 +3,8 @@
 // - log lines, Events and metrics for each sync, that is, each update of nginx to match the cluster
 // - the Unix sockets on which nginx sends request metrics and OpenTelemetry spans
 // - the writers of Ingress and Gateway API statuses
-// - the owner writer. With `--host-ownership`, a host name belongs to one namespace, which it records in a ConfigMap.
+// - the writer of the ConfigMap that records which namespace owns each host name, for `--host-ownership`
+// - a timer that drops obsolete metric series, and cached Secrets that nothing refers to
 //
 // The `Pipeline` generates nginx's configuration, and provides the state that is reported.
 
@@ -31,37 +32,20 @@ type Reporting = Omit<Reporter, 'reportDeferredProblems'> & {
   readonly onStreamPortsChanged: () => void
 }
 
-/** Starts the reporter and the writers. The caller must close `ingressStatusWriter` before it stops the sync controller. */
+/**
+ * Starts the reporter and the writers. The caller must close `ingressStatusWriter` before it stops the sync controller.
+ */
 export async function startReporting(
   context: DaemonContext,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
 ): Promise<Reporting> {
-  const { flags, cluster, log, shutdown } = context
+  const { log, shutdown } = context
   const requestMetrics = await startRequestMetrics(context, join(runDir, 'metrics.sock'))
   const reporter = createReporter(context, pipeline, requestMetrics)
   const spans = createSpanQueue(context, () => pipeline.settings?.baseModel.settings)
   const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
   shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))
-  // The Service that selects the controller's Pods. Its endpoints are copied to the Services of Gateways.
-  const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
-  const gatewayWriter = flags['enable-gateway-api']
-    ? createGatewayWriter({ cluster, log, pipeline, controllerService })
-    : undefined
-  if (gatewayWriter !== undefined) shutdown.defer('Gateway API writer', () => gatewayWriter.close())
-  const hostOwnersWriter = createHostOwnersWriter(cluster, pipeline, log)
-  shutdown.defer('record of host owners', () => hostOwnersWriter.close())
-  const ingressStatusWriter = startIngressStatusWriter(context, pipeline, gatewayWriter, hostOwnersWriter)
-  // Without --update-status there is no leader election, so every replica writes the ConfigMap that records who owns
-  // each host name.
-  if (ingressStatusWriter === undefined) hostOwnersWriter.onLeadershipChange(true)
-  state.changes$.subscribe((change) => {
-    gatewayWriter?.onChange(change)
-    // `scheduleReconcile` makes the status writer check an Ingress, which `report` does after a sync. An update of only the status
-    // triggers no sync, so it needs a `scheduleReconcile` here. Such an update has `previousIfSameConfig` set.
-    if (change.kind === 'ingresses' && change.previousIfSameConfig !== undefined)
-      ingressStatusWriter?.scheduleReconcile([change.key])
-    if (change.kind === 'services' && change.key === flags['publish-service']) ingressStatusWriter?.scheduleReconcile()
-  })
+  const { gatewayWriter, hostOwnersWriter, ingressStatusWriter } = startApiWriters(context, state, pipeline)
   setInterval(() => {
     state.dropUnreferencedSecrets((key) => pipeline.dependsOn({ kind: 'secrets', key }))
     reporter.refreshMetrics()
@@ -81,6 +65,37 @@ export async function startReporting(
   // change of Gateways.
   const onStreamPortsChanged = (): void => gatewayWriter?.onConfigAccepted({ routes: [], haveGatewaysChanged: true })
   return { report, refreshMetrics: reporter.refreshMetrics, ingressStatusWriter, onStreamPortsChanged }
+}
+
+interface ApiWriters {
+  readonly gatewayWriter: GatewayWriter | undefined
+  readonly hostOwnersWriter: HostOwnersWriter
+  readonly ingressStatusWriter: IngressStatusWriter | undefined
+}
+
+/** Starts the writers that the flags enable, and notifies them of changes in the cluster. */
+function startApiWriters(context: DaemonContext, state: ClusterState, pipeline: Pipeline): ApiWriters {
+  const { flags, cluster, log, shutdown } = context
+  // The Service that selects the controller's Pods. Its endpoints are copied to the Services of Gateways.
+  const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
+  const gatewayWriter = flags['enable-gateway-api']
+    ? createGatewayWriter({ cluster, log, pipeline, controllerService })
+    : undefined
+  if (gatewayWriter !== undefined) shutdown.defer('Gateway API writer', () => gatewayWriter.close())
+  const hostOwnersWriter = createHostOwnersWriter(cluster, pipeline, log)
+  shutdown.defer('record of host owners', () => hostOwnersWriter.close())
+  const ingressStatusWriter = startIngressStatusWriter(context, pipeline, gatewayWriter, hostOwnersWriter)
+  // Without --update-status there is no leader election, so every replica writes the ConfigMap that records who owns
+  // each host name.
+  if (ingressStatusWriter === undefined) hostOwnersWriter.onLeadershipChange(true)
+  state.changes$.subscribe((change) => {
+    gatewayWriter?.onChange(change)
+    // An update of only an Ingress's status (`previousIfSameConfig` is set) triggers no sync, so reconcile it here.
+    if (change.kind === 'ingresses' && change.previousIfSameConfig !== undefined)
+      ingressStatusWriter?.scheduleReconcile([change.key])
+    if (change.kind === 'services' && change.key === flags['publish-service']) ingressStatusWriter?.scheduleReconcile()
+  })
+  return { gatewayWriter, hostOwnersWriter, ingressStatusWriter }
 }
 
 async function startRequestMetrics(context: DaemonContext, socket: string): Promise<RequestMetrics | undefined> {

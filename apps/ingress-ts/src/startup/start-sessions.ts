@@ -13,9 +13,9 @@ import type { DaemonContext } from '../daemon-context.ts'
 import { createLeakCorrection } from '../metrics/leaked-connections.ts'
 import { registerNginxMetrics } from '../metrics/nginx-metrics.ts'
 import type { NginxFiles } from '../nginx/nginx-files.ts'
-import { createOldWorkerLimiter } from '../nginx/old-workers.ts'
+import { createOldWorkerLimiter, type OldWorkerLimiter } from '../nginx/old-workers.ts'
 import { serveSessions } from '../sessions/serve-sessions.ts'
-import { createSessionReporter } from '../sessions/session-report.ts'
+import { createSessionReporter, type SessionReporter } from '../sessions/session-report.ts'
 import { collectCrashedWorkers, reauthorizesSessions } from '../sessions/worker-files.ts'
 import type { NginxRuntime } from './start-applying.ts'
 
@@ -30,8 +30,8 @@ export interface SessionSupervisor {
 
 const checkIntervalMs = 5000
 /**
- * For this long after a call of `closeRevokedHttp2`, the workers are told to close HTTP/2 connections with a revoked stream. A
- * worker that has such a stream polls the controller every second.
+ * For this long after a call of `closeRevokedHttp2`, the workers are told to close HTTP/2 connections with a revoked
+ * stream. A worker that has such a stream polls the controller every second.
  */
 const closeRevokedForMs = 5000
 
@@ -42,24 +42,14 @@ export async function startSessionSupervisor(
   { pipeline, files }: { readonly pipeline: Pipeline; readonly files: NginxFiles },
 ): Promise<SessionSupervisor> {
   const { log, shutdown } = context
-  const { nginx, streams, syncReports$ } = nginxRuntime
+  const { syncReports$ } = nginxRuntime
   const reporter = createSessionReporter(context)
   const checkForCrashedWorkers = registerProcessMetrics(context, nginxRuntime, files)
 
   const oldWorkerLimiter = createOldWorkerLimiter(context, (pid) => reauthorizesSessions(files.sessionsDir, pid))
   const checkWorkers = (): void => {
     checkForCrashedWorkers()
-    const settings = pipeline.settings?.baseModel.settings
-    const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
-    const remainingOldWorkers = oldWorkerLimiter.enforceLimits(masters, settings?.['worker-shutdown-timeout'] ?? '0')
-    if (!settings?.['end-refused-sessions']) return
-    // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
-    // grace period, tell the operator how to kill it.
-    for (const { pid, ageMs } of remainingOldWorkers) {
-      if (ageMs < sessionGraceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
-      const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
-      reporter.warnNotEnded(text, `sh -c 'kill ${pid}'`)
-    }
+    limitOldWorkers({ nginxRuntime, pipeline, files, oldWorkerLimiter, reporter })
   }
   const timer = setInterval(checkWorkers, checkIntervalMs).unref()
   shutdown.signal.addEventListener('abort', () => clearInterval(timer))
@@ -90,9 +80,33 @@ export async function startSessionSupervisor(
   }
 }
 
+interface OldWorkerParts {
+  readonly nginxRuntime: NginxRuntime
+  readonly pipeline: Pipeline
+  readonly files: NginxFiles
+  readonly oldWorkerLimiter: OldWorkerLimiter
+  readonly reporter: SessionReporter
+}
+
+/** Stops the old workers that exceed a limit, and warns about remaining ones that cannot end revoked sessions. */
+function limitOldWorkers({ nginxRuntime, pipeline, files, oldWorkerLimiter, reporter }: OldWorkerParts): void {
+  const { nginx, streams } = nginxRuntime
+  const settings = pipeline.settings?.baseModel.settings
+  const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
+  const remainingOldWorkers = oldWorkerLimiter.enforceLimits(masters, settings?.['worker-shutdown-timeout'] ?? '0')
+  if (!settings?.['end-refused-sessions']) return
+  // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
+  // grace period, tell the operator how to kill it.
+  for (const { pid, ageMs } of remainingOldWorkers) {
+    if (ageMs < sessionGraceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
+    const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
+    reporter.warnNotEnded(text, `sh -c 'kill ${pid}'`)
+  }
+}
+
 /**
  * Registers the process metrics of both nginx instances, and returns the function that checks for crashed workers.
- * nginx keeps counting the connections of a crashed worker as open, so `leak` subtracts them from the gauges.
+ * nginx keeps counting the connections of a crashed worker as open, so `leakCorrection` subtracts them from the gauges.
  */
 function registerProcessMetrics(
   { metrics, labels, log }: DaemonContext,

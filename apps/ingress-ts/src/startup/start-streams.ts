@@ -30,7 +30,7 @@ interface StreamParts {
   readonly controlClient: NginxControlClient
   readonly busyPorts: BusyPorts
   /** The TCP/UDP nginx that a previous controller left running, if any. */
-  readonly inheritedHttpNginx: RunningNginx | undefined
+  readonly inheritedStreamNginx: RunningNginx | undefined
   /** Called after nginx has exited and before it is started again, to recreate the links in the run directory. */
   readonly beforeRestart: () => void
   /** Called when the set of served ports has changed. */
@@ -100,7 +100,7 @@ export function createStreamRuntime(context: DaemonContext, parts: StreamParts):
   const nginx = createStreamNginx(
     { binary: flags['nginx-binary'], log, onExit },
     files,
-    parts.inheritedHttpNginx,
+    parts.inheritedStreamNginx,
     parts.busyPorts,
   )
   const sync = createStreamSync({

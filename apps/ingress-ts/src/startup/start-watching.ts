@@ -21,8 +21,9 @@ export interface WatchedInputs {
 }
 
 /**
- * Starts the informers, without waiting for their caches to sync. Object changes are emitted by `state.changes$`. Other
- * changes go to the RxJS Subjects in `syncEvents`, because the loop that updates nginx is created later.
+ * Starts the informers, without waiting for their caches to sync. Object changes are emitted by
+ * `clusterState.changes$`. Other changes go to the RxJS Subjects in `syncEvents`, because the loop that updates nginx
+ * is created later.
  */
 export async function startWatching(
   { flags, cluster, log, shutdown }: DaemonContext,

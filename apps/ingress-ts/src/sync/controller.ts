@@ -18,6 +18,7 @@ import {
 import type { ClusterState } from '../cluster/cluster-state.ts'
 import type { NameResolver } from '../names/name-resolver.ts'
 import type { RunningNginx } from '../nginx/running-nginx.ts'
+import { createConfigTester } from './config-tester.ts'
 import { createConfigLoader, type NginxParts, retryPush } from './handover.ts'
 import type { StreamSync } from './stream-sync.ts'
 
@@ -43,7 +44,7 @@ export interface SyncController {
   close(): Promise<void>
 }
 
-/** Creates the controller. It does nothing until the first change is noted. */
+/** Creates the controller. It does nothing until the first call of `notifyChange`. */
 export function createSyncController(parts: SyncControllerParts): SyncController {
   const { pipeline, clusterState, resolver, files, nginx, controlClient, flags, streams } = parts
   // What `/syncz` shows. `versions` has the resource version of each watched kind, and `reasons` says why nginx was
@@ -73,7 +74,7 @@ export function createSyncController(parts: SyncControllerParts): SyncController
     // to true makes the synchronizer generate it again, with what has arrived. `changedExternalNames` lists the host
     // names of all ExternalName Services if that list has changed. `hasStarted` is true after the first sync.
     waitForDependencies: async (changedExternalNames, hasStarted) => {
-      // `streams.note` starts an update of the TCP/UDP nginx, which need not wait for the HTTP sync.
+      // Start an update of the TCP/UDP nginx, which need not wait for the HTTP sync.
       if (hasStarted) streams.syncIfChanged()
       const dnsLookups = changedExternalNames && resolver.keepResolved(changedExternalNames)
       // Wait for DNS only before nginx has started, when the wait delays no other update.
@@ -85,7 +86,6 @@ export function createSyncController(parts: SyncControllerParts): SyncController
     writeFiles: files.writeFiles,
     pushChange: (change) => retryPush(parts, () => controlClient.pushChange(change), reportPushFailure),
     pushAll: (data) => retryPush(parts, () => controlClient.pushAll(data), reportPushFailure),
-    // Finds the regular expressions that do not compile.
     refusedPatterns: controlClient.findInvalidRegexes,
     test: tester.test,
     // Provides `reload` and `amendReload`. The timeout of a reload depends on how long `nginx -t` took.
@@ -131,46 +131,6 @@ export function createSyncController(parts: SyncControllerParts): SyncController
       await Promise.all([synchronizer.close(), streams.close()])
       clearTimeout(wakeTimer)
       clearInterval(tickTimer)
-    },
-  }
-}
-
-interface ConfigTester {
-  /**
-   * Runs `nginx -t` on a candidate configuration. Resolves to `undefined` on success, or else to the error, with the
-   * text of the line that it refers to in `statement`.
-   */
-  readonly test: SyncEffects['test']
-  /** Returns the duration of the last successful test. */
-  readonly lastDurationMs: () => number
-}
-
-function createConfigTester({ files, nginx, streams }: SyncControllerParts): ConfigTester {
-  let durationMs = 0
-  // Concurrent tests each need their own file. These are the names that no test is using.
-  const freeFiles: string[] = []
-  let fileCount = 0
-  return {
-    lastDurationMs: () => durationMs,
-    test: async (candidate) => {
-      const file = freeFiles.pop() ?? `${files.candidateFile}.${fileCount++}`
-      try {
-        // A port can move from the TCP/UDP nginx to the HTTP nginx, as when a Gateway adds an HTTPS listener to a TLS
-        // port. The TCP/UDP nginx must close it first, or the reload that follows this test would fail.
-        await streams.waitForPortsReleased(candidate.text)
-        await files.writeFiles(candidate.files)
-        await files.writeCandidate(candidate.text, file)
-        const startMs = systemClock.nowMs()
-        const rejection = await nginx.testConfig(file)
-        if (rejection === undefined) {
-          durationMs = systemClock.nowMs() - startMs
-          return undefined
-        }
-        const statement = rejection.line === undefined ? undefined : candidate.text.split('\n')[rejection.line - 1]
-        return { ...rejection, statement: statement?.trim() }
-      } finally {
-        freeFiles.push(file)
-      }
     },
   }
 }

@@ -1,10 +1,16 @@
-// Loads a new configuration into the nginx that serves HTTP, by starting or reloading it. `planHandoverSteps` chooses the
-// steps and their order; this file carries them out. It also exports `retryPush`.
+// Loads a new configuration into the nginx that serves HTTP, by starting or reloading it. Also retries failed pushes.
 //
 // nginx keeps its dynamic data (backends, certificates and routes) in Lua shared dictionaries, which the controller
 // updates over a control socket without a reload. Such an update is a "push". nginx can outlive a controller process,
 // and accepts pushes only from its "owner", the process that took over last. At a start or reload, the routes are
 // instead handed over in the routes file, which nginx reads together with nginx.conf.
+//
+// `planHandoverSteps` chooses the steps of a load, and this file carries them out:
+//
+// - Start: remove-sockets, write-files, start, take-over.
+// - Reload: check-owner, write-files, reload.
+// - Reload of an nginx that another controller started: push-data, write-files, reload, await-old-workers, take-over.
+// - A reload that recreates shared dictionaries has seed before reload, and also ends in await-old-workers, take-over.
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -46,7 +52,7 @@ interface PendingReload {
 
 /**
  * Creates `reload`, which starts or reloads nginx, and `amendReload`, which adds later route changes to a reload in
- * progress. `testMs` returns the duration of the last successful `nginx -t`.
+ * progress. `lastTestDurationMs` returns the duration of the last successful `nginx -t`.
  */
 export function createConfigLoader(
   parts: NginxParts,

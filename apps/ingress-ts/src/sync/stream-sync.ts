@@ -2,8 +2,8 @@
 // writes the tables, which are files of endpoints that nginx reads for each new session. The process loop starts,
 // reloads and stops nginx. They are separate so that an endpoint change never waits for a reload.
 //
-// A "stream" is a TCP or UDP port that nginx proxies. `WantedStreamConfig` is one version of the desired state: the `text`
-// of nginx.conf, the `tables`, and whether there are any streams. Each version passes through three stages:
+// A "stream" is a TCP or UDP port that nginx proxies. `WantedStreamConfig` is one version of the desired state: the
+// `text` of nginx.conf, the `tables`, and whether there are any streams. Each version passes through three stages:
 //
 // 1. `desiredStreams()`: it has been generated.
 // 2. `writtenStreams`: its tables have been written, or no nginx needs them.
@@ -26,7 +26,7 @@ export interface StreamSyncParts {
   readonly clock?: Clock
 }
 
-/** An event of the sync loops. `acceptedStreams` means that nginx now serves these streams. */
+/** An event of the sync loops. `accepted` means that nginx now serves these streams. */
 export type StreamReport =
   | { readonly kind: 'started' | 'reloaded' | 'stopped' }
   | { readonly kind: 'accepted'; readonly streams: WantedStreamConfig }
@@ -63,12 +63,12 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
   let nextReloadMs = 0
-  // A stopped nginx counts as up to date if there are no streams to serve.
-  const isServed = ({ text, hasStreams }: WantedStreamConfig): boolean =>
+  // Whether nginx runs this version's nginx.conf, or is stopped and has no streams to serve.
+  const matchesNginx = ({ text, hasStreams }: WantedStreamConfig): boolean =>
     nginx.pid === undefined ? !hasStreams : nginx.loadedConfig === text
-  const acceptIfServed = (): void => {
+  const acceptIfMatching = (): void => {
     if (writtenStreams === undefined || writtenStreams === acceptedStreams) return
-    if (!isServed(writtenStreams)) return
+    if (!matchesNginx(writtenStreams)) return
     acceptedStreams = writtenStreams
     report({ kind: 'accepted', streams: writtenStreams })
   }
@@ -89,7 +89,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       else break
     }
     await requireOwnership()
-    if (signal.aborted || writtenStreams === undefined || isServed(writtenStreams)) return
+    if (signal.aborted || writtenStreams === undefined || matchesNginx(writtenStreams)) return
     const kind = nginx.pid === undefined ? 'started' : 'reloaded'
     await nginx.load(writtenStreams.text)
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
@@ -100,7 +100,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const stopWhenEmpty = async (signal: AbortSignal): Promise<void> => {
     const isUnused = (): boolean => {
       if (signal.aborted || nginx.pid === undefined) return false
-      return writtenStreams?.hasStreams === false && isServed(writtenStreams)
+      return writtenStreams?.hasStreams === false && matchesNginx(writtenStreams)
     }
     if (!isUnused()) return
     // The reload that removed the last port left the open sessions in the old workers, so wait for those to exit. A
@@ -126,7 +126,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const processLoop = createRetryingLoop(async (signal) => {
     await startOrReload(signal)
     hasExited = false
-    acceptIfServed()
+    acceptIfMatching()
     await stopWhenEmpty(signal)
   })
   const tableLoop = createRetryingLoop(async () => {
@@ -137,9 +137,9 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       nginx.files.writeTables(next.tables)
     }
     writtenStreams = next
-    acceptIfServed()
+    acceptIfMatching()
     const mustStop = !next.hasStreams && nginx.pid !== undefined
-    if (!isServed(next) || mustStop) processLoop.markDirty()
+    if (!matchesNginx(next) || mustStop) processLoop.markDirty()
   })
   return {
     syncIfChanged: () => {
@@ -159,7 +159,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       while (usesNeededPort() && clock.nowMs() < untilMs) await clock.sleep(portPollMs)
     },
     isUpToDate: () =>
-      acceptedStreams !== undefined && acceptedStreams === desiredStreams() && isServed(acceptedStreams),
+      acceptedStreams !== undefined && acceptedStreams === desiredStreams() && matchesNginx(acceptedStreams),
     whyNotServing: async () => {
       if (acceptedStreams === undefined) return 'the streams are not served yet'
       // The check applies only if streams have been served and are still wanted. So a first stream that cannot be

@@ -7,15 +7,18 @@ import type { DaemonContext } from '../daemon-context.ts'
 import type { BatchConsumer } from '../nginx/serve-batches.ts'
 import type { BatchingSpanExporter, SpanRow } from './spans.ts'
 
-/** `consumeBatch` receives a batch of spans, one per row. `countDropped` receives the number of spans that a worker discarded. */
+/**
+ * `consumeBatch` receives a batch of spans, one per row. `countDropped` receives the number of spans that a worker
+ * discarded.
+ */
 export interface SpanQueue extends BatchConsumer<SpanRow> {
   /** Exports the queued spans, and shuts the exporter down. */
   close(): Promise<void>
 }
 
 /**
- * Creates the queue. `currentSettings` returns the ConfigMap settings, or `undefined` before the controller has first read
- * them. Spans are dropped until then.
+ * Creates the queue. `currentSettings` returns the ConfigMap settings, or `undefined` before the controller has first
+ * read them. Spans are dropped until then.
  */
 export function createSpanQueue(
   { log, metrics, labels }: Pick<DaemonContext, 'log' | 'metrics' | 'labels'>,
@@ -29,7 +32,8 @@ export function createSpanQueue(
   const countSpans = (result: 'exported' | 'dropped', spans: number): void => {
     if (spans > 0) counter.inc({ ...labels, result }, spans)
   }
-  // The active exporter, which resolves to `undefined` if it failed to start. `settingsKey` is its tracing settings as JSON.
+  // The active exporter, which resolves to `undefined` if it failed to start. `settingsKey` is its tracing settings as
+  // JSON.
   let activeExporter:
     | { readonly settingsKey: string; readonly exporter: Promise<BatchingSpanExporter | undefined> }
     | undefined
