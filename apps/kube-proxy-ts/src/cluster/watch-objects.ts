@@ -26,7 +26,8 @@ export interface WatchedObjects {
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
  */
 export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ProxyServeOptions): WatchedObjects {
-  // `pagedListOptions` loads the initial objects with a paged list, which the API server compresses, instead of a stream.
+  // `pagedListOptions` loads the initial objects with a paged list, which the API server compresses, instead of a
+  // stream.
   const options = { ...pagedListOptions, resyncPeriodMs: configuration.configSyncPeriodMs }
   const services = createLoggingInformer<Service>('Service', createServiceSource(cluster), log, options)
   const slices = createLoggingInformer<EndpointSlice>(

@@ -31,7 +31,7 @@ export async function readConfigFile(path: string): Promise<ProxyConfigFile> {
 }
 
 /**
- * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `findRestartBlockers` finds an obstacle.
+ * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `findRestartBlockers` finds any.
  * Other changes are only logged and reported to `onRestartPending`.
  */
 export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void } {

@@ -36,8 +36,7 @@ export function withSyncSucceeded(health: ProxyHealth, family: string, nowMs: nu
 }
 
 /**
- * Records a sync request. If one is already pending, its earlier time is kept. `hasNoServices` says that the family has no
- * Services.
+ * Records a sync request. If one is already pending, its earlier time is kept.
  */
 export function withSyncQueued(health: ProxyHealth, family: string, nowMs: number, hasNoServices = false): ProxyHealth {
   const current = health.families[family]
@@ -46,7 +45,7 @@ export function withSyncQueued(health: ProxyHealth, family: string, nowMs: numbe
   return { families: { ...health.families, [family]: { ...current, queuedAtMs, hasNoServices } } }
 }
 
-/** Reports whether the family is unused, or has no sync that has been pending for twice the sync period. */
+/** Reports whether the family has no Services, or has no sync that has been pending for twice the sync period. */
 function isFamilyHealthy(family: FamilyHealth, nowMs: number, syncPeriodMs: number): boolean {
   return family.hasNoServices || family.queuedAtMs === undefined || nowMs - family.queuedAtMs < 2 * syncPeriodMs
 }

@@ -28,8 +28,8 @@ export interface ServersOptions {
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
   // `/healthz` also fails while the node is not eligible for load balancer traffic, such as during its deletion.
-  // `/livez` ignores that, and passes `undefined`. `clock` is monotonic, so the last argument of `buildHealthResponse` is
-  // the offset that converts its times to wall-clock times for the response body.
+  // `/livez` ignores that, and passes `undefined`. `clock` is monotonic, so the last argument of `buildHealthResponse`
+  // is the offset that converts its times to wall-clock times for the response body.
   const currentResponse = (isEligible: boolean | undefined): HealthResponse =>
     buildHealthResponse(
       health(),
@@ -129,7 +129,7 @@ function printSliMetrics(pings: number, startSeconds: number): string {
 
 /**
  * Calls `listen` every five seconds until it succeeds. With `isFatal`, throws the first error instead. Returns
- * `undefined` if the signal aborts first. `name` is `healthzResponses` or `metrics`, and appears in the log.
+ * `undefined` if the signal aborts first. `name` is `healthz` or `metrics`, and appears in the log.
  */
 export async function listenUntilBound(
   name: string,

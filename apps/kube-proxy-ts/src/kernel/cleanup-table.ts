@@ -24,12 +24,12 @@ interface TableCleanup {
   readonly scope: CleanupScope
 }
 
-/** Converts an error thrown by a cleanup into a list with one leftover. */
+/** Converts an error thrown by a cleanup into a list with one failure. */
 export function toCleanupFailures(error: unknown): readonly CleanupFailure[] {
   return [{ reason: error instanceof Error ? error.message : String(error) }]
 }
 
-/** Reports whether packets may still reach any of the leftover rules. */
+/** Reports whether packets may still reach any of the rules that were not removed. */
 export function mayLeaveActiveRules(failures: readonly CleanupFailure[]): boolean {
   return failures.some(({ isUnreferenced }) => !isUnreferenced)
 }

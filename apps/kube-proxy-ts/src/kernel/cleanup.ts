@@ -2,6 +2,13 @@
 // shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other proxy
 // modes. IPVS and userspace mode are not supported by this proxy, so their chains are called "obsolete".
 //
+// iptables has two variants, legacy and nft, each with its own rules. What is removed depends on the active mode:
+//
+//   active mode         nftables table  iptables, active variant  iptables, other variant
+//   iptables            removed         obsolete chains only      removed
+//   nftables            kept            (none is active)          both removed
+//   none (`--cleanup`)  removed         (none is active)          both removed
+//
 // The cleanup functions resolve to a `CleanupFailure` for each removal that failed, so an empty list means success.
 // `toCleanupFailures` converts an error to such a result.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
@@ -20,7 +27,7 @@ import { throwIfInconclusive } from './throw-if-inconclusive.ts'
  * what could not be removed.
  *
  * @param scope - `all`, or `obsolete` for only the chains of IPVS and userspace mode
- * @param onListed - receives the listing of the rules that are about to be removed
+ * @param onRulesListed - receives the listing of the rules that are about to be removed
  */
 export async function cleanUpIptables(
   iptables: Iptables,

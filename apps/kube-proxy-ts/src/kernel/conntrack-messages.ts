@@ -31,8 +31,8 @@ const attributeTypeOffset = 2
 const notFound = -1
 
 /**
- * A UDP entry of a conntrack dump. `identifyingAttributes` reads the receive buffer, so it must be called before the next datagram
- * is received.
+ * A UDP entry of a conntrack dump. `identifyingAttributes` reads the receive buffer, so it must be called before the
+ * next datagram is received.
  */
 export interface DumpedEntry {
   readonly flow: TrackedFlow
@@ -59,7 +59,8 @@ export function encodeDumpRequest(family: IpFamily): Buffer {
 }
 
 /**
- * Encodes one delete request for each result of `DumpedEntry.identifyingAttributes`. The kernel replies only to requests that fail.
+ * Encodes one delete request for each result of `DumpedEntry.identifyingAttributes`. The kernel replies only to
+ * requests that fail.
  */
 export function encodeDeletions(family: IpFamily, identities: readonly string[]): Buffer {
   if (identities.includes('')) throw new Error('a deletion without a tuple would flush the table')
@@ -90,23 +91,31 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
 }
 
 /**
- * Decodes the attributes of one message, or returns `undefined` if it is not a UDP entry. Each of the two tuples,
- * original and reply, nests an IP attribute with the addresses, and a PROTO attribute with the protocol and the ports.
- * Attributes are referred to by their offset in `data`.
+ * Decodes the attributes of one message, or returns `undefined` if it is not a UDP entry. They form this tree:
+ *
+ *   TUPLE_ORIG, TUPLE_REPLY   one for each direction of the flow
+ *     IP                      SRC, DST
+ *     PROTO                   NUM, SRC_PORT, DST_PORT
+ *   ZONE, ID
+ *
+ * Attributes are referred to by their byte offset in `data`.
  */
 function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
-  const childOffset = (parent: number, type: number): number =>
-    parent === notFound ? notFound : findAttribute(data, valueOffset(parent), parent + data.readUInt16LE(parent), type)
-  const original = findAttribute(data, start, end, CTA.TUPLE_ORIG)
-  const reply = findAttribute(data, start, end, CTA.TUPLE_REPLY)
-  const originalProto = childOffset(original, CTA_TUPLE.PROTO)
-  if (reply === notFound || originalProto === notFound) return undefined
-  const protocol = data[valueOffset(childOffset(originalProto, CTA_PROTO.NUM))]
+  const childOffset = (parentOffset: number, type: number): number =>
+    parentOffset === notFound
+      ? notFound
+      : findAttribute(data, valueOffset(parentOffset), parentOffset + data.readUInt16LE(parentOffset), type)
+  const originalOffset = findAttribute(data, start, end, CTA.TUPLE_ORIG)
+  const replyOffset = findAttribute(data, start, end, CTA.TUPLE_REPLY)
+  const originalProtoOffset = childOffset(originalOffset, CTA_TUPLE.PROTO)
+  if (replyOffset === notFound || originalProtoOffset === notFound) return undefined
+  const protocol = data[valueOffset(childOffset(originalProtoOffset, CTA_PROTO.NUM))]
   if (protocol !== IPPROTO_UDP) return undefined
-  const port = (parent: number, type: number): number => data.readUInt16BE(valueOffset(childOffset(parent, type)))
-  const address = (tuple: number, type: number): string =>
-    printAddress(data, valueOffset(childOffset(childOffset(tuple, CTA_TUPLE.IP), type)), family)
-  const rawAttribute = (offset: number): string =>
+  const readPort = (parentOffset: number, type: number): number =>
+    data.readUInt16BE(valueOffset(childOffset(parentOffset, type)))
+  const readAddress = (tupleOffset: number, type: number): string =>
+    printAddress(data, valueOffset(childOffset(childOffset(tupleOffset, CTA_TUPLE.IP), type)), family)
+  const readRawAttribute = (offset: number): string =>
     offset === notFound ? '' : data.toString('latin1', offset, aligned(offset + data.readUInt16LE(offset)))
   return {
     flow: {
@@ -114,15 +123,15 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       // The client's address and port are not decoded, because entries are selected for deletion without them.
       source: '',
       sourcePort: 0,
-      destination: address(original, CTA_IP[family].DST),
-      destinationPort: port(originalProto, CTA_PROTO.DST_PORT),
-      replySource: address(reply, CTA_IP[family].SRC),
-      replySourcePort: port(childOffset(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
+      destination: readAddress(originalOffset, CTA_IP[family].DST),
+      destinationPort: readPort(originalProtoOffset, CTA_PROTO.DST_PORT),
+      replySource: readAddress(replyOffset, CTA_IP[family].SRC),
+      replySourcePort: readPort(childOffset(replyOffset, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
     // Including the ID prevents the deletion of a newer entry with the same tuple.
     identifyingAttributes: () =>
-      [original, findAttribute(data, start, end, CTA.ZONE), findAttribute(data, start, end, CTA.ID)]
-        .map(rawAttribute)
+      [originalOffset, findAttribute(data, start, end, CTA.ZONE), findAttribute(data, start, end, CTA.ID)]
+        .map(readRawAttribute)
         .join(''),
   }
 }
