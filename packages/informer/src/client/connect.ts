@@ -45,8 +45,8 @@ export async function connectCluster(options: ConnectOptions | LoadedKubeConfig 
   if (options.kubeConfig !== undefined) return connectWithClientNode(options.kubeConfig, options)
   const contextOrError = await readContextOrError(options)
   if (!(contextOrError instanceof WatchError)) return connectContext(contextOrError, options)
-  // No context is selected; `readContextOrError` throws all other errors. Fall back to the service account, unless the caller
-  // passed a kubeconfig as `text` or the process is not in a Pod.
+  // No context is selected; `readContextOrError` throws all other errors. Fall back to the service account, unless the
+  // caller passed a kubeconfig as `text` or the process is not in a Pod.
   const { env = process.env, text } = options
   if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw contextOrError
   return connectInCluster(options)

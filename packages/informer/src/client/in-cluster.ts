@@ -12,7 +12,7 @@ import type { ApiServerAuth } from './http/login.ts'
 /** Options of `connectInCluster`. The defaults work in any Pod that mounts its service account. */
 export interface InClusterOptions extends ClientOptions {
   /**
-   * The directory with `tokenFile`, `ca.crt` and `namespace`. Defaults to `/var/run/secrets/kubernetes.io/serviceaccount`.
+   * The directory with `token`, `ca.crt` and `namespace`. Defaults to `/var/run/secrets/kubernetes.io/serviceaccount`.
    */
   readonly directory?: string
   /** The environment with `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. Defaults to `process.env`. */

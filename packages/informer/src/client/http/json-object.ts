@@ -3,15 +3,22 @@
 // cheaper than parsing it. This is only an optimization: the field is kept unless the object's first
 // `"managedFields":[`, written without spaces, is in its own `metadata`.
 //
-// The file also exports two helpers that scan JSON bytes, `findValueEnd` and `findClosingQuote`.
+//   received: {"metadata":{"name":"web","managedFields":[{…}]},"spec":{…}}
+//   parsed:   {"metadata":{"name":"web"},"spec":{…}}
 
-const quote = 0x22
-const comma = 0x2c
-const backslash = 0x5c
-const openBrace = 0x7b
-const closeBrace = 0x7d
-const openBracket = 0x5b
-const closeBracket = 0x5d
+import {
+  closeBrace,
+  closeBracket,
+  comma,
+  findClosingQuote,
+  findValueEnd,
+  openBrace,
+  openBracket,
+  quote,
+} from './json-scan.ts'
+
+export { findClosingQuote, findValueEnd } from './json-scan.ts' // MOVED
+
 const managedFieldsStart = Buffer.from('"managedFields":[')
 const metadataKey = Buffer.from('"metadata"')
 
@@ -60,37 +67,6 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
       return JSON.parse(bytes.toString('utf8', start, headEnd) + bytes.toString('utf8', tailStart, end)) as unknown
     },
   }
-}
-
-/** Returns the offset just after the array or object that begins at `start`, or `end` if it is incomplete. */
-export function findValueEnd(bytes: Buffer, start: number, end: number): number {
-  let depth = 0
-  for (let offset = start; offset < end; offset++) {
-    const byte = bytes[offset]
-    if (byte === quote) {
-      offset = findClosingQuote(bytes, offset)
-      if (offset < 0) return end
-    } else if (byte === openBrace || byte === openBracket) depth++
-    else if (byte === closeBrace || byte === closeBracket) {
-      depth--
-      if (depth === 0) return offset + 1
-    }
-  }
-  return end
-}
-
-/**
- * Returns the offset of the quote that closes the string opened at `open`, or a negative number if the string is
- * incomplete.
- */
-export function findClosingQuote(bytes: Buffer, open: number): number {
-  for (let offset = bytes.indexOf(quote, open + 1); offset >= 0; offset = bytes.indexOf(quote, offset + 1)) {
-    // A quote is escaped if an odd number of backslashes precedes it.
-    let escapes = 0
-    while (bytes[offset - 1 - escapes] === backslash) escapes++
-    if (escapes % 2 === 0) return offset
-  }
-  return Number.NEGATIVE_INFINITY
 }
 
 // Reports whether the byte at `offset` is directly inside the API object's own `metadata`, and not in embedded metadata

@@ -95,7 +95,7 @@ function appendTransformedFrames<T extends KubeObject>(
 ): void {
   let object: T | undefined
   try {
-    // `normalizeObject` normalizes the object, for example by filling in `kind`. `projectObject` runs the transform.
+    // `projectObject` runs the transform.
     object = projectObject(resource, normalizeObject(raw, resource))
   } catch (cause) {
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })

@@ -58,7 +58,7 @@ export function readListPage<T extends KubeObject>(
 type Mutable<P> = { -readonly [K in keyof P]: P[K] }
 
 /**
- * Normalizes an item (`normalizeObject`) and applies the resource's optional transform function (`projectObject`).
+ * Normalizes an item and applies the resource's optional transform function (`projectObject`).
  * Returns `undefined` if the transform filters the item out. If the item has no name or the transform throws, it
  * appends an error to `problems` and also returns `undefined`.
  */

@@ -6,7 +6,7 @@ const httpDatePattern = /^(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun), \d{2} [A-Z][a-z]{2} \
 /**
  * Returns the number of seconds to wait, or 0 if the header is missing, invalid or in the past.
  *
- * @param sentAt - the response's `Date` header; a date is measured against it, because the two clocks may differ
+ * @param dateHeader - the response's `Date` header; a date is measured against it, because the two clocks may differ
  * @param nowMs - the local time, used if the response has no `Date` header
  */
 export function parseRetryAfter(text: string | undefined, dateHeader: string | undefined, nowMs: number): number {

@@ -23,28 +23,28 @@ export interface LineSplitter {
 /** Creates a splitter whose `push` throws a `RangeError` once an incomplete line exceeds `maxBytes`. */
 export function createLineSplitter(maxBytes: number = defaultMaxLineBytes): LineSplitter {
   let partialLineChunks: Buffer[] = []
-  let restBytes = 0
+  let partialLineBytes = 0
   return {
     push: (chunk, onLine) => {
       let start = 0
       for (let end = chunk.indexOf(newline); end >= 0; end = chunk.indexOf(newline, start)) {
-        if (restBytes === 0) emitLine(onLine, chunk, start, end)
+        if (partialLineBytes === 0) emitLine(onLine, chunk, start, end)
         else {
           const whole = Buffer.concat([...partialLineChunks, chunk.subarray(start, end)])
           emitLine(onLine, whole, 0, whole.length)
         }
         partialLineChunks = []
-        restBytes = 0
+        partialLineBytes = 0
         start = end + 1
       }
       if (start < chunk.length) {
         partialLineChunks.push(chunk.subarray(start))
-        restBytes += chunk.length - start
+        partialLineBytes += chunk.length - start
       }
-      if (restBytes > maxBytes) throw new RangeError(`a watch event exceeds the limit of ${maxBytes} bytes`)
+      if (partialLineBytes > maxBytes) throw new RangeError(`a watch event exceeds the limit of ${maxBytes} bytes`)
     },
     get partialLineBytes() {
-      return restBytes
+      return partialLineBytes
     },
   }
 }

@@ -1,18 +1,19 @@
-// Splits a JSON list (`{"kind":…,"metadata":{…},"items":[…]}`) into items as it arrives, for `readPage`. The whole list
-// is therefore never in memory, and no single `JSON.parse` blocks the event loop for long.
+// Splits a JSON list response into items as it arrives, for `readListPage`. The whole list is therefore never in
+// memory, and no single `JSON.parse` blocks the event loop for long. At any moment the response has these parts:
 //
-// Fast path: all items of a list usually start with the same key, so `Buffer.indexOf` can find the separator between
-// two items, such as `},{"metadata":`. A match is only a guess, which is confirmed if the item parses. Otherwise the
-// splitter falls back to counting brackets.
+//   {"kind":…,"items":[   {…},{…},           {"metadata":{"na   me":"web"}},…
+//   envelopeHead          items returned     unparsed           pendingChunks
+//
+// There are three ways to find the end of an item:
+//
+// 1. `takeBySeparator`, the fast path. All items of a list usually start with the same key, so `Buffer.indexOf` can
+//    find the separator between two items, such as `},{"metadata":`. A match is confirmed if the item parses.
+// 2. `takeSpanningItem` does the same for the one item that starts in `unparsed` and ends in a new chunk.
+// 3. `takeByBrackets`, the fallback, counts brackets.
 
-import { createObjectParser, findClosingQuote } from './json-object.ts'
+import { createObjectParser } from './json-object.ts'
+import { findClosingQuote, findItemsStart, openBrace, quote, splitByBrackets } from './json-scan.ts'
 
-const quote = 0x22
-const comma = 0x2c
-const openBrace = 0x7b
-const closeBrace = 0x7d
-const openBracket = 0x5b
-const closeBracket = 0x5d
 const empty = Buffer.alloc(0)
 /** The nesting depth of an item that is parsed alone. The parser needs it to find and drop `metadata.managedFields`. */
 const itemDepth = 1
@@ -44,8 +45,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   const parser = createObjectParser(options)
   // The text up to and including `"items":[`, once it has arrived.
   let envelopeHead: Buffer | undefined
-  // The bytes that have not yet been consumed as `envelopeHead` or as an item. After all items, this is the text that follows
-  // the last one, which for custom resources includes the list's `metadata`.
+  // The bytes that have not yet been consumed as `envelopeHead` or as an item. After all items, this is the text that
+  // follows the last one, which for custom resources includes the list's `metadata`.
   let unparsed: Buffer = empty
   // The chunks that have arrived but are not yet appended to `unparsed`.
   let pendingChunks: Buffer[] = []
@@ -61,7 +62,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     pendingChunks = []
     pendingBytes = 0
   }
-  // Moves the text up to the first item from `unparsed` to `envelopeHead`, unless it is there already or has not arrived.
+  // Moves the text up to the first item from `unparsed` to `envelopeHead`, unless it is there already or has not
+  // arrived.
   const splitOffEnvelopeHead = (): void => {
     if (envelopeHead !== undefined) return
     const itemsStart = findItemsStart(unparsed)
@@ -157,59 +159,4 @@ function deriveSeparator(bytes: Buffer, start: number): Buffer | undefined {
   // `close + 2` is the offset after the key's closing quote and colon.
   if (close < 0 || close + 2 > bytes.length) return undefined
   return Buffer.concat([Buffer.from('},'), bytes.subarray(start, close + 2)])
-}
-
-/** Returns the offset just after the top-level `"items":[`, or `undefined` if it has not arrived. */
-function findItemsStart(bytes: Buffer): number | undefined {
-  let depth = 0
-  let key = ''
-  for (let offset = 0; offset < bytes.length; offset++) {
-    const byte = bytes[offset]
-    if (byte === quote) {
-      const close = findClosingQuote(bytes, offset)
-      if (close < 0) return undefined
-      if (depth === 1) key = bytes.toString('utf8', offset + 1, close)
-      offset = close
-    } else if (byte === openBrace || byte === openBracket) {
-      if (depth === 1 && byte === openBracket && key === 'items') return offset + 1
-      depth++
-    } else if (byte === closeBrace || byte === closeBracket) depth--
-  }
-  return undefined
-}
-
-// Finds the byte ranges of the complete items at the start of `bytes` by counting brackets. `unparsedStart` is the offset of the
-// first incomplete item, or of the array's closing bracket.
-function splitByBrackets(bytes: Buffer): {
-  readonly ranges: [from: number, to: number][]
-  readonly unparsedStart: number
-} {
-  const ranges: [number, number][] = []
-  let from = 0
-  let depth = 0
-  for (let offset = 0; offset < bytes.length; offset++) {
-    const byte = bytes[offset]
-    if (byte === quote) {
-      offset = findClosingQuote(bytes, offset)
-      if (offset < 0) break
-    } else if (byte === openBrace || byte === openBracket) depth++
-    else if (byte === closeBracket && depth === 0) {
-      if (!isBlank(bytes, from, offset)) ranges.push([from, offset])
-      return { ranges, unparsedStart: offset }
-    } else if (byte === closeBrace || byte === closeBracket) depth--
-    else if (byte === comma && depth === 0) {
-      ranges.push([from, offset])
-      from = offset + 1
-    }
-  }
-  return { ranges, unparsedStart: from }
-}
-
-function isBlank(bytes: Buffer, from: number, to: number): boolean {
-  for (let offset = from; offset < to; offset++) if (!isSpace(bytes[offset])) return false
-  return true
-}
-
-function isSpace(byte: number | undefined): boolean {
-  return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09
 }

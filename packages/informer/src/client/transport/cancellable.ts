@@ -1,7 +1,7 @@
 // Makes asynchronous operations of the HTTP client and transport cancellable by abort signals.
 
 /**
- * Runs the operation `operation` and returns its result, but rejects as soon as any of `signals` aborts. `operation` receives a
+ * Runs `operation` and returns its result, but rejects as soon as any of `signals` aborts. `operation` receives a
  * signal that aborts at the same time, so that it can stop its work. No listener remains on `signals` afterwards.
  */
 export async function runCancellable<T>(

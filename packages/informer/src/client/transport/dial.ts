@@ -9,6 +9,7 @@ import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
+import { buildAnyUsageTlsOptions } from './any-key-usage.ts'
 import { runCancellable } from './cancellable.ts'
 import { connectTcp } from './connect-tcp.ts'
 import { connectionError, errorCode, type HttpConnection } from './connection.ts'
@@ -16,7 +17,7 @@ import { createHttp1Connection } from './http1.ts'
 import { openHttp2Connection } from './http2.ts'
 import type { EnvironmentVariables } from './proxy-of.ts'
 import type { TlsMaterial } from './tls-material.ts'
-import { buildAnyUsageTlsOptions, buildProxyTlsOptions, buildServerTlsOptions } from './trust.ts'
+import { buildProxyTlsOptions, buildServerTlsOptions } from './trust.ts'
 import { isSocks, openTunnel, proxyAuthHeaders, socketAddress } from './tunnel.ts'
 
 /**
@@ -30,7 +31,7 @@ const timeoutsMs = {
   'the HTTP/2 settings': 45_000,
 }
 
-/** Maps an INVALID_PURPOSE error to the rejected certificate. `handshake` records it, and `tlsOptionsForRetry` reads it. */
+/** The rejected certificate of each INVALID_PURPOSE error. `handshake` records it for `tlsOptionsForRetry`. */
 const rejectedCertificateByError = new WeakMap<Error, X509Certificate>()
 
 /** The server, proxy and TLS settings of a connection. */

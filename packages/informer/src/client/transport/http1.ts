@@ -27,7 +27,6 @@ export function createHttp1Connection(socket: Socket, target: Http1Target): Http
   // An idle connection must not keep the process alive. `send` references the socket again.
   socket.unref()
   let isIdle = true
-  // A retired connection closes as soon as it has no open request.
   let closesWhenIdle = false
   agent.on('free', () => {
     isIdle = true

@@ -23,6 +23,13 @@ export interface Http2Exchange {
  * Resetting a stream while nghttp2 is parsing its data causes a use-after-free in Node (seen with 20.20). The caller
  * therefore reads the response from a separate stream, `body`, which it can destroy at any time. `stream` is reset only
  * in the next turn of the event loop.
+ *
+ * An exchange ends in one of four ways:
+ *
+ * - Complete: the `end` listener of `stream` ends `body`.
+ * - Reset by the server: `onStreamFailure` destroys `body` with the error.
+ * - Connection lost or idle timeout: the connection or the timer calls `fail`, which destroys an incomplete `body`.
+ * - Cancelled by the signal or the reader: `cancel` destroys `body`.
  */
 export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Http2Exchange {
   const { signal, idleTimeoutMs = 0 } = request

@@ -7,14 +7,9 @@ import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { abortError } from './cancellable.ts'
 import { connectionError, type HttpConnection } from './connection.ts'
+import { startLivenessCheck } from './http2-liveness.ts'
 import { connectionLostError, type Http2Exchange, startExchange } from './http2-stream.ts'
 
-// Idle time is counted in timer ticks, so that a blocked event loop is not mistaken for a dead server. A ping is sent
-// after 20 to 25 s, within the idle timeout of common load balancers, and the connection is closed after 45 to 50 s.
-// client-go uses 30 s and 45 s.
-const tickMs = 5000
-const pingAtTick = 4
-const deadAtTick = 9
 const mebibyte = 1024 * 1024
 /**
  * The flow control window of a stream. It limits the data buffered for a slow reader, and how much a large list can
@@ -28,12 +23,7 @@ const connectionWindowBytes = 1024 * mebibyte
 export async function openHttp2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
   const socketStream = asPlainStream(socket)
-  const session = connect(origin, {
-    createConnection: () => socketStream,
-    settings: { enablePush: false, initialWindowSize: streamWindowBytes },
-    // Node takes this limit in megabytes.
-    maxSessionMemory: connectionWindowBytes / mebibyte,
-  })
+  const session = createSession(origin, socketStream)
   await new Promise((resolve, reject) => {
     // After the handshake these listeners have no effect; errors are then reported to each open stream.
     session.on('error', reject).once('remoteSettings', resolve)
@@ -47,23 +37,22 @@ export async function openHttp2Connection(socket: Socket, origin: string): Promi
 
   // An exchange is one request with its response.
   const openExchanges = new Set<Http2Exchange>()
-  // A retired connection takes no new requests, and is closed once its open requests have finished.
+  // Once this is set, the connection takes no new requests.
   let closesWhenIdle = false
   const destroy = (error: Error): void => {
     closesWhenIdle = true
     for (const exchange of openExchanges) exchange.fail(error)
     socket.destroy()
   }
-  // Once no request is open, closes a retired connection, or else lets the process exit while the connection is idle.
+  // Once no request is open, closes the connection if that is due, or else lets the process exit while it is idle.
   const releaseIfIdle = (): void => {
     if (openExchanges.size > 0) return
     if (closesWhenIdle || session.closed) destroy(connectionLostError())
     else socket.unref()
   }
-  const timer = countIdleTicks(socket, (ticks) => {
-    if (ticks === deadAtTick) destroy(connectionError('ETIMEDOUT', 'the API server did not answer an HTTP/2 ping'))
-    else if (ticks === pingAtTick) ping(session)
-  })
+  const livenessTimer = startLivenessCheck(socket, session, () =>
+    destroy(connectionError('ETIMEDOUT', 'the API server did not answer an HTTP/2 ping')),
+  )
   session.once('close', () => destroy(connectionLostError()))
   // After a GOAWAY with an error code, Node destroys every stream and discards its unread data. So first move each
   // fully received response out of its stream.
@@ -72,7 +61,7 @@ export async function openHttp2Connection(socket: Socket, origin: string): Promi
   })
   // When the socket closes, let the session process the data that has already arrived, and then fail what is left.
   void closed.then(async () => {
-    clearInterval(timer)
+    clearInterval(livenessTimer)
     await waitUntilDrained(socketStream)
     destroy(socket.errored ?? connectionLostError())
     socketStream.destroy()
@@ -108,6 +97,15 @@ export async function openHttp2Connection(socket: Socket, origin: string): Promi
   }
 }
 
+function createSession(origin: string, socketStream: Duplex): ClientHttp2Session {
+  return connect(origin, {
+    createConnection: () => socketStream,
+    settings: { enablePush: false, initialWindowSize: streamWindowBytes },
+    // Node takes this limit in megabytes.
+    maxSessionMemory: connectionWindowBytes / mebibyte,
+  })
+}
+
 // Hides the socket from Node's HTTP/2 session behind a plain stream. Given the socket itself, the session would take
 // over its native handle, stop reading during a write, and ignore a failed write. It would then never notice that the
 // peer has reset the connection.
@@ -132,23 +130,4 @@ async function waitUntilDrained(socketStream: Duplex): Promise<void> {
     await nextTurn()
     quietTurns = socketStream.readableLength + socketStream.writableLength === 0 ? quietTurns + 1 : 0
   }
-}
-
-/** Calls `report` at each tick with the number of consecutive ticks without received data. */
-function countIdleTicks(socket: Socket, report: (ticks: number) => void): NodeJS.Timeout {
-  let { bytesRead } = socket
-  let ticks = 0
-  return setInterval(() => {
-    ticks = socket.bytesRead === bytesRead ? ticks + 1 : 0
-    bytesRead = socket.bytesRead
-    report(ticks)
-  }, tickMs).unref()
-}
-
-function ping(session: ClientHttp2Session): void {
-  if (session.destroyed) return
-  // After a GOAWAY, `session.closed` is true and Node sends no PING, although watches may still be open. An empty
-  // SETTINGS frame serves instead, because the server must acknowledge it too.
-  if (session.closed) session.settings({})
-  else session.ping(() => undefined)
 }

@@ -6,8 +6,8 @@ import { connectionError, errorCode, type HttpConnection, type WireRequest, type
 import type { Dial } from './dial.ts'
 
 /**
- * If a request is aborted after waiting this long for response headers, the server may be stuck. The pool then retires
- * the connections that it could reuse: they take no new requests, and close when their open ones end.
+ * If a request is aborted after waiting this long for response headers, the server may be stuck. The pool then
+ * stops reusing its connections.
  */
 const assumeStuckAfterMs = 1000
 const maxRetries = 3
@@ -63,7 +63,9 @@ export class HttpConnectionPool {
     }
   }
 
-  /** Closes each connection once its requests have ended. The pool can still send, but retires new connections too. */
+  /**
+   * Closes each connection once its requests have ended. The pool can still send, but then closes new connections too.
+   */
   closeWhenIdle(): void {
     this.#closesWhenIdle = true
     for (const connection of this.#connections) connection.closeWhenIdle()
@@ -85,29 +87,37 @@ export class HttpConnectionPool {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
-    // An abort may mean that the caller timed out. Whatever made this request hang, such as a stuck load balancer, may
-    // affect every reusable connection. Retiring them makes the next request open a new one instead of hanging too.
-    const closeReusableWhenIdle = (): void => {
-      for (const other of this.#connections) if (other.canSend()) other.closeWhenIdle()
-    }
     const closeReusableIfLate = (): void => {
-      if (performance.now() - sentAtMs >= assumeStuckAfterMs) closeReusableWhenIdle()
+      if (performance.now() - sentAtMs >= assumeStuckAfterMs) this.#closeReusableWhenIdle()
     }
     signal.addEventListener('abort', closeReusableIfLate)
     try {
       const response = await connection.send(request)
-      // Unlike HTTP/2, HTTP/1.1 has no ping that would find dead idle connections. So any abort while the body is being
-      // read also retires them, however soon it comes.
-      if (!connection.isMultiplexed) {
-        signal.addEventListener('abort', closeReusableWhenIdle)
-        response.body.once('close', () => signal.removeEventListener('abort', closeReusableWhenIdle))
-      }
+      if (!connection.isMultiplexed) this.#closeReusableIfBodyAborted(response, signal)
       return response
     } finally {
       signal.removeEventListener('abort', closeReusableIfLate)
-      // This connection may have been opened after the pool was retired.
+      // This connection may have been opened after the pool's `closeWhenIdle` was called.
       if (this.#closesWhenIdle) connection.closeWhenIdle()
     }
+  }
+
+  /**
+   * Unlike HTTP/2, HTTP/1.1 has no ping that would find dead idle connections. So any abort while the body is being
+   * read closes them, however soon it comes.
+   */
+  #closeReusableIfBodyAborted(response: WireResponse, signal: AbortSignal): void {
+    const onAbort = (): void => this.#closeReusableWhenIdle()
+    signal.addEventListener('abort', onAbort)
+    response.body.once('close', () => signal.removeEventListener('abort', onAbort))
+  }
+
+  /**
+   * Makes the next request open a new connection. Called after an abort, which may mean that the caller timed out.
+   * Whatever made that request hang, such as a stuck load balancer, may affect every reusable connection.
+   */
+  #closeReusableWhenIdle(): void {
+    for (const connection of this.#connections) if (connection.canSend()) connection.closeWhenIdle()
   }
 
   /** Waits for a new connection. With HTTP/2, concurrent requests share one connection attempt. */

@@ -36,7 +36,7 @@ export function createTransport({ proxyUrl, env = process.env }: TransportOption
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
     const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
     poolsByOrigin.set(server.origin, { tls, pool })
-    // The TLS credentials have changed. Retiring the old pool closes each connection once its requests have ended, so
+    // The TLS credentials have changed. The old pool closes each connection only once its requests have ended, so
     // open watches are not interrupted.
     if (existing !== undefined) {
       existing.pool.closeWhenIdle()
