@@ -1,26 +1,16 @@
-// Leader election with a Lease: `runAsLeader` and `watchLeadership`. This file makes the requests and handles the
-// timing; the pure decisions are in lease-machine.ts. The defaults are those of client-go's `tools/leaderelection`:
-// lease duration 15 s, renew deadline 10 s, retry period 2 s, jitter factor 1.2.
+// Leader election with a Lease: `runAsLeader`, `watchLeadership`, and the loop that both run. The requests are in
+// lease-requests.ts. The defaults are those of client-go's `tools/leaderelection`: lease duration 15 s, renew deadline
+// 10 s, retry period 2 s, jitter factor 1.2.
 //
-// Two deadlines run from a leader's last renewal. It stops acting as leader at the renew deadline (`isLeaderWithinDeadline`). The
-// Lease expires later, after the lease duration (`holdsLease`), and only then may another candidate take it.
+// Two deadlines run from a leader's last renewal. It stops acting as leader at the renew deadline. The Lease expires
+// later, after the lease duration, and only then may another candidate take it.
 
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
-import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
-import { type Clock, systemClock, wallClockMs as wallMsOf } from '../clock.ts'
-import {
-  buildAcquiredLease,
-  buildReleasedLease,
-  canAcquire,
-  holdsLease,
-  initialLeaseState,
-  type Lease,
-  type LeaseCandidate,
-  type LeaseState,
-  leaseHolder,
-  observeLease,
-} from './lease-machine.ts'
+import type { WatchError } from '../api/watch-error.ts'
+import { type Clock, systemClock, wallClockMs } from '../clock.ts'
+import { holdsLease, initialLeaseState, type LeaseState, leaseHolder } from './lease-machine.ts'
+import { type ElectionSettings, msUntilRenewDeadline, releaseLease, tryAcquireOrRenew } from './lease-requests.ts'
 
 /**
  * The Lease and the timing of an election. `leaseDurationSeconds` must exceed `renewDeadlineSeconds`, which must exceed
@@ -65,7 +55,6 @@ export interface Leadership {
 }
 
 const jitterFactor = 1.2
-const maxReleaseAttempts = 3
 /**
  * The abort reason when the `Cluster`, which is the API client, is closed. No more requests may be sent then, so the
  * Lease is left to expire.
@@ -119,55 +108,65 @@ export async function runAsLeader(
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
   const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
-  // A term is one call of `lead`. It has the controller of its signal, and a promise for its end.
-  let term: { readonly controller: AbortController; readonly ended: Promise<void> } | undefined
-  // The first rejection of `lead`. It is wrapped, because the rejected value may be `undefined`.
-  let failure: { readonly error: unknown } | undefined
-  const beginTerm = (): void => {
-    const controller = new AbortController()
-    const ended = lead(controller.signal).then(
-      () => {
-        // If `lead` returns without having been aborted, its job is done and the election ends.
-        if (!controller.signal.aborted) stop()
-      },
-      (error: unknown) => {
-        failure ??= { error }
-        stop()
-      },
-    )
-    term = { controller, ended }
-  }
-  const abortTerm = (): void => term?.controller.abort()
-  const endTerm = async (): Promise<void> => {
-    abortTerm()
-    await term?.ended
-    term = undefined
-  }
-  const onChange = async ({ isLeader }: Leadership): Promise<void> => {
-    if (isLeader && term === undefined) beginTerm()
-    else if (!isLeader && term !== undefined) await endTerm()
-  }
-  // On shutdown, notify `lead` immediately. `runElection` then awaits `endTerm`, and only afterwards releases the Lease.
-  lifetime.signal.addEventListener('abort', abortTerm)
+  const terms = createTermRunner(lead, stop)
+  // On shutdown, notify `lead` at once. `runElection` then awaits `terms.end`, and only afterwards releases the Lease.
+  lifetime.signal.addEventListener('abort', terms.abort)
   try {
-    await runElection(cluster, election, lifetime.signal, onChange, endTerm)
+    await runElection(cluster, election, lifetime.signal, terms.onLeadershipChange, terms.end)
   } finally {
     lease.signal.removeEventListener('abort', stop)
     unregister?.()
   }
-  if (failure !== undefined) throw failure.error
+  terms.throwIfFailed()
 }
 
-/** `LeaseOptions` with the defaults filled in. */
-interface ElectionSettings {
-  readonly candidate: LeaseCandidate
-  readonly renewDeadlineMs: number
-  readonly retryPeriodMs: number
-  readonly releaseOnAbort: boolean
-  readonly clock: Clock
-  readonly random: () => number
-  readonly wallMs: () => number
-  readonly onError: (error: WatchError) => void
+/** Runs the `lead` function of `runAsLeader`. A term is one call of `lead`, from gaining leadership to losing it. */
+interface TermRunner {
+  /** Begins a term when leadership is gained, and ends it when leadership is lost. */
+  onLeadershipChange(leadership: Leadership): Promise<void>
+  /** Aborts the signal of the current term, if any. */
+  abort(): void
+  /** Like `abort`, but also waits until `lead` has returned. */
+  end(): Promise<void>
+  /** Throws the first rejection of `lead`, if any. */
+  throwIfFailed(): void
+}
+
+function createTermRunner(lead: (signal: AbortSignal) => Promise<void>, stopElection: () => void): TermRunner {
+  let term: { readonly controller: AbortController; readonly ended: Promise<void> } | undefined
+  // The first rejection of `lead`. It is wrapped, because the rejected value may be `undefined`.
+  let failure: { readonly error: unknown } | undefined
+  const begin = (): void => {
+    const controller = new AbortController()
+    const ended = lead(controller.signal).then(
+      () => {
+        // If `lead` returns without having been aborted, its job is done and the election ends.
+        if (!controller.signal.aborted) stopElection()
+      },
+      (error: unknown) => {
+        failure ??= { error }
+        stopElection()
+      },
+    )
+    term = { controller, ended }
+  }
+  const abort = (): void => term?.controller.abort()
+  const end = async (): Promise<void> => {
+    abort()
+    await term?.ended
+    term = undefined
+  }
+  return {
+    onLeadershipChange: async ({ isLeader }) => {
+      if (isLeader && term === undefined) begin()
+      else if (!isLeader && term !== undefined) await end()
+    },
+    abort,
+    end,
+    throwIfFailed: () => {
+      if (failure !== undefined) throw failure.error
+    },
+  }
 }
 
 function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
@@ -185,7 +184,7 @@ function resolveElectionSettings(options: LeaseOptions): ElectionSettings {
     releaseOnAbort: options.releaseOnAbort !== false,
     clock,
     random,
-    wallMs: options.wallMs ?? (() => wallMsOf(clock)),
+    wallMs: options.wallMs ?? (() => wallClockMs(clock)),
     onError: options.onError ?? (() => undefined),
   }
 }
@@ -203,12 +202,10 @@ async function runElection(
 ): Promise<void> {
   const { clock, retryPeriodMs, random } = election
   let state = initialLeaseState
-  // What `onChange` was last called with.
   let lastReported: Leadership | undefined
   // True if the shutdown interrupted an attempt. Its write may have been stored, so this candidate may hold the Lease
   // without knowing it.
   let isWriteInDoubt = false
-  // Calls `onChange`, unless nothing has changed.
   const reportIfChanged = async ({ isLeader }: Pick<Leadership, 'isLeader'>): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
     if (lastReported?.isLeader === isLeader && lastReported.leader === leadership.leader) return
@@ -220,7 +217,7 @@ async function runElection(
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isLeaderKnown
     if (signal.aborted) break
-    // Report the result of a decided attempt. After an error or a lost race there is none, but a leader must still
+    // Report the leader if the attempt established who leads. After an error or a lost race, a leader must still
     // check whether it has passed its renew deadline.
     if (attempt.isLeaderKnown || lastReported?.isLeader)
       await reportIfChanged({ isLeader: isLeaderWithinDeadline(state, election) })
@@ -235,7 +232,7 @@ async function runElection(
   await beforeRelease()
   if (signal.reason === clusterClosed) return
   const mayHoldLease = isWriteInDoubt || leaseHolder(state) === election.candidate.identity
-  if (election.releaseOnAbort && mayHoldLease) await release(cluster, election)
+  if (election.releaseOnAbort && mayHoldLease) await releaseLease(cluster, election)
 }
 
 // Reports whether this candidate may still act as leader. It stops at the renew deadline, which comes before others may
@@ -243,125 +240,4 @@ async function runElection(
 function isLeaderWithinDeadline(state: LeaseState, { candidate, clock, renewDeadlineMs }: ElectionSettings): boolean {
   const nowMs = clock.nowMs()
   return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
-}
-
-/** Returns the time left until the leader's renew deadline, or infinity if no renewal is recorded. */
-function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: ElectionSettings): number {
-  if (state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
-  return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
-}
-
-interface AttemptResult {
-  readonly state: LeaseState
-  /** True if the attempt established who leads. False after an error or a lost race. */
-  readonly isLeaderKnown: boolean
-}
-
-/** Makes one attempt to acquire or renew the Lease. */
-async function tryAcquireOrRenew(
-  cluster: Cluster,
-  election: ElectionSettings,
-  state: LeaseState,
-  signal: AbortSignal,
-): Promise<AttemptResult> {
-  const { candidate, clock } = election
-  // An attempt makes up to three requests. They share one deadline. Otherwise a leader could still be waiting for
-  // them when its Lease expires.
-  const deadlineMs = clock.nowMs() + attemptTimeoutMs(state, election)
-  const limits = (): RequestLimits => ({ signal, timeoutMs: Math.max(1, deadlineMs - clock.nowMs()) })
-  try {
-    // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
-    // candidate.
-    if (holdsLease(state, candidate, clock.nowMs())) {
-      const renewedState = await writeLease(cluster, election, state, limits())
-      if (renewedState !== undefined) return { state: renewedState, isLeaderKnown: true }
-    }
-    const storedLease = await cluster
-      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits() })
-      .catch(ignoreNotFound)
-    const observedState =
-      storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
-    // If another candidate holds the Lease, discard the time of this candidate's last renewal.
-    if (!canAcquire(observedState, candidate, clock.nowMs()))
-      return { state: { ...observedState, renewedAtMs: undefined }, isLeaderKnown: true }
-    const writtenState = await writeLease(cluster, election, observedState, limits())
-    // If another candidate wrote first, the next attempt finds out which one.
-    return { state: writtenState ?? observedState, isLeaderKnown: writtenState !== undefined }
-  } catch (thrown) {
-    if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
-    return { state, isLeaderKnown: false }
-  }
-}
-
-/**
- * Returns how long one attempt may take. For the holder of the Lease it is the time left until its renew deadline, so
- * that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one second, and
- * capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
- */
-function attemptTimeoutMs(state: LeaseState, election: ElectionSettings): number {
-  const { candidate, clock, renewDeadlineMs } = election
-  if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
-  return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
-}
-
-interface RequestLimits {
-  readonly signal?: AbortSignal
-  readonly timeoutMs: number
-}
-
-// Creates or updates the Lease with this candidate as its holder. Returns `undefined` on a conflict, after which the
-// caller must read it again.
-async function writeLease(
-  cluster: Cluster,
-  election: ElectionSettings,
-  state: LeaseState,
-  limits: RequestLimits,
-): Promise<LeaseState | undefined> {
-  const { candidate, clock, wallMs } = election
-  const body = buildAcquiredLease(state, candidate, wallMs())
-  // Count the lease duration from before the request. Other candidates count from when they see the change, which is
-  // later.
-  const startedAtMs = clock.nowMs()
-  const isNew = state.lease === undefined
-  try {
-    const lease = await cluster.request<Lease>({
-      method: isNew ? 'POST' : 'PUT',
-      path: isNew ? collectionPath(candidate) : leasePath(candidate),
-      body,
-      ...limits,
-    })
-    return { lease, changeObservedAtMs: startedAtMs, renewedAtMs: startedAtMs }
-  } catch (thrown) {
-    if (isConflict(thrown)) return undefined
-    throw thrown
-  }
-}
-
-// Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
-// shutdown aborted may still have been stored.
-async function release(cluster: Cluster, { candidate, wallMs, onError }: ElectionSettings): Promise<void> {
-  const request = { path: leasePath(candidate), timeoutMs: 5000 }
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
-      if (lease?.spec?.holderIdentity === candidate.identity)
-        await cluster.request({ ...request, method: 'PUT', body: buildReleasedLease(lease, wallMs()) })
-      return
-    } catch (thrown) {
-      if (!isConflict(thrown) || attempt === maxReleaseAttempts) return onError(asWatchError(thrown, 'request'))
-    }
-  }
-}
-
-function leasePath(candidate: LeaseCandidate): string {
-  return `${collectionPath(candidate)}/${encodeURIComponent(candidate.name)}`
-}
-
-function collectionPath({ namespace }: LeaseCandidate): string {
-  return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
-}
-
-function ignoreNotFound(thrown: unknown): undefined {
-  if (thrown instanceof WatchError && thrown.status?.code === 404) return undefined
-  throw thrown
 }

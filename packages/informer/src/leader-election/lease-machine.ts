@@ -1,4 +1,4 @@
-// The pure logic of leader election, used by leadership.ts: whether a candidate may acquire the Lease, and what it
+// The pure logic of leader election, used by lease-requests.ts: whether a candidate may acquire the Lease, and what it
 // writes. Source: client-go `tools/leaderelection` (LeaderElector.tryAcquireOrRenew). Expiry is measured on the local
 // clock from when the Lease was last seen to change. The timestamps in the Lease are never compared with that clock,
 // so clock skew cannot cause a takeover.

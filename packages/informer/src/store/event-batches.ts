@@ -1,5 +1,5 @@
-// Helpers for an informer's event streams. `flattenBatches` delivers changes, `replayEvents` replays the store (the local
-// cache) to a new subscriber, and `resyncEvents` implements the periodic resync.
+// Helpers for an informer's event streams. `flattenBatches` delivers changes, `replayEvents` replays the store (the
+// local cache) to a new subscriber, and `resyncEvents` implements the periodic resync.
 //
 // One watch event can change many objects, as the end of a list does. The informer updates the store first, and then
 // publishes the changes as one array, a "batch". A subscriber that joins during its delivery gets those objects from

@@ -21,7 +21,7 @@ export class IndexTable<T extends KubeObject> {
   readonly #onThrow: (error: unknown, object: T) => void
   readonly #keysByValue = new Map<string, ObjectKey | Set<ObjectKey>>()
 
-  /** If `indexFunction` throws for an object that is being stored, `onThrow` is called and the object is not indexed. */
+  /** If `indexFunction` throws for an object being stored, `onThrow` is called and the object is not indexed. */
   constructor(indexFunction: IndexFunction<T>, onThrow: (error: unknown, object: T) => void) {
     this.#indexFunction = indexFunction
     this.#onThrow = onThrow

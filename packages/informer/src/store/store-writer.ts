@@ -6,19 +6,12 @@
 // `StoreContent`, which replaces the current one at `initDone`. The watch then sends `apply` (added or modified),
 // `delete` and `bookmark`. A "streamed" list is one that was read through a watch with `sendInitialEvents`.
 
-import { deepEqual, type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
+import { type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
-import { compareVersions, newerVersion } from '../api/resource-version.ts'
+import { newerVersion } from '../api/resource-version.ts'
+import { isReplaced, isSameState, relistEvents } from './relist-events.ts'
+import { isStale, isStaleDeletion, RecentDeletions } from './stale-events.ts'
 import type { StoreContent } from './store-content.ts'
-
-/**
- * The number of deleted uids that are remembered, so that a late event cannot bring an object back. A remembered uid is
- * accepted again only with a newer resourceVersion, as when an object matches a selector again.
- *
- * An object that is merely missing from a list is not remembered as deleted. The list may have omitted it by mistake,
- * for example if the server marked the end of a streamed list too early, and a later event must be able to add it.
- */
-const maxRememberedDeletions = 4096
 
 /** A mutable reference to the store's content, which a relist replaces. */
 export interface StoreContentRef<T extends KubeObject> {
@@ -34,8 +27,7 @@ export class ContentWriter<T extends KubeObject> {
   // Whether the server may have lost history before the current list, so that equal resourceVersions prove nothing.
   #isHistoryUncertain = false
   #hasSynced = false
-  // Maps the uid of a deleted object to the resourceVersion of its deletion.
-  readonly #deletionVersionByUid = new Map<string, string | undefined>()
+  readonly #recentDeletions = new RecentDeletions()
   // The keys of objects that are new or changed in the current list.
   readonly #changedKeys = new Set<ObjectKey>()
   /** The number of events dropped as stale or duplicate. */
@@ -79,11 +71,11 @@ export class ContentWriter<T extends KubeObject> {
 
   #applyListedObject(object: T): readonly InformerEvent<T>[] {
     const key = keyOf(object)
-    const before = this.#contentRef.content.objects.get(key)
+    const stored = this.#contentRef.content.objects.get(key)
     // Reuse the stored object if it is unchanged. The parsed copy can be collected at once, so a relist does not double
     // memory use.
-    const isUnchanged = before !== undefined && isSameState(before, object, this.#isHistoryUncertain)
-    this.#pendingContent?.set(key, isUnchanged ? before : object)
+    const isUnchanged = stored !== undefined && isSameState(stored, object, this.#isHistoryUncertain)
+    this.#pendingContent?.set(key, isUnchanged ? stored : object)
     if (!isUnchanged) this.#changedKeys.add(key)
     return []
   }
@@ -98,22 +90,22 @@ export class ContentWriter<T extends KubeObject> {
     this.#hasSynced = true
     this.#changedKeys.clear()
     // After a loss of history, such as an etcd restore, deleted objects may exist again with older versions.
-    if (this.#isHistoryUncertain) this.#deletionVersionByUid.clear()
+    if (this.#isHistoryUncertain) this.#recentDeletions.clear()
     return events
   }
 
   #applyWatchUpdate(object: T): readonly InformerEvent<T>[] {
     const { content } = this.#contentRef
     const key = keyOf(object)
-    const before = content.objects.get(key)
-    if (isStale(object, before, this.#deletionVersionByUid)) {
+    const stored = content.objects.get(key)
+    if (isStale(object, stored, this.#recentDeletions)) {
       this.staleFrames++
       return []
     }
     content.set(key, object)
     this.#advanceVersion(object.metadata?.resourceVersion)
-    if (before === undefined) return [{ type: 'added', key, object, isInInitialList: false }]
-    return [{ type: 'updated', key, object, previous: before, cause: 'watch', isReplaced: isReplaced(before, object) }]
+    if (stored === undefined) return [{ type: 'added', key, object, isInInitialList: false }]
+    return [{ type: 'updated', key, object, previous: stored, cause: 'watch', isReplaced: isReplaced(stored, object) }]
   }
 
   /**
@@ -124,105 +116,24 @@ export class ContentWriter<T extends KubeObject> {
   #applyWatchDeletion(object: T, isHidden: boolean): readonly InformerEvent<T>[] {
     const { content } = this.#contentRef
     const key = keyOf(object)
-    const before = content.objects.get(key)
-    if (before === undefined) {
+    const stored = content.objects.get(key)
+    if (stored === undefined) {
       // Remember the deletion even though the object was never stored, in case its ADDED event arrives late.
-      if (!isHidden) this.#rememberDeletion(object)
+      if (!isHidden) this.#recentDeletions.remember(object)
       return []
     }
-    if (isStaleDeletion(object, before)) {
+    if (isStaleDeletion(object, stored)) {
       this.staleFrames++
       return []
     }
     content.set(key, undefined)
     this.#advanceVersion(object.metadata?.resourceVersion)
-    if (!isHidden) this.#rememberDeletion(object)
-    return [{ type: 'deleted', key, object: isHidden ? before : object, isFinalStateUnknown: false }]
+    if (!isHidden) this.#recentDeletions.remember(object)
+    return [{ type: 'deleted', key, object: isHidden ? stored : object, isFinalStateUnknown: false }]
   }
 
   #advanceVersion(resourceVersion: string | undefined): void {
     const { content } = this.#contentRef
     content.resourceVersion = newerVersion(content.resourceVersion, resourceVersion)
   }
-
-  #rememberDeletion({ metadata }: T): void {
-    if (metadata?.uid === undefined) return
-    // A Map iterates in insertion order. Deleting first moves the uid to the end, so that the first key is always the
-    // oldest.
-    this.#deletionVersionByUid.delete(metadata.uid)
-    this.#deletionVersionByUid.set(metadata.uid, metadata.resourceVersion)
-    if (this.#deletionVersionByUid.size <= maxRememberedDeletions) return
-    const [oldestUid] = this.#deletionVersionByUid.keys()
-    if (oldestUid !== undefined) this.#deletionVersionByUid.delete(oldestUid)
-  }
-}
-
-// Returns the events of a completed list: deletions first, then additions and updates in list order. Additions and
-// updates are found from `changedKeys` alone. All of `before` is scanned only if something was deleted.
-function relistEvents<T extends KubeObject>(
-  before: ReadonlyMap<ObjectKey, T>,
-  after: ReadonlyMap<ObjectKey, T>,
-  changedKeys: ReadonlySet<ObjectKey>,
-  isInInitialList: boolean,
-): InformerEvent<T>[] {
-  const changes: InformerEvent<T>[] = []
-  let additions = 0
-  for (const key of changedKeys) {
-    const object = after.get(key)
-    const previous = before.get(key)
-    if (object === undefined || previous === object) continue
-    if (previous === undefined) {
-      additions++
-      changes.push({ type: 'added', key, object, isInInitialList })
-    } else {
-      const hasNewUid = isReplaced(previous, object)
-      changes.push({ type: 'updated', key, object, previous, cause: 'relist', isReplaced: hasNewUid })
-    }
-  }
-  // If the sizes add up, nothing was deleted.
-  if (before.size + additions === after.size) return changes
-  const deletions: InformerEvent<T>[] = []
-  for (const [key, object] of before) {
-    if (!after.has(key)) deletions.push({ type: 'deleted', key, object, isFinalStateUnknown: true })
-  }
-  return [...deletions, ...changes]
-}
-
-function isSameState(before: KubeObject, after: KubeObject, isHistoryUncertain: boolean): boolean {
-  const version = after.metadata?.resourceVersion
-  if (before.metadata?.uid !== after.metadata?.uid || before.metadata?.resourceVersion !== version) return false
-  // Compare the content if there are no resourceVersions, or if the server may have reused one after losing history.
-  if (version === undefined || isHistoryUncertain) return deepEqual(before, after)
-  return true
-}
-
-function isReplaced(before: KubeObject, after: KubeObject): boolean {
-  const oldUid = before.metadata?.uid
-  const newUid = after.metadata?.uid
-  return oldUid !== undefined && newUid !== undefined && oldUid !== newUid
-}
-
-/**
- * Reports whether an added or modified object is no newer than the stored one, or than its remembered deletion. If the
- * versions cannot be compared, a deleted object stays deleted, whereas a stored object is updated.
- */
-function isStale(
-  object: KubeObject,
-  before: KubeObject | undefined,
-  deletionVersionByUid: ReadonlyMap<string, string | undefined>,
-): boolean {
-  const { uid, resourceVersion } = object.metadata ?? {}
-  if (uid !== undefined && deletionVersionByUid.has(uid)) {
-    const sinceDeletion = compareVersions(resourceVersion, deletionVersionByUid.get(uid))
-    if (sinceDeletion === undefined || sinceDeletion <= 0) return true
-  }
-  if (before === undefined) return false
-  const order = compareVersions(resourceVersion, before.metadata?.resourceVersion)
-  return order !== undefined && order <= 0
-}
-
-// Reports whether a deletion is older than the stored object. It then refers to an earlier object of the same name.
-function isStaleDeletion(object: KubeObject, before: KubeObject): boolean {
-  const order = compareVersions(object.metadata?.resourceVersion, before.metadata?.resourceVersion)
-  return order !== undefined && order < 0
 }

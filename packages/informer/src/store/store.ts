@@ -85,7 +85,8 @@ export function createStore<T extends KubeObject, Index extends string = never>(
     addAllIndexes(content)
     return content
   }
-  // The writer calls `createEmptyContent` when a list starts, and holds the result as `pendingContent` until the list ends.
+  // The writer calls `createEmptyContent` when a list starts, and holds the result as `pendingContent` until the list
+  // ends.
   const contentWriter = new ContentWriter(contentRef, createEmptyContent)
   const store: Store<T, Index> = {
     get size() {

@@ -6,7 +6,7 @@ import type { WatchError } from '../api/watch-error.ts'
 const maxRememberedErrors = 1000
 
 /**
- * Creates a filter whose `shouldReport` returns false for a repeated transform or index error, and true for all other errors.
+ * `shouldReport` returns false for a repeated transform or index error, and true for all other errors.
  */
 export function createErrorDeduplicator(): { shouldReport(error: WatchError): boolean } {
   const reportedErrors = new Set<string>()

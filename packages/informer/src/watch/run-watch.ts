@@ -2,8 +2,8 @@
 // and retried. A pure state machine (`watchStep`) makes the decisions. This file executes its commands, such as sending
 // a request or waiting, and passes responses, errors and timeouts back to it as inputs (`WatchSignal`).
 //
-// A "frame" is one event of a watch response, and a "streamed list" is a watch with `sendInitialEvents`. The "sink" is
-// the caller's `WatchHandlers`. Listed objects need no decision, so they go straight to the sink as `initApply` events.
+// A "frame" is one event of a watch response, and a "streamed list" is a watch with `sendInitialEvents`. Listed objects
+// need no decision, so they go straight to the caller's handlers as `initApply` events.
 //
 // The "landmark" is the object that changed last. Before an interrupted watch resumes, the state machine lists just
 // that object (a "probe"). An older version of it reveals that the server lost changes, as in an etcd restore.
@@ -13,6 +13,7 @@ import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, ResourceSource, WatchFrame, WatchOptions } from '../api/source.ts'
 import { asWatchError, type WatchError, type WatchStep, withRetryDelay } from '../api/watch-error.ts'
 import { type Clock, nextEventLoopTurn, systemClock } from '../clock.ts'
+import { DeadlineTimer } from './deadline-timer.ts'
 import { advanceLandmark } from './landmark.ts'
 import { createRetryDelays, type RetryDelays } from './retry-delay.ts'
 import { watchStep } from './watch-machine.ts'
@@ -28,15 +29,15 @@ import {
 
 /** Receives the output of a running watch. */
 export interface WatchHandlers<T> {
-  onEvent(onEvent: ResourceEvent<T>): void
-  onError(onError: WatchError): void
+  onEvent(event: ResourceEvent<T>): void
+  onError(error: WatchError): void
   /** Called after each step that changed the state. */
-  onStateChange?(onStateChange: WatchState): void
+  onStateChange?(state: WatchState): void
 }
 
 /** The handle that `runWatch` returns. */
 export interface RunningWatch {
-  /** Aborts the open request and resolves when it has ended. The sink receives nothing afterwards. */
+  /** Aborts the open request and resolves when it has ended. The handlers receive nothing afterwards. */
   close(): Promise<void>
 }
 
@@ -73,9 +74,8 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pendingTasks = new Set<Promise<void>>()
-  // `#deadlineSleep` interrupts the sleep of `#tickAtDeadlines`, which would otherwise last until `#asleepUntilMs`.
-  #deadlineSleep = new AbortController()
-  #asleepUntilMs = Number.POSITIVE_INFINITY
+  // Times out requests.
+  readonly #deadlineTimer: DeadlineTimer
   // When an object of the current streamed list last went through the state machine.
   #lastKeepAliveAtMs = Number.NEGATIVE_INFINITY
   // The most recent backoff delay.
@@ -91,14 +91,21 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
     this.#random = random
     this.#retryDelays = createRetryDelays(options.backoff, clock, random)
     this.#settings = resolveWatchSettings(options)
-    this.#track(this.#tickAtDeadlines())
+    // The state machine ignores an early `tick`, so a watch event can postpone the deadline without restarting the
+    // timer.
+    this.#deadlineTimer = new DeadlineTimer(
+      clock,
+      () => this.#state.deadlineMs,
+      () => this.#dispatch({ kind: 'tick' }),
+    )
+    this.#track(this.#deadlineTimer.run(this.#lifetime.signal))
     this.#dispatch({ kind: 'start' })
   }
 
   async close(): Promise<void> {
     this.#lifetime.abort()
     this.#currentRequest.abort()
-    this.#deadlineSleep.abort()
+    this.#deadlineTimer.wake()
     await Promise.allSettled([...this.#pendingTasks])
   }
 
@@ -114,8 +121,7 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
     const delayMs = this.#advanceBackoff(input, commands)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#handlers.onStateChange?.(state)
-    // If the deadline moved earlier, the timer must be set again.
-    if (state.deadlineMs !== undefined && state.deadlineMs < this.#asleepUntilMs) this.#deadlineSleep.abort()
+    this.#deadlineTimer.wakeIfEarlier(state.deadlineMs)
   }
 
   #execute(command: WatchCommand<T>, delayMs: number | undefined): void {
@@ -245,17 +251,6 @@ class ListWatchLoop<T extends KubeObject> implements RunningWatch {
     }
     this.#lastKeepAliveAtMs = nowMs
     this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
-  }
-
-  // Times out requests: sleeps until the state's deadline and then sends `tick`. The state machine ignores an early
-  // `tick`, so a watch event can postpone the deadline without restarting the timer.
-  async #tickAtDeadlines(): Promise<void> {
-    while (!this.#lifetime.signal.aborted) {
-      this.#deadlineSleep = new AbortController()
-      this.#asleepUntilMs = this.#state.deadlineMs ?? Number.POSITIVE_INFINITY
-      await this.#clock.sleep(this.#asleepUntilMs - this.#clock.nowMs(), this.#deadlineSleep.signal)
-      this.#dispatch({ kind: 'tick' })
-    }
   }
 
   #track(work: Promise<void>): void {

@@ -3,9 +3,9 @@
 // client-go 1.36 `reflector.go` (list, watch, watchList).
 //
 // All objects are read either with an ordinary list request, or with a "streamed list", which is a watch with
-// `sendInitialEvents`. The setting `initialList` chooses between them: `paged`, `streaming`, or `auto`, which tries
-// streaming first. `state.lastVersion` is the last resourceVersion seen. If `state.isVersionUnavailable` is set, that
-// version cannot be used, so the next list requests the most recent state.
+// `sendInitialEvents`. The setting `initialList` chooses between them: `paged` (ordinary), `streaming`, or `auto`,
+// which tries streaming first. `state.lastVersion` is the last resourceVersion seen. If `state.isVersionUnavailable` is
+// set, that version cannot be used, so the next list requests the most recent state.
 
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
@@ -18,7 +18,7 @@ const endBookmarkTimeoutMs = 10_000
 
 /**
  * Returns the idle timeout of a streamed list. With `initialList: 'auto'` it is short, so that the watch soon falls
- * back to a paged list if the server never marks the end.
+ * back to an ordinary list if the server never marks the end.
  */
 export function streamedListIdleTimeoutMs({ settings }: WatchContext): number {
   return settings.initialList === 'auto'
@@ -27,7 +27,7 @@ export function streamedListIdleTimeoutMs({ settings }: WatchContext): number {
 }
 
 /**
- * Starts a list of all objects. The list is streamed unless the settings, or a recent failure to stream, require pages.
+ * Starts a list of all objects. The list is streamed unless the settings, or a recent failure to stream, forbid it.
  */
 export function beginStreamedOrOrdinaryList<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
@@ -53,19 +53,14 @@ function beginStreamedList<T>(state: WatchState, context: WatchContext): WatchTr
 export function beginOrdinaryList<T>(
   state: WatchState,
   context: WatchContext,
-  { isFull = false }: { readonly isFull?: boolean } = {},
+  { isFull: isUnpaginated = false }: { readonly isFull?: boolean } = {},
 ): WatchTransition<T> {
   const { settings } = context
   // Version "0" allows a response from the server's watch cache, and an empty version requests the most recent state.
   const initialVersion = settings.listSemantics === 'any' ? '0' : ''
   const version = state.isVersionUnavailable ? '' : (state.lastVersion ?? initialVersion)
-  // A relist at a specific version is normally sent without a limit, because only then does the watch cache serve it
-  // (client-go `Reflector.list`). It is still paged if the caller set `pageSize` or the server paginates cached lists
-  // anyway.
   const isSpecificVersion = version !== '' && version !== '0'
-  const serverPaginatesCache = state.isPaginated
-  const isAlwaysPaged = settings.isPageSizeExplicit || serverPaginatesCache
-  const isPaged = !isFull && (isAlwaysPaged || !isSpecificVersion)
+  const isPaged = !isUnpaginated && shouldPaginate(state, context, isSpecificVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),
@@ -75,11 +70,20 @@ export function beginOrdinaryList<T>(
   const next: WatchState = {
     ...state,
     phase: 'listing',
-    listing: { version, page: 1, isFull },
+    listing: { version, page: 1, isFull: isUnpaginated },
     connection: undefined,
     deadlineMs: context.nowMs + settings.connectTimeoutMs,
   }
   return { state: next, commands: [{ kind: 'list', options, isProbe: false }] }
+}
+
+function shouldPaginate(state: WatchState, { settings }: WatchContext, isSpecificVersion: boolean): boolean {
+  if (settings.isPageSizeExplicit) return true
+  const serverPaginatesCache = state.isPaginated
+  if (serverPaginatesCache) return true
+  // A relist at a specific version is sent without a limit, because only then does the watch cache serve it (client-go
+  // `Reflector.list`).
+  return !isSpecificVersion
 }
 
 /**

@@ -3,18 +3,13 @@
 // `tools/cache/reflector.go` and kube-rs `watcher.rs`, and also detects stalled watches and etcd restores.
 //
 // A frame is one event of a watch response. A streamed list is a watch with `sendInitialEvents`. Either kind of list is
-// emitted as `init`, one `initApply` for each object, and `initDone`. `withoutCommands` returns a state without commands.
+// emitted as `init`, one `initApply` for each object, and `initDone`.
 //
-// After an etcd restore, a resumed watch could miss changes without any error. To detect such lost history:
+// After an etcd restore, a resumed watch could miss changes without any error. So before it resumes, a "probe" lists
+// the object that changed last, the "landmark", and `onProbeResult` decides whether history was lost. If the landmark
+// is missing, the watch resumes with `awaitedDeletion` set, and must deliver the landmark's DELETED event.
 //
-// 1. The state keeps the last resourceVersion (`lastVersion`) and the object that changed last (the "landmark").
-// 2. Before an interrupted watch resumes, a "probe" lists only the landmark.
-// 3. If the server's versions have gone back, the machine relists. It sets `isVersionUnavailable`, so that this list
-//    requests the most recent state instead of `lastVersion`.
-// 4. If the landmark is missing, it was either deleted or lost. The machine sets `awaitedDeletion` and resumes the
-//    watch. It relists unless that watch delivers the landmark's DELETED event.
-//
-// The main transitions between the phases, where `streaming` reads a streamed list and `listing` a paged one:
+// The main transitions between the phases, where `streaming` reads a streamed list and `listing` an ordinary one:
 //
 //   idle ─start─▶ streaming ─end bookmark──────────▶ watching ─ended─▶ probing ─▶ connecting ─▶ watching
 //           └───▶ listing ──last page──▶ connecting ─opened─▶ ┘                └─ versions went back ─▶ listing
@@ -35,6 +30,7 @@ import {
   streamedListIdleTimeoutMs,
   withoutCommands,
 } from './watch-begin.ts'
+import { onProbeResult } from './watch-probe.ts'
 import { onRequestEnd, relistAfterLostHistory } from './watch-recovery.ts'
 import type {
   Landmark,
@@ -87,7 +83,8 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 
 /** Continues after a backoff delay. */
 function resumeAfterBackoff<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  // `state.listing` tracks a paged list in progress. After a failure, it is still set only if a page is to be retried.
+  // `state.listing` tracks an ordinary list in progress. After a failure, it is still set only if a page is to be
+  // retried.
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
   const mustRelist = state.resumeWith === 'state'
   if (mustRelist) return beginStreamedOrOrdinaryList(state, context)
@@ -183,7 +180,8 @@ function onPageRead<T>(
       context,
     )
   }
-  const synced = completeList<T>(state, page.resourceVersion, page.landmark)
+  const newestListedObject = page.landmark
+  const synced = completeList<T>(state, page.resourceVersion, newestListedObject)
   const watch = beginWatch<T>(synced.state, context)
   return { state: watch.state, commands: [...synced.commands, ...watch.commands] }
 }
@@ -213,40 +211,6 @@ function completeList<T>(
     failedResumes: 0,
   }
   return { state: next, commands }
-}
-
-// Decides after a probe whether to resume or relist. Relisting is expensive: all clients of a server reconnect at once,
-// and etcd itself must serve their lists. So it relists only on proof that history was lost (a restored or wiped etcd).
-// An ordinary change of the landmark is not such proof.
-function onProbeResult<T>(
-  state: WatchState,
-  page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,
-  context: WatchContext,
-): WatchTransition<T> {
-  const { landmark, lastVersion } = state
-  // The object that the probe returned, if any.
-  const probedObject = page.landmark
-  // Every change up to `lastVersion` was seen, so a legitimate change of the landmark must be newer than that. If the
-  // last version seen is 100, a landmark that went from 90 to 105 was updated, but one now at 80 or 95 was restored.
-  const hasNewerVersion = isOlder(lastVersion, probedObject?.version)
-  const isHistoryRewritten = differsFromLandmark(probedObject, landmark) && !hasNewerVersion
-  const isServerBehind = isOlder(page.resourceVersion, lastVersion)
-  if (isHistoryRewritten || isServerBehind)
-    return beginStreamedOrOrdinaryList({ ...state, isVersionUnavailable: true }, context)
-
-  const isLandmarkMissing = landmark !== undefined && landmark.uid !== probedObject?.uid
-  if (!isLandmarkMissing) return beginWatch({ ...state, listing: undefined }, context)
-  // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
-  // `lastVersion`. If it was deleted, the resumed watch will deliver that event. Until then, `isLandmarkGone` makes any
-  // relist assume lost history.
-  const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
-  return beginWatch({ ...state, isLandmarkGone: true, awaitedDeletion }, context)
-}
-
-/** Reports whether the probe found the landmark's name with another uid or resourceVersion. */
-function differsFromLandmark(probedObject: Landmark | undefined, landmark: Landmark | undefined): boolean {
-  if (probedObject === undefined || landmark === undefined) return false
-  return probedObject.uid !== landmark.uid || probedObject.version !== landmark.version
 }
 
 function rollbackError(before: string | undefined, after: string): WatchError {

@@ -2,17 +2,18 @@
 // times out, these pure functions decide which error to report, whether to wait, and whether to resume the watch or to
 // relist. They return the next state, and commands for the caller to execute.
 //
-// Before an interrupted watch resumes, a "probe" checks that the server has not lost history, as in an etcd restore. It
-// lists only the object that changed last, the "landmark". A streamed list is a watch with `sendInitialEvents`.
-// `beginStreamedOrOrdinaryList` starts a streamed or a paged list, whereas `beginOrdinaryList` never streams. `withoutCommands` returns a state without
-// commands. `INF_EXPIRED` is the API server's 410 Gone, and `INF_TOO_LARGE_VERSION` means that the server has not yet
-// reached the requested resourceVersion.
+// A streamed list is a watch with `sendInitialEvents`. A "probe" checks, before a watch resumes, that the server has
+// not lost history, as in an etcd restore. It lists only the object that changed last, the "landmark".
 //
-// These fields of the state affect the decisions:
-//
-// - `awaitedDeletion`: the probe did not find the landmark. Unless the watch delivers its deletion, history was lost.
-// - `hasWaited`: a backoff delay has just elapsed, so a relist needs no second one.
-// - `isVersionUnavailable`: the next list requests the most recent state instead of `lastVersion`.
+//   phase                 how the request ended            usual action
+//   listing, streaming    resourceVersion too old or new   list again at once, at the most recent version
+//   listing               another failure                  back off, then retry the page or relist
+//   streaming             streaming is unsupported         fall back to an ordinary list
+//   streaming             another failure                  back off, then relist
+//   watching              at its `timeoutSeconds`          watch again
+//   watching              closed early, lost or silent     probe, then watch
+//   probing, connecting   a transient error                back off, probe, then watch
+//   probing, connecting   another error                    back off, then relist
 //
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
@@ -32,7 +33,7 @@ export type RequestEnd =
   | { readonly kind: 'failed'; readonly error: WatchError }
   | { readonly kind: 'silent' }
 
-/** How long paged lists are used after a server turns out not to support streamed lists. */
+/** How long ordinary lists are used after a server turns out not to support streamed lists. */
 const streamingDisabledForMs = 3_600_000
 /** A watch that ends sooner than this without any event is retried with backoff (client-go: "very short watch"). */
 const shortWatchMs = 1000
@@ -45,12 +46,16 @@ const maxPageRetries = 10
  * it.
  */
 const maxFailedResumes = 3
+/** The value of `resumeWith` that lists all objects again after the backoff delay. */
+const relist: WatchState['resumeWith'] = 'state'
 
 /** Returns the transition after a request has ended, failed or timed out, in any phase. */
 export function onRequestEnd<T>(state: WatchState, requestEnd: RequestEnd, context: WatchContext): WatchTransition<T> {
+  // `INF_EXPIRED` is the API server's 410 Gone.
   if (requestEnd.kind === 'failed' && requestEnd.error.code === 'INF_EXPIRED') {
     const isWatch = state.phase === 'connecting' || state.phase === 'watching'
-    // After a 410 the watch can no longer deliver the landmark's deletion, so history must be assumed lost.
+    // `awaitedDeletion` means that the probe did not find the landmark. After a 410 the watch can no longer deliver its
+    // deletion, so history must be assumed lost.
     if (isWatch && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return relistWithoutBackoff(state, requestEnd.error, context)
   }
@@ -84,7 +89,7 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
   const next: WatchState = {
     ...state,
     phase: 'waiting',
-    resumeWith: 'state', // Lists all objects again.
+    resumeWith: relist,
     connection: undefined,
     deadlineMs: undefined,
   }
@@ -98,13 +103,14 @@ function relistWithoutBackoff<T>(state: WatchState, error: WatchError, context: 
   return withDisconnect({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
 
-// Makes the next list omit the resourceVersion after a relist timed out. A server that is behind the requested version
-// delays its error, possibly beyond the client's timeout.
+// After a relist timed out, makes the next list request the most recent state (`isVersionUnavailable`). A server that
+// is behind the requested version delays its error, possibly beyond the client's timeout.
 function dropVersionAfterTimeout(state: WatchState, requestEnd: RequestEnd): WatchState {
   return requestEnd.kind === 'silent' && state.hasSynced ? { ...state, isVersionUnavailable: true } : state
 }
 
 function onListFailed<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
+  // `INF_TOO_LARGE_VERSION` means that the server has not yet reached the requested resourceVersion.
   const isRejectedVersion = error.code === 'INF_EXPIRED' || error.code === 'INF_TOO_LARGE_VERSION'
   const { listing } = state
   if (isRejectedVersion && listing) {
@@ -156,12 +162,12 @@ function onStreamedListFailed<T>(state: WatchState, requestEnd: RequestEnd, cont
   }
 }
 
-/** Replaces the current streamed list with a paged one. */
+/** Replaces the current streamed list with an ordinary one. */
 function fallBackToOrdinaryList<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   return withDisconnect(beginOrdinaryList(state, context))
 }
 
-/** Like `fallBackToOrdinaryList`, but later lists are paged too, for `streamingDisabledForMs`. */
+/** Like `fallBackToOrdinaryList`, but later lists are ordinary too, for `streamingDisabledForMs`. */
 function disableStreaming<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   return fallBackToOrdinaryList({ ...state, pagedUntilMs: context.nowMs + streamingDisabledForMs }, context)
 }
@@ -230,7 +236,7 @@ function isServerUnavailable({ code, status }: WatchError): boolean {
 }
 
 /**
- * Reports the error and starts a backoff delay. `resumeWith` says what follows: a relist (`state`), a watch, or a probe
+ * Reports the error and starts a backoff delay. `resumeWith` says what follows: a relist, a watch, or a probe
  * and then a watch.
  */
 function backOff<T>(state: WatchState, error: WatchError, resumeWith: WatchState['resumeWith']): WatchTransition<T> {
@@ -248,7 +254,7 @@ function backOff<T>(state: WatchState, error: WatchError, resumeWith: WatchState
 }
 
 function relistAfterBackoff<T>(state: WatchState, error: WatchError): WatchTransition<T> {
-  return backOff(state, error, 'state')
+  return backOff(state, error, relist)
 }
 
 /** Prepends the command that aborts the open request. */

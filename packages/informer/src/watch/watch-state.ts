@@ -34,7 +34,7 @@ export interface WatchConnection {
   readonly hasBookmark: boolean
 }
 
-/** The state of a paged list in progress. */
+/** The state of an ordinary (not streamed) list in progress. */
 export interface Listing {
   /** The requested resourceVersion. `''` means the most recent. */
   readonly version: string
@@ -60,50 +60,67 @@ export interface Landmark {
 
 /** The state of one watch. Start with `initialWatchState` and advance it with `watchStep`. */
 export interface WatchState {
+  // Progress
+
   /**
    * The current activity:
    *
-   * - `listing` reads a paged list, and `streaming` reads the initial events of a watch.
+   * - `listing` reads an ordinary list, and `streaming` reads the initial events of a watch.
    * - `probing` checks for lost history before a watch resumes.
    * - `connecting` awaits the response headers of a watch.
    * - `waiting` is the backoff delay.
    */
   readonly phase: 'idle' | 'listing' | 'streaming' | 'probing' | 'connecting' | 'watching' | 'waiting'
-  /**
-   * What to do after the backoff delay. `state` reads all objects again, `watch` resumes the watch, and `probe` checks
-   * for lost history before it resumes.
-   */
-  readonly resumeWith: 'state' | 'watch' | 'probe'
   readonly hasSynced: boolean
   /** The resourceVersion from which the watch resumes. */
   readonly lastVersion: string | undefined
-  /** `undefined` if no object has been seen, or if the most recently changed one was deleted. */
-  readonly landmark: Landmark | undefined
   /**
    * True if `lastVersion` cannot be used: the server rejected it, lost history, or let a relist time out. The next list
    * then requests the most recent state.
    */
   readonly isVersionUnavailable: boolean
-  /** True if the probe did not find the landmark. The next list then warns its consumer that history may be lost. */
+
+  // Detection of lost history
+
+  /** `undefined` if no object has been seen, or if the most recently changed one was deleted. */
+  readonly landmark: Landmark | undefined
+  /**
+   * True if the probe did not find the landmark. The next list then warns its consumer that history may be lost. It is
+   * set and cleared together with `awaitedDeletion`.
+   */
   readonly isLandmarkGone?: boolean
   /**
    * The landmark that the probe did not find, and the resourceVersion of the probe's response (`byVersion`). If the
    * landmark was simply deleted, the resumed watch delivers that deletion by that version. Otherwise history was lost.
    */
   readonly awaitedDeletion?: { readonly landmark: Landmark; readonly byVersion: string } | undefined
+
+  // Backoff
+
+  /**
+   * What to do after the backoff delay. `state` reads all objects again, `watch` resumes the watch, and `probe` checks
+   * for lost history before it resumes.
+   */
+  readonly resumeWith: 'state' | 'watch' | 'probe'
+  readonly consecutiveFailures: number
   /** The number of consecutive attempts to resume that failed although the server was reachable. */
   readonly failedResumes?: number
   /** True from the end of a backoff delay until the next list or frame. A relist then needs no second delay. */
   readonly hasWaited?: boolean
+
+  // What the server supports
+
   /** True if the server paginated a list with `resourceVersion=0`. Relists are then paginated too. */
   readonly isPaginated: boolean
-  /** After the server has turned out not to support streamed lists, paged lists are used until this time. */
+  /** After the server has turned out not to support streamed lists, ordinary lists are used until this time. */
   readonly pagedUntilMs: number
+
+  // The open request
+
   readonly listing: Listing | undefined
   readonly connection: WatchConnection | undefined
   /** The time at which the open request is abandoned unless a signal arrives first. */
   readonly deadlineMs: number | undefined
-  readonly consecutiveFailures: number
 }
 
 /**

@@ -1,0 +1,155 @@
+// The API requests with which a candidate in a leader election acquires, renews and releases a Lease. The election loop
+// in leadership.ts calls them. What to write, and when that is allowed, is decided in lease-machine.ts.
+
+import type { Cluster } from '../api/source.ts'
+import { asWatchError, isConflict, WatchError } from '../api/watch-error.ts'
+import type { Clock } from '../clock.ts'
+import {
+  buildAcquiredLease,
+  buildReleasedLease,
+  canAcquire,
+  holdsLease,
+  type Lease,
+  type LeaseCandidate,
+  type LeaseState,
+  observeLease,
+} from './lease-machine.ts'
+
+const maxReleaseAttempts = 3
+
+/** The options of an election (`LeaseOptions`) with the defaults filled in. */
+export interface ElectionSettings {
+  readonly candidate: LeaseCandidate
+  /** The leader steps down if it cannot renew the Lease for this long. */
+  readonly renewDeadlineMs: number
+  readonly retryPeriodMs: number
+  readonly releaseOnAbort: boolean
+  readonly clock: Clock
+  readonly random: () => number
+  /** Returns the time to write into the Lease, in milliseconds since the epoch. */
+  readonly wallMs: () => number
+  readonly onError: (error: WatchError) => void
+}
+
+/** Returns the time left until the leader's renew deadline, or infinity if no renewal is recorded. */
+export function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: ElectionSettings): number {
+  if (state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
+  return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
+}
+
+interface AttemptResult {
+  readonly state: LeaseState
+  /** True if the attempt established who leads. False after an error or a lost race. */
+  readonly isLeaderKnown: boolean
+}
+
+/** Makes one attempt to acquire or renew the Lease. */
+export async function tryAcquireOrRenew(
+  cluster: Cluster,
+  election: ElectionSettings,
+  state: LeaseState,
+  signal: AbortSignal,
+): Promise<AttemptResult> {
+  const { candidate, clock } = election
+  // An attempt makes up to three requests. They share one deadline. Otherwise a leader could still be waiting for
+  // them when its Lease expires.
+  const deadlineMs = clock.nowMs() + attemptTimeoutMs(state, election)
+  const limits = (): RequestLimits => ({ signal, timeoutMs: Math.max(1, deadlineMs - clock.nowMs()) })
+  try {
+    // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
+    // candidate.
+    if (holdsLease(state, candidate, clock.nowMs())) {
+      const renewedState = await writeLease(cluster, election, state, limits())
+      if (renewedState !== undefined) return { state: renewedState, isLeaderKnown: true }
+    }
+    const storedLease = await cluster
+      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits() })
+      .catch(ignoreNotFound)
+    const observedState =
+      storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
+    // If another candidate holds the Lease, discard the time of this candidate's last renewal.
+    if (!canAcquire(observedState, candidate, clock.nowMs()))
+      return { state: { ...observedState, renewedAtMs: undefined }, isLeaderKnown: true }
+    const writtenState = await writeLease(cluster, election, observedState, limits())
+    // If another candidate wrote first, the next attempt finds out which one.
+    return { state: writtenState ?? observedState, isLeaderKnown: writtenState !== undefined }
+  } catch (thrown) {
+    if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
+    return { state, isLeaderKnown: false }
+  }
+}
+
+/**
+ * Returns how long one attempt may take. For the holder of the Lease it is the time left until its renew deadline, so
+ * that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one second, and
+ * capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
+ */
+function attemptTimeoutMs(state: LeaseState, election: ElectionSettings): number {
+  const { candidate, clock, renewDeadlineMs } = election
+  if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
+  return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
+}
+
+interface RequestLimits {
+  readonly signal?: AbortSignal
+  readonly timeoutMs: number
+}
+
+// Creates or updates the Lease with this candidate as its holder. Returns `undefined` on a conflict, after which the
+// caller must read it again.
+async function writeLease(
+  cluster: Cluster,
+  election: ElectionSettings,
+  state: LeaseState,
+  limits: RequestLimits,
+): Promise<LeaseState | undefined> {
+  const { candidate, clock, wallMs } = election
+  const body = buildAcquiredLease(state, candidate, wallMs())
+  // Count the lease duration from before the request. Other candidates count from when they see the change, which is
+  // later.
+  const startedAtMs = clock.nowMs()
+  const isNew = state.lease === undefined
+  try {
+    const lease = await cluster.request<Lease>({
+      method: isNew ? 'POST' : 'PUT',
+      path: isNew ? collectionPath(candidate) : leasePath(candidate),
+      body,
+      ...limits,
+    })
+    return { lease, changeObservedAtMs: startedAtMs, renewedAtMs: startedAtMs }
+  } catch (thrown) {
+    if (isConflict(thrown)) return undefined
+    throw thrown
+  }
+}
+
+/**
+ * Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
+ * shutdown aborted may still have been stored.
+ */
+export async function releaseLease(cluster: Cluster, { candidate, wallMs, onError }: ElectionSettings): Promise<void> {
+  const request = { path: leasePath(candidate), timeoutMs: 5000 }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
+      if (lease?.spec?.holderIdentity === candidate.identity)
+        await cluster.request({ ...request, method: 'PUT', body: buildReleasedLease(lease, wallMs()) })
+      return
+    } catch (thrown) {
+      if (!isConflict(thrown) || attempt === maxReleaseAttempts) return onError(asWatchError(thrown, 'request'))
+    }
+  }
+}
+
+function leasePath(candidate: LeaseCandidate): string {
+  return `${collectionPath(candidate)}/${encodeURIComponent(candidate.name)}`
+}
+
+function collectionPath({ namespace }: LeaseCandidate): string {
+  return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
+}
+
+function ignoreNotFound(thrown: unknown): undefined {
+  if (thrown instanceof WatchError && thrown.status?.code === 404) return undefined
+  throw thrown
+}
