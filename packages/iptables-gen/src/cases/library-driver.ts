@@ -3,35 +3,22 @@
 // them. The test runner, `runProxyCase`, calls `begin`, and then `step` for each change. In between, it calls the other
 // methods to read the results that it checks.
 
-import {
-  deepEqual,
-  type Ip,
-  joinHostPort,
-  type KubeObject,
-  type Node,
-  parseCidr,
-  parseIp,
-  printExplanation,
-  snapshotOf,
-} from '@kubewire/kube-model'
-import { explainPacket } from '../explain.ts'
+import { deepEqual, type KubeObject, type Node, parseCidr, snapshotOf } from '@kubewire/kube-model'
 import { buildNftTable } from '../nftables/build-table.ts'
 import { listNftTable } from '../nftables/list-table.ts'
 import type { NftLayout } from '../nftables/nft-options.ts'
-import { type NftOutcome, simulateNftPacket } from '../nftables/simulate.ts'
 import type { NftTable } from '../nftables/table.ts'
-import type { Packet } from '../packet.ts'
 import { type BuiltRuleset, createRulesetBuilder, type RulesetBuilder } from '../proxy/build-ruleset.ts'
 import { healthCheckAnswer, healthChecks } from '../proxy/health-checks.ts'
 import type { ProxyOptions } from '../proxy/options.ts'
 import { staleFlows } from '../proxy/stale-flows.ts'
 import { countRules } from '../ruleset/ruleset.ts'
-import { simulatePacket } from '../simulate/run.ts'
 import { printSave } from '../text/print-restore.ts'
-import type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
-import { familiesOf, machineOf, nodeOf } from './case-options.ts'
+import type { CaseDriver, CaseTracked } from './case-driver.ts'
+import { familiesOf, nodeOf } from './case-options.ts'
 import { readSaved, type SavedTables } from './compare-saved.ts'
-import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './proxy-case.ts'
+import type { CaseConfig, CaseStep, Manifest, NftTables } from './proxy-case.ts'
+import { simulateIptablesFlow, simulateNftFlow } from './simulate-flow.ts'
 
 /**
  * Parses a scenario's proxy configuration. The driver calls the returned function whenever it rebuilds the rules,
@@ -101,8 +88,8 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async flow(flow) {
       const family = flow.to.ip.includes(':') ? 6 : 4
       if (currentState().config.mode === 'nftables')
-        return simulateNftFlow(currentState(), buildScenarioNftTable(currentState(), family, layout), flow)
-      return simulateIptablesFlow(currentState(), rulesetFor(family), flow)
+        return simulateNftFlow(currentState().config, buildScenarioNftTable(currentState(), family, layout), flow)
+      return simulateIptablesFlow(currentState().config, rulesetFor(family), flow)
     },
     async rulesTotal(family) {
       const { tables } = rulesetFor(family).ruleset
@@ -186,50 +173,6 @@ function rebuildRulesets(state: ScenarioState, { rewritesAll }: { readonly rewri
     state.optionsByFamily.set(family, options)
     state.rulesetByFamily.set(family, builder.build(snapshot, options, { rewritesAll }))
   }
-}
-
-function packetOf({ from, to }: CaseFlow): Packet {
-  return {
-    entry: from.kind === 'node' ? 'local' : 'arriving',
-    protocol: to.protocol.toLowerCase(),
-    source: parseIp(from.ip) as Ip,
-    destination: parseIp(to.ip) as Ip,
-    // Scenarios specify no source port, so use an arbitrary one from the ephemeral range.
-    sourcePort: 40_000,
-    destinationPort: to.port,
-    inInterface: from.iface ?? (from.kind === 'pod' ? 'cni0' : 'eth0'),
-    outInterface: 'eth0',
-  }
-}
-
-function simulateNftFlow(state: ScenarioState, table: NftTable, flow: CaseFlow): FlowResult {
-  const outcomes = simulateNftPacket(table, packetOf(flow), machineOf(state.config))
-
-  const trace = outcomes.map(({ verdict, chains }) => `${chains.join(' > ')}: ${verdict}`).join('\n')
-  return { verdict: outcomes[0]?.verdict ?? 'accept', targets: dnatTargets(outcomes), trace }
-}
-
-function simulateIptablesFlow(state: ScenarioState, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
-  const trace = simulatePacket(ruleset, packetOf(flow), machineOf(state.config))
-  // There is one outcome for each path through the rules, such as each endpoint that a random match can pick.
-  const verdicts = new Set(trace.outcomes.map((outcome) => outcome.verdict))
-
-  const [verdict = 'accept'] = verdicts
-  const text = printExplanation(explainPacket(trace))
-  if (verdicts.size > 1) throw new Error(`the verdict depends on chance:\n${text}`)
-  return { verdict, targets: dnatTargets(trace.outcomes), trace: text }
-}
-
-/**
- * Returns the DNAT destinations of the accepted packets. The key is `ip:port`, and the value says whether the packet is
- * also masqueraded.
- */
-function dnatTargets(outcomes: readonly Pick<NftOutcome, 'packet' | 'verdict'>[]): FlowResult['targets'] {
-  const targets = new Map<string, boolean>()
-  for (const { packet, verdict } of outcomes)
-    if (verdict === 'accept' && packet.isDnat)
-      targets.set(joinHostPort(packet.destination.text, packet.destinationPort ?? 0), packet.isSnat)
-  return targets
 }
 
 function manifestKey(object: {

@@ -1,8 +1,67 @@
 // The file format of test scenarios ("cases") for kube-proxy and its reimplementation. A scenario (`ProxyCase`) has a
 // configuration, Kubernetes objects, expected rules and connection results, and optional steps that change the objects.
 // `runProxyCase` runs it, and checks the expectations after each "sync", in which the proxy updates its rules.
+//
+//   config: { nodeName: node-a, nodeIPs: [192.0.2.1] }
+//   cluster: [ …a Service and its EndpointSlice… ]
+//   flows:
+//     - from: { kind: pod, ip: 10.0.0.5 }
+//       to: { ip: 10.96.0.10, port: 80, protocol: TCP }
+//       expect: { dnat: ['10.0.1.7:8080'] }
+//   steps:
+//     - delete: [{ kind: EndpointSlice, namespace: shop, name: web-1 }]
+//       flows: [ …the same connection, with `expect: { verdict: reject }`… ]
 
-import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
+export { proxyCaseKeys } from './case-keys.ts' // MOVED
+
+/**
+ * The contents of one scenario file: the initial cluster, the state expected after the first sync, and further steps.
+ */
+export interface ProxyCase {
+  readonly config: CaseConfig
+  readonly cluster?: readonly Manifest[]
+  readonly flows?: readonly CaseFlow[]
+  /** Chains with their complete contents, in iptables-restore form (`rules`) or iptables-save form (`saved`). */
+  readonly chains?: readonly {
+    readonly table: string
+    readonly chain: string
+    readonly family?: string
+    readonly rules: readonly string[]
+    readonly saved?: readonly string[]
+  }[]
+  /** Single rules that must be installed, in iptables-restore form (`rule`) or iptables-save form (`saved`). */
+  readonly rules?: readonly {
+    readonly table: string
+    readonly family?: string
+    readonly rule: string
+    readonly saved?: string
+  }[]
+  /** A `chain` that must not exist, or text (`contains`, or else `rule`) that no rule of the table may contain. */
+  readonly absent?: readonly {
+    readonly table: string
+    readonly family?: string
+    readonly chain?: string
+    readonly contains?: string
+    readonly rule?: string
+  }[]
+  /** The complete iptables-restore input of the first sync, by IP family. */
+  readonly ruleset?: Readonly<Record<string, string>>
+  /** All chains that must be installed in iptables mode, for each table that it lists. */
+  readonly saved?: SavedState
+  /** The expected table in nftables mode. */
+  readonly tables?: NftTables
+  /** The number of local endpoints that each health check node port must report, by port. */
+  readonly healthCounts?: Readonly<Record<string, number>>
+  /**
+   * The expected number of IPv4 Service ports whose internal or external traffic policy is Local, but whose endpoints
+   * are all on other nodes.
+   */
+  readonly noLocalEndpoints?: { readonly internal?: number; readonly external?: number }
+  readonly requests?: readonly CaseRequest[]
+  /** The health check node ports that must be open. */
+  readonly openPorts?: readonly number[]
+  readonly steps?: readonly CaseStep[]
+}
 
 /** A Kubernetes object as written in a scenario file. */
 export type Manifest = Readonly<Record<string, unknown>> & {
@@ -44,7 +103,7 @@ export type SavedState = Readonly<
 
 /**
  * A change to the cluster after the first sync (`apply` and `delete`), and the state expected after it. Fields that
- * also exist at the top level of a scenario, such as `saved` and `healthCounts`, are described in `ProxyCase` below.
+ * also exist at the top level of a scenario, such as `saved` and `healthCounts`, are described in `ProxyCase`.
  */
 export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'> {
   readonly note?: string
@@ -130,123 +189,6 @@ export interface CaseTrackedFlow {
   readonly origPort: number
   readonly replySrc: string
   readonly replyPort: number
-}
-
-/**
- * The contents of one scenario file: the initial cluster, the state expected after the first sync, and further steps.
- */
-export interface ProxyCase {
-  readonly config: CaseConfig
-  readonly cluster?: readonly Manifest[]
-  readonly flows?: readonly CaseFlow[]
-  /** Chains with their complete contents, in iptables-restore form (`rules`) or iptables-save form (`saved`). */
-  readonly chains?: readonly {
-    readonly table: string
-    readonly chain: string
-    readonly family?: string
-    readonly rules: readonly string[]
-    readonly saved?: readonly string[]
-  }[]
-  /** Single rules that must be installed, in iptables-restore form (`rule`) or iptables-save form (`saved`). */
-  readonly rules?: readonly {
-    readonly table: string
-    readonly family?: string
-    readonly rule: string
-    readonly saved?: string
-  }[]
-  /** A `chain` that must not exist, or text (`contains`, or else `rule`) that no rule of the table may contain. */
-  readonly absent?: readonly {
-    readonly table: string
-    readonly family?: string
-    readonly chain?: string
-    readonly contains?: string
-    readonly rule?: string
-  }[]
-  /** The complete iptables-restore input of the first sync, by IP family. */
-  readonly ruleset?: Readonly<Record<string, string>>
-  /** All chains that must be installed in iptables mode, for each table that it lists. */
-  readonly saved?: SavedState
-  /** The expected table in nftables mode. */
-  readonly tables?: NftTables
-  /** The number of local endpoints that each health check node port must report, by port. */
-  readonly healthCounts?: Readonly<Record<string, number>>
-  /**
-   * The expected number of IPv4 Service ports whose internal or external traffic policy is Local, but whose endpoints
-   * are all on other nodes.
-   */
-  readonly noLocalEndpoints?: { readonly internal?: number; readonly external?: number }
-  readonly requests?: readonly CaseRequest[]
-  /** The health check node ports that must be open. */
-  readonly openPorts?: readonly number[]
-  readonly steps?: readonly CaseStep[]
-}
-
-// The constants below list the keys that a scenario file may have, so that a misspelled key can be reported.
-// `anyOf('a b')` allows the keys `a` and `b`, with any value.
-
-/** The keys allowed in a flow's `expect`. */
-export const flowExpectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
-
-// The runner ignores `note` and `beyondOriginal`. The latter marks an expectation that differs from the behaviour of
-// upstream kube-proxy.
-const flowKeys: CaseKeys = {
-  ...anyOf('note beyondOriginal'),
-  from: anyOf('kind ip iface'),
-  to: anyOf('ip port protocol'),
-  expect: flowExpectKeys,
-}
-const syncKeys: CaseKeys = {
-  ...anyOf('mode chainsWritten chainsWrittenCount chainsDeleted note'),
-  rulesLastSync: anyOf('filter nat'),
-  rulesTotal: anyOf('filter nat'),
-}
-const familyKeys: CaseKeys = anyOf('IPv4 IPv6')
-const tableKeys: CaseKeys = { IPv4: anyOf('chains sets maps'), IPv6: anyOf('chains sets maps') }
-
-/** The keys of the expectations that are allowed both at the top level and in each step. */
-const sharedExpectationKeys: { readonly [key: string]: CaseKeys } = {
-  ...anyOf('openPorts healthCounts note beyondOriginal'),
-  flows: flowKeys,
-  chains: anyOf('table chain family rules saved note'),
-  rules: anyOf('table family rule saved note'),
-  absent: anyOf('table family chain contains rule note'),
-  noLocalEndpoints: anyOf('internal external'),
-  requests: { ...anyOf('port path note'), expect: anyOf('status headers json text') },
-  saved: familyKeys,
-  tables: tableKeys,
-}
-
-/**
- * The keys allowed in a scenario file, for `unknownKeys`.
- *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
- * values.
- */
-export const proxyCaseKeys: CaseKeys = {
-  ...sharedExpectationKeys,
-  ...anyOf('scenario about cluster'),
-  config: {
-    ...anyOf('nodeName nodeIPs localAddresses clusterCIDR mode bindAddress healthzBindAddress metricsBindAddress'),
-    ...anyOf('bindAddressHardFail enableProfiling showHiddenMetricsForVersion detectLocalMode detectLocal'),
-    ...anyOf('nodePortAddresses iptables ipvs nftables winkernel conntrack configSyncPeriod clientConnection'),
-    ...anyOf('hostnameOverride oomScoreAdj featureGates logging portRange windowsRunAsService'),
-    env: anyOf('nfacct tcpBeLiberal'),
-  },
-  ruleset: familyKeys,
-  steps: {
-    ...sharedExpectationKeys,
-    ...anyOf('apply forceFullSync restoreContains restoreLacks largeClusterMode remaining savedChanges'),
-    delete: anyOf('apiVersion kind namespace name'),
-    sync: syncKeys,
-    sync6: syncKeys,
-    conntrackTable: anyOf('id protocol origSrc origSrcPort origDst origPort replySrc replyPort note'),
-    conntrack: {
-      ...anyOf('op id protocol origSrc origSrcPort origDst origPort replySrc replyPort'),
-      ...anyOf('src srcPort origDstPort replySrcPort note beyondOriginal'),
-    },
-    seed: anyOf('protocol src srcPort origDst origDstPort replySrc replySrcPort note'),
-    tableChanges: tableKeys,
-  },
 }
 
 /** Reports whether a parsed file is a proxy scenario, which is so if its `config` has `nodeName` or `nodeIPs`. */

@@ -9,23 +9,16 @@
 // and `flows` are new connections with their expected results. A "sync" is one update of the rules by the proxy.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
-import { checkExpectBlock } from '@kubewire/kube-model/internal'
-import type { CaseDriver, FlowResult } from './case-driver.ts'
-import { familiesOf, flowName } from './case-options.ts'
+import type { CaseDriver } from './case-driver.ts'
+import { familiesOf } from './case-options.ts'
 import { checkConntrack, seedConntrack } from './check-conntrack.ts'
-import { applySavedChanges, checkNftTables, checkRules, checkSavedRules } from './check-rules.ts'
+import { checkFlow } from './check-flow.ts'
+import { checkRules } from './check-rules.ts'
+import { applySavedChanges, checkNftTables, checkSavedRules } from './check-whole-tables.ts'
 import { applyTableChanges } from './compare-tables.ts'
 import { differ } from './differ.ts'
 import { ProbeRecorder } from './probes.ts'
-import {
-  type CaseFlow,
-  type CaseRequest,
-  type CaseStep,
-  flowExpectKeys,
-  type NftTables,
-  type ProxyCase,
-  type SavedState,
-} from './proxy-case.ts'
+import type { CaseRequest, CaseStep, NftTables, ProxyCase, SavedState } from './proxy-case.ts'
 
 /** Runs a scenario, including its steps, and returns one result for each probe. */
 export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Promise<readonly ProbeResult[]> {
@@ -95,18 +88,13 @@ interface StepContext {
 
 /** Creates the step's conntrack entries, applies its changes to the cluster, and then checks its expectations. */
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
-  const { stepPath, expectedRules, expectedTables, probes } = context
+  const { stepPath, probes } = context
   await seedConntrack(driver, step)
   await driver.step(step)
   await checkRules(driver, step, `${stepPath}.`, probes)
   if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, stepPath, probes)
   for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${stepPath}.flows[${i}]`, probes)
-  if (expectedRules !== undefined && step.savedChanges !== undefined)
-    await checkSavedRules(driver, expectedRules, `${stepPath}.savedChanges`, probes)
-  if (step.saved !== undefined) await checkSavedRules(driver, step.saved, `${stepPath}.saved`, probes)
-  if (expectedTables !== undefined && step.tableChanges !== undefined)
-    await checkNftTables(driver, expectedTables, `${stepPath}.tableChanges`, probes)
-  if (step.tables !== undefined) await checkNftTables(driver, step.tables, `${stepPath}.tables`, probes)
+  await checkWholeTables(driver, step, context)
   for (const family of familiesOf(scenario.config)) await checkSync(driver, step, family, context)
   await checkRestoreInput(driver, step, context)
   if (step.largeClusterMode !== undefined && driver.isLargeCluster !== undefined)
@@ -114,6 +102,17 @@ async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, 
       differ(step.largeClusterMode, await driver.isLargeCluster?.()),
     )
   await checkHealth(driver, step, `${stepPath}.`, probes)
+}
+
+/** Checks the step's iptables and nftables tables, which it gives either in full or as changes. */
+async function checkWholeTables(driver: CaseDriver, step: CaseStep, context: StepContext): Promise<void> {
+  const { stepPath, expectedRules, expectedTables, probes } = context
+  if (expectedRules !== undefined && step.savedChanges !== undefined)
+    await checkSavedRules(driver, expectedRules, `${stepPath}.savedChanges`, probes)
+  if (step.saved !== undefined) await checkSavedRules(driver, step.saved, `${stepPath}.saved`, probes)
+  if (expectedTables !== undefined && step.tableChanges !== undefined)
+    await checkNftTables(driver, expectedTables, `${stepPath}.tableChanges`, probes)
+  if (step.tables !== undefined) await checkNftTables(driver, step.tables, `${stepPath}.tables`, probes)
 }
 
 /** Checks the statistics of the step's sync in one IP family: `sync` for IPv4, and `sync6` for IPv6. */
@@ -151,44 +150,6 @@ async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { stepPath,
     await probes.check(`${stepPath}.restoreContains`, () => (restoreText.includes(text) ? undefined : `no ${text}`))
   for (const text of step.restoreLacks ?? [])
     await probes.check(`${stepPath}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
-}
-
-async function checkFlow(driver: CaseDriver, flow: CaseFlow, probeName: string, probes: ProbeRecorder): Promise<void> {
-  await probes.check(`${probeName} ${flowName(flow)}`, async () => {
-    // Fail on a malformed `expect`, which would otherwise check less than its author intended.
-    const expectError = checkExpectBlock(flow.expect, flowExpectKeys)
-    if (expectError !== undefined) return expectError
-    const result = await driver.flow(flow)
-    const mismatches = flowMismatches(flow.expect, result)
-    return mismatches.length === 0 ? undefined : `${mismatches.join('; ')}\n${result.trace}`
-  })
-}
-
-/**
- * Lists how a connection differed from the expectation. `targets` maps each observed DNAT target (`ip:port`) to whether
- * it was masqueraded. `expect.masquerade` is either one boolean for all targets, or one for each target.
- */
-function flowMismatches(expect: CaseFlow['expect'], { verdict, targets }: FlowResult): readonly string[] {
-  const { dnat, masquerade } = expect
-  const mismatches: string[] = []
-  const expectedVerdict = expect.verdict ?? 'accept'
-  if (verdict !== expectedVerdict) mismatches.push(`wanted ${expectedVerdict}, found ${verdict}`)
-
-  const expectedTargets = [...(dnat ?? [])].sort()
-  const foundTargets = [...targets.keys()].sort()
-  if (dnat !== undefined && expectedTargets.join(' ') !== foundTargets.join(' '))
-    mismatches.push(`wanted [${expectedTargets}], found [${foundTargets}]`)
-
-  if (masquerade === true && targets.size === 0) mismatches.push('wanted masquerade true, found no endpoint')
-  if (typeof masquerade === 'object')
-    for (const target of Object.keys(masquerade))
-      if (!targets.has(target)) mismatches.push(`${target}: found no such endpoint`)
-  for (const [target, isMasqueraded] of targets) {
-    const expectedMasquerade = typeof masquerade === 'object' ? masquerade[target] : masquerade
-    if (expectedMasquerade !== undefined && expectedMasquerade !== isMasqueraded)
-      mismatches.push(`${target}: wanted masquerade ${expectedMasquerade}, found ${isMasqueraded}`)
-  }
-  return mismatches
 }
 
 async function checkRequest(
