@@ -19,7 +19,7 @@ export interface InstalledRulesReaderOptions {
 
 /** Reads the installed rules. An unreadable table is logged once, and again only if it was readable in between. */
 export interface InstalledRulesReader {
-  /** @param onListed - receives the output of iptables-save for the nat table */
+  /** @param onNatListing - receives the output of iptables-save for the nat table */
   read(onNatListing?: (listing: string) => void): Promise<Ruleset>
   /**
    * Tries to read a nat table that was unreadable, and reports whether that works now. Returns false without trying if

@@ -1,8 +1,9 @@
 // Installs the generated rules of one IP family in iptables mode. The backend remembers the installed ruleset, and
-// sends only the difference to iptables-restore. A full sync (`isFullSync`) first reads the rules back from the kernel.
+// sends only the difference to iptables-restore. A full sync first reads the rules back from the kernel.
 //
-// Each sync calls `prefetchInstalledRules`, which starts that read while the new rules are being generated, and then `apply`. Between
-// syncs, `audit` checks whether another program has changed the rules, and describes the first difference it finds.
+// Each sync calls `prefetchInstalledRules`, which starts that read while the new rules are being generated, and then
+// `apply`. Between syncs, `audit` checks whether another program has changed the rules, and describes the first
+// difference it finds.
 
 import {
   auditChain,

@@ -7,32 +7,21 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { CommandError, type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
+import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { IpFamily } from '@kubewire/kube-model'
+import {
+  commandError,
+  exitStatus,
+  failedOnNativeRule,
+  isIncompatible,
+  isLocked,
+  isUnsupported,
+  restoreError,
+  withIptablesErrors,
+} from './iptables-errors.ts'
 import { createPersistentProcess } from './persistent-process.ts'
 
-/** Thrown when an iptables command fails or cannot be started. */
-export class IptablesError extends Error {
-  override readonly name = 'IptablesError'
-  readonly code: 'IPT_RESTORE' | 'IPT_SAVE' | 'IPT_COMMAND' | 'IPT_LOCK' | 'IPT_MISSING' | 'IPT_UNSUPPORTED'
-  readonly exitCode: number | undefined
-  /** Whether a retry may succeed. False only if the program is not installed. */
-  readonly isRetryable: boolean
-  constructor(code: IptablesError['code'], message: string, exitCode: number | undefined, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.code = code
-    this.exitCode = exitCode
-    this.isRetryable = code !== 'IPT_MISSING'
-  }
-}
-
-/**
- * Reports whether a command failed because the xtables lock was held or resources ran out. Such an error gives no
- * information about the kernel or the rules.
- */
-export function isLockError(error: unknown): boolean {
-  return error instanceof IptablesError && error.code === 'IPT_LOCK'
-}
+export { IptablesError, isLockError } from './iptables-errors.ts' // MOVED
 
 /** The kernel interface that a set of iptables programs uses. */
 export type IptablesVariant = 'nft' | 'legacy'
@@ -77,8 +66,8 @@ export interface Iptables {
    */
   hasChain(table: string, chain: string): Promise<boolean>
   /**
-   * Returns the output of `-S CHAIN`, `unprintableChain` if the chain has native nft rules, or `undefined` if it does not
-   * exist. Throws on any other failure.
+   * Returns the output of `-S CHAIN`, `unprintableChain` if the chain has native nft rules, or `undefined` if it does
+   * not exist. Throws on any other failure.
    */
   listChain(table: string, chain: string): Promise<string | typeof unprintableChain | undefined>
   /** Reports whether a rule exists, using `-C`. If native nft rules make that fail, only the `-j` target is matched. */
@@ -86,9 +75,6 @@ export interface Iptables {
   /** Deletes a rule with `-D`, with the same fallback as `hasRule`. A missing rule or chain is not an error. */
   deleteRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<void>
 }
-
-/** The exit statuses of iptables (xtables.h). `otherProblem` includes a missing or already existing chain or rule. */
-const exitStatus = { otherProblem: 1, parameterProblem: 2, resourceProblem: 4 } as const
 
 const commandTimeoutMs = 5 * 60_000
 const maxOutputBytes = 512 * 1024 * 1024
@@ -108,20 +94,7 @@ const echoTimeoutMs = 2000
  */
 export function createIptables(family: IpFamily, variant?: IptablesVariant): Iptables {
   const name = programName(family, variant)
-  // Resolves when the last queued command has finished. It is `undefined` while no command runs.
-  let queueTail: Promise<unknown> | undefined
-  const enqueue = <T>(start: () => Promise<T>): Promise<T> => {
-    // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
-    // command.
-    const next = queueTail === undefined ? start() : queueTail.then(start)
-    const end = next
-      .catch(() => undefined)
-      .then(() => {
-        if (queueTail === end) queueTail = undefined
-      })
-    queueTail = end
-    return next
-  }
+  const { enqueue, pendingCommands } = createCommandQueue()
   const runQueued: typeof runNow = (program, args, extraOptions) => enqueue(() => runNow(program, args, extraOptions))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
@@ -182,7 +155,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     async save(table) {
       // A save must see the writes that were queued before it. It takes no lock, so several tables can be read
       // concurrently.
-      if (queueTail !== undefined) await queueTail
+      const pending = pendingCommands()
+      if (pending !== undefined) await pending
       const result = await runNow(`${name}-save`, ['-t', table])
       if (result.exitCode === 0) return result.stdout
       throw commandError(isUnsupported(result) ? 'IPT_UNSUPPORTED' : 'IPT_SAVE', `${name}-save -t ${table}`, result)
@@ -244,30 +218,34 @@ export function isVariantInstalled(family: IpFamily, variant: IptablesVariant): 
   return directories.some((directory) => existsSync(join(directory, programName(family, variant))))
 }
 
+/** Runs commands one at a time, in the order of the calls. A failed command does not stop the later ones. */
+interface CommandQueue {
+  readonly enqueue: <T>(start: () => Promise<T>) => Promise<T>
+  /** Returns a promise for the end of the commands queued so far, or `undefined` if there are none. */
+  readonly pendingCommands: () => Promise<unknown> | undefined
+}
+
+function createCommandQueue(): CommandQueue {
+  // Resolves when the last queued command has finished. It is `undefined` while no command runs.
+  let queueTail: Promise<unknown> | undefined
+  const enqueue = <T>(start: () => Promise<T>): Promise<T> => {
+    // Start synchronously if nothing is running. Otherwise the caller's remaining synchronous work would delay the
+    // command.
+    const next = queueTail === undefined ? start() : queueTail.then(start)
+    const end = next
+      .catch(() => undefined)
+      .then(() => {
+        if (queueTail === end) queueTail = undefined
+      })
+    queueTail = end
+    return next
+  }
+  return { enqueue, pendingCommands: () => queueTail }
+}
+
 function programName(family: IpFamily, variant: IptablesVariant | undefined): string {
   const baseName = family === 4 ? 'iptables' : 'ip6tables'
   return variant === undefined ? baseName : `${baseName}-${variant}`
-}
-
-// Exit status 4 alone does not prove a held lock, because iptables-nft also uses it when the kernel rejects a request.
-function isLocked({ exitCode, stderr }: CommandResult): boolean {
-  return (
-    exitCode === exitStatus.resourceProblem &&
-    !/Permission denied|not permitted|not supported|Invalid argument|No such file/.test(stderr)
-  )
-}
-
-function isUnsupported({ stderr }: CommandResult): boolean {
-  return /(?:Protocol|Address family) not supported|generation id: Invalid argument|Table does not exist/.test(stderr)
-}
-
-function failedOnNativeRule({ stderr }: CommandResult): boolean {
-  return stderr.includes('Parsing nftables rule failed')
-}
-
-/** Reports whether iptables-nft has called a table or chain "incompatible", as it does for native nft rules. */
-function isIncompatible({ stderr }: CommandResult): boolean {
-  return stderr.includes('is incompatible')
 }
 
 // iptables 1.8.9 also reports a missing chain as incompatible, so that message proves existence only for a built-in
@@ -284,45 +262,4 @@ function* followedBy(chunks: Iterable<string>, end: string): Generator<string> {
 /** Runs a program at once, without waiting for the queued commands. */
 function runNow(program: string, args: readonly string[], extraOptions: CommandOptions = {}): Promise<CommandResult> {
   return withIptablesErrors(runCommand(program, args, { timeoutMs: commandTimeoutMs, maxOutputBytes, ...extraOptions }))
-}
-
-async function withIptablesErrors<T extends CommandResult>(command: Promise<T>): Promise<T> {
-  try {
-    return await command
-  } catch (cause) {
-    const isMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
-    const message = cause instanceof Error ? cause.message : String(cause)
-    throw new IptablesError(isMissing ? 'IPT_MISSING' : 'IPT_COMMAND', message, undefined, cause)
-  }
-}
-
-function commandError(code: IptablesError['code'], commandLine: string, result: CommandResult): IptablesError {
-  const text = result.stderr.trim().slice(0, 2000)
-  return new IptablesError(
-    code,
-    `${commandLine} exited with status ${result.exitCode ?? result.signal}: ${text}`,
-    result.exitCode,
-    result.signal,
-  )
-}
-
-// Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding
-// input lines are added. A long-lived process also counts the lines of its earlier inputs, `linesBefore`.
-function restoreError(
-  commandLine: string,
-  result: CommandResult,
-  chunks: Iterable<string>,
-  linesBefore = 0,
-): IptablesError {
-  const error = commandError(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', commandLine, result)
-  const lineNumber = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
-  if (lineNumber <= 0) return error
-  const inputLines = [...chunks].join('').split('\n')
-  // The rejected line, with the one before and the one after it. Line numbers start at 1.
-  const around = inputLines.slice(Math.max(0, lineNumber - 2), lineNumber + 1)
-  return new IptablesError(
-    error.code,
-    `${error.message}; around line ${lineNumber}: ${around.join(' | ')}`,
-    result.exitCode,
-  )
 }

@@ -1,9 +1,10 @@
 // Installs the generated rules of one IP family in nftables mode. A partial sync loads only the difference from the
-// table that was loaded last. A full sync (`isFullSync`) computes the difference from the output of `nft list table`, the
+// table that was loaded last. A full sync computes the difference from the output of `nft list table`, the
 // "listing", instead. After a failed sync, the next one replaces the whole table.
 //
-// Each sync calls `prepare`, which starts the listing while the new rules are being generated, and then `apply`. On a
-// kernel that cannot delete an unused chain at once, a sync only flushes the chain, and a later sync deletes it.
+// Each sync calls `prefetchInstalledRules`, which starts the listing while the new rules are being generated, and then
+// `apply`. On a kernel that cannot delete an unused chain at once, a sync only flushes the chain, and a later sync
+// deletes it.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import {
@@ -14,7 +15,6 @@ import {
   diffNftListing,
   diffNftTables,
   type NftChanges,
-  type NftFault,
   type NftLayout,
   type NftPlanOptions,
   type NftStep,
@@ -26,6 +26,7 @@ import {
 } from '@kubewire/iptables-gen'
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
 import type { Nft } from './nft.ts'
+import { type AuditHistory, triageDifferences } from './nft-audit.ts'
 import type { RuleBackend } from './rule-backend.ts'
 
 export interface NftBackendOptions {
@@ -50,20 +51,17 @@ export interface NftBackendOptions {
 }
 
 /** What the backend remembers between syncs and audits. */
-interface NftBackendState {
+interface NftBackendState extends AuditHistory {
   /** The table in the kernel. It is unknown before the first sync, during a load, and after a failed one. */
   installed?: BuiltNftTable | undefined
   /** Whether the last sync failed, in which case the next one replaces the table. */
   hasFailed: boolean
   /**
-   * The chains that await deletion, with the time at which each was flushed. Empty if `canDeleteChainsImmediately` is true.
+   * The chains that await deletion, with the time at which each was flushed. Empty if `canDeleteChainsImmediately` is
+   * true.
    */
   flushedAtMs: Map<string, number>
   nextAuditMs: number
-  /** The descriptions of the differences that the last audit found. */
-  lastDifferences: ReadonlySet<string>
-  /** The differences that a resync did not remove, and that may be only formatting. Audits no longer report them. */
-  readonly ignoredDifferences: Set<string>
 }
 
 // An audit checks whether another process has changed the rules. It lists the whole table, which is slow when that is
@@ -83,10 +81,15 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     lastDifferences: new Set(),
     ignoredDifferences: new Set(),
   }
-  // The listing that `prepare` has requested. It resolves to `undefined` if there is no table.
+  // The listing that `prefetchInstalledRules` has requested. It resolves to `undefined` if there is no table.
   let prefetchedListing: Promise<string | undefined> | undefined
   // Cleared after the first listing.
   let onFirstListing = options.onFirstListing
+  const diffAgainstListing = (listing: string | undefined, wanted: BuiltNftTable): NftChanges | undefined => {
+    onFirstListing?.(listing ?? '')
+    onFirstListing = undefined
+    return listing === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(listing), wanted)
+  }
   return {
     prefetchInstalledRules(isFullSync) {
       const needsListing = isFullSync || state.installed === undefined
@@ -111,17 +114,9 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
         else if (!state.hasFailed) {
           const listing = await (pendingListing ?? nft.listTable(family))
           counterRemoval = printCounterRemoval(listing ?? '', family)
-          onFirstListing?.(listing ?? '')
-          onFirstListing = undefined
-          changes = listing === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(listing), wanted)
+          changes = diffAgainstListing(listing, wanted)
         }
-        const plan: NftPlanOptions = {
-          family,
-          takesRulesInChains: options.supportsInlineRules,
-          keepsChains: !canDeleteChainsImmediately,
-          replaces: changes === undefined,
-        }
-        await loadSteps(planNft(changes ?? diffFromNothing(wanted), plan), nft, builder)
+        await loadSteps(planLoad(changes, wanted, options), nft, builder)
         if (!canDeleteChainsImmediately) await deleteFlushedChains(changes?.removedChains ?? [], wanted, state, options)
       } catch (error) {
         state.hasFailed = true
@@ -160,6 +155,21 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
 /** Uses the changes that the builder recorded, if it has them for `before`. Otherwise compares the two tables. */
 function changesBetween(before: BuiltNftTable, wanted: BuiltNftTable): NftChanges {
   return wanted.changesSince(before) ?? diffNftTables(before, wanted)
+}
+
+/** Returns the transactions ("steps") that apply `changes`. Without `changes`, they replace the table with `wanted`. */
+function planLoad(
+  changes: NftChanges | undefined,
+  wanted: BuiltNftTable,
+  options: NftBackendOptions,
+): readonly NftStep[] {
+  const planOptions: NftPlanOptions = {
+    family: options.family,
+    takesRulesInChains: options.supportsInlineRules,
+    keepsChains: !options.canDeleteChainsImmediately,
+    replaces: changes === undefined,
+  }
+  return planNft(changes ?? diffFromNothing(wanted), planOptions)
 }
 
 // Loads the steps in order. While the kernel applies one step, this prints the next and starts its nft process. During
@@ -212,31 +222,4 @@ function withoutFlushedChains(listing: string, { flushedAtMs }: NftBackendState)
     ...listed,
     chains: Object.fromEntries(Object.entries(listed.chains).filter(([name]) => !flushedAtMs.has(name))),
   }
-}
-
-/**
- * Returns a description of the differences that need a resync, or `undefined` if there are none.
- *
- * A difference marked `mayBeSpelling` may be a false alarm, because nft versions print the same rule in different ways.
- * If two audits in a row find it with the same description (`what`), the resync between them did not remove it, so it
- * is ignored from then on.
- *
- * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
- */
-function triageDifferences(differences: readonly NftFault[], state: NftBackendState): string | undefined {
-  const unignored = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
-  const recurring = unignored.filter(({ what, mayBeSpelling }) => mayBeSpelling && state.lastDifferences.has(what))
-  state.lastDifferences = new Set(unignored.map(({ what }) => what))
-  for (const { what } of recurring) state.ignoredDifferences.add(what)
-  if (unignored.length > 0 && recurring.length === unignored.length)
-    throw new Error(
-      `the table still differs after a resync (${describeDifferences(recurring)}): this version of nft probably prints it differently, so the difference is ignored from now on`,
-    )
-  const reportable = unignored.filter((candidate) => !recurring.includes(candidate))
-  return reportable.length === 0 ? undefined : describeDifferences(reportable)
-}
-
-function describeDifferences(differences: readonly NftFault[]): string {
-  const rest = differences.length - 1
-  return `${differences[0]?.what}${rest === 0 ? '' : ` and ${rest} more`}`
 }

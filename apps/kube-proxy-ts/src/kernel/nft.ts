@@ -1,29 +1,18 @@
 // Runs the `nft` program to load transactions, and to list and delete the proxy's table. The nftables backend and the
 // cleanup code use this wrapper, which knows nothing about Services.
 
-import { CommandError, type CommandOptions, type CommandResult, type Log, runCommand } from '@kubewire/daemon-kit'
+import type { CommandResult, Log } from '@kubewire/daemon-kit'
 import { nftTableName } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
+import { createFallbackRunner, fallbackProgram, NftError } from './nft-runner.ts'
 import { canLoadInSession, startNftSession } from './nft-session.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
-
-/** Thrown when an nft command fails or cannot be started. */
-class NftError extends Error {
-  override readonly name = 'NftError'
-  readonly code: 'IPT_NFT' | 'IPT_NFT_MISSING'
-  readonly exitCode: number | undefined
-  constructor(code: NftError['code'], message: string, exitCode?: number, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.code = code
-    this.exitCode = exitCode
-  }
-}
 
 /** The nft commands that the proxy uses. */
 export interface Nft {
   /**
-   * Loads `text` as one transaction once `previousLoad` has resolved. The nft process starts immediately, but its input is
-   * held back until then. If `previousLoad` rejects, the returned promise rejects and nothing is loaded.
+   * Loads `text` as one transaction once `previousLoad` has resolved. The nft process starts immediately, but its input
+   * is held back until then. If `previousLoad` rejects, the returned promise rejects and nothing is loaded.
    */
   load(text: string, previousLoad?: Promise<void>): Promise<void>
   /** Reports whether the proxy's table exists. Also false if nft is not installed or not supported. */
@@ -41,15 +30,13 @@ export interface Nft {
   supportsInlineRules(family: IpFamily): Promise<boolean>
 }
 
-/** A newer nft, which takes over if `nft` crashes. `createFallbackRunner` explains why. */
-const fallbackProgram = 'nft-fallback'
-
 /**
  * Creates a wrapper that runs one command at a time. With `usesSession`, small transactions that change only sets and
  * maps go to a "session", a long-lived `nft --interactive` process.
  */
 export function createNft(log?: Log, { usesSession = false }: { readonly usesSession?: boolean } = {}): Nft {
   let loadInSession = usesSession ? startNftSession('nft') : undefined
+  // If `nft` crashes, the runner switches to a newer nft, and the session must switch too.
   const runNft = createFallbackRunner((crashMessage) => {
     log?.warn(`${crashMessage}; using ${fallbackProgram} from now on`)
     if (loadInSession !== undefined) loadInSession = startNftSession(fallbackProgram)
@@ -64,7 +51,8 @@ export function createNft(log?: Log, { usesSession = false }: { readonly usesSes
     const { exitCode, stderr } = await runNft(['-f', '-'], { input: text, inputAfter })
     if (exitCode !== 0) throw exitError('nft -f', exitCode, stderr, 2000)
   }
-  // Resolves when the last queued command has finished.
+  // Resolves when all queued commands have finished, and never rejects. Every command waits for it, and then becomes
+  // part of it. `runQueued` waits before it starts nft, whereas `load` only holds back the input.
   let queueTail: Promise<unknown> = Promise.resolve()
   const runQueued = (args: readonly string[], input = ''): Promise<CommandResult> => {
     const next = queueTail.then(() => runNft(args, { input }))
@@ -120,49 +108,4 @@ function exitError(command: string, exitCode: number | undefined, stderr: string
 
 function isTableMissing(stderr: string): boolean {
   return /No such file or directory|does not exist/i.test(stderr)
-}
-
-/**
- * Returns a function that runs `nft`, and switches to `nft-fallback` for good once `nft` has crashed.
- *
- * Sets written by nft 1.1.2 or later crash every older nft that reads them, in any table. The proxy's container image
- * therefore has two versions. `nft` is an old one, so that its sets cannot crash the host's own nft. `nft-fallback` is
- * a new one, for nodes on which another program has already written such sets. The crash happens before anything is
- * written, so the command can safely be repeated.
- */
-function createFallbackRunner(
-  onFallback: (crashMessage: string) => void,
-): (args: readonly string[], options: CommandOptions) => Promise<CommandResult> {
-  let program = 'nft'
-  return async (args, options) => {
-    const triedProgram = program
-    const result = await runProgram(triedProgram, args, options)
-    if (result.signal === undefined) return result
-    const killedMessage = `${triedProgram} ${args.join(' ')} was killed by ${result.signal}`
-    if (result.signal !== 'SIGSEGV' || triedProgram === fallbackProgram)
-      throw new NftError('IPT_NFT', killedMessage, undefined, result.signal)
-    const crashMessage = `${killedMessage}, probably on a set written by a newer nft`
-    const fallbackResult = await runProgram(fallbackProgram, args, options).catch((error: NftError) => {
-      throw error.code === 'IPT_NFT_MISSING'
-        ? new NftError('IPT_NFT', `${crashMessage}; upgrade nft to 1.1.2 or later`)
-        : error
-    })
-    if (program !== fallbackProgram) onFallback(crashMessage)
-    program = fallbackProgram
-    return fallbackResult
-  }
-}
-
-async function runProgram(program: string, args: readonly string[], options: CommandOptions): Promise<CommandResult> {
-  try {
-    return await runCommand(program, args, { ...options, timeoutMs: 5 * 60_000, maxOutputBytes: 512 * 1024 * 1024 })
-  } catch (cause) {
-    const isProgramMissing = cause instanceof CommandError && cause.code === 'KIT_COMMAND_MISSING' && !cause.isRetryable
-    throw new NftError(
-      isProgramMissing ? 'IPT_NFT_MISSING' : 'IPT_NFT',
-      cause instanceof Error ? cause.message : String(cause),
-      undefined,
-      cause,
-    )
-  }
 }

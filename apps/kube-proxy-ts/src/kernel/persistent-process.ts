@@ -9,7 +9,7 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { CommandError, type CommandResult } from '@kubewire/daemon-kit'
 import { startProgram } from '@kubewire/daemon-kit/internal'
 
-/** The program's output and status for one input. */
+/** The program's output and status for one input. The inherited `isDone` is true if it printed `doneLine`. */
 export interface FeedResult extends CommandResult {
   /**
    * The number of lines that the process had read before this input. Subtract it from line numbers in its error
@@ -77,18 +77,23 @@ export function createPersistentProcess(
     })
     return started
   }
+  // Marks the process as idle after an input. It is retired if it has exited or has handled `maxInputs` inputs.
+  const endInput = (current: RunningProcess, outcome: InputOutcome): void => {
+    current.settle = undefined
+    setKeepsAlive(current.child, false)
+    if (outcome !== 'done' || current.inputCount >= maxInputs) running = undefined
+    // Closing its input makes a retired process exit.
+    if (running === undefined) current.child.stdin.end()
+  }
   const feed = (text: string, limitMs: number): Promise<FeedResult> =>
     new Promise((resolve, reject) => {
       const current = running ?? start(reject)
       // If the process could not be started, `start` passes the error to `reject`.
       if (current === undefined) return
       running = current
-      current.inputCount += 1
       const linesBefore = current.lineCount
       const input = `${text}${probeLine}\n`
-      current.lineCount += countLines(input)
-      current.output = { stdout: '', stderr: '' }
-      setKeepsAlive(current.child, true)
+      beginInput(current, input)
       let timeoutError: CommandError | undefined
       const timer = setTimeout(() => {
         timeoutError = new CommandError('KIT_COMMAND_TIMEOUT', `${program} was killed after ${limitMs} ms`, [program])
@@ -96,11 +101,7 @@ export function createPersistentProcess(
       }, limitMs)
       current.settle = (outcome) => {
         clearTimeout(timer)
-        current.settle = undefined
-        setKeepsAlive(current.child, false)
-        // Retire the process if it has exited or has handled `maxInputs` inputs. Closing its input makes it exit.
-        if (outcome !== 'done' || current.inputCount >= maxInputs) running = undefined
-        if (running === undefined) current.child.stdin.end()
+        endInput(current, outcome)
         if (timeoutError !== undefined) return reject(timeoutError)
         const status = outcome === 'done' ? { exitCode: undefined, signal: undefined, isDone: true as const } : outcome
         resolve({ ...current.output, ...status, linesBefore })
@@ -115,6 +116,14 @@ export function createPersistentProcess(
         () => false,
       ),
   }
+}
+
+/** Counts an input that is about to be written, and discards the output for the previous one. */
+function beginInput(current: RunningProcess, input: string): void {
+  current.inputCount += 1
+  current.lineCount += countLines(input)
+  current.output = { stdout: '', stderr: '' }
+  setKeepsAlive(current.child, true)
 }
 
 // The number of characters kept per stream: the end of stdout, where `doneLine` appears, and the start of stderr.

@@ -105,7 +105,6 @@ async function detectIptablesFamilies(log: Log): Promise<readonly UsableFamily[]
   const usable: UsableFamily[] = []
   const reasons: string[] = []
   const families = await detectKernelFamilies()
-  // The iptables variant, nft or legacy, that the kubelet uses, if it can be detected.
   const kubeletVariant = await detectKubeletVariant(families)
   for (const family of families) {
     const iptables = createIptables(family, kubeletVariant)

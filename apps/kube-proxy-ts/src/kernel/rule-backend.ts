@@ -15,7 +15,7 @@ export interface RuleBackend {
   prefetchInstalledRules(isFullSync: boolean): void
   /**
    * Installs the rules in `built`, which were generated with `options`. Normally only the changes since the last call
-   * are written. With `isFullSync` (a full sync), and after a failed call, the remembered state is not trusted: the
+   * are written. In a full sync, and after a failed call, the remembered state is not trusted: the
    * kernel's rules are read back, or everything is rewritten.
    *
    * Resolves to the rule counts for iptables, and to `undefined` for nftables.
