@@ -88,10 +88,10 @@ async function main(argv: readonly string[]): Promise<number> {
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
   // Whatever could not be removed, with the reason. `toCleanupFailures` turns an exception into such an entry.
-  const leftovers = [...(await cleanUpEverything().catch(toCleanupFailures)), ...(await cleanUpIpvs(configuration))]
-  for (const { reason } of leftovers)
+  const failures = [...(await cleanUpEverything().catch(toCleanupFailures)), ...(await cleanUpIpvs(configuration))]
+  for (const { reason } of failures)
     log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: reason })
-  return leftovers.length === 0 ? 0 : 1
+  return failures.length === 0 ? 0 : 1
 }
 
 async function run(

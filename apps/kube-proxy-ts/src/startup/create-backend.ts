@@ -1,6 +1,6 @@
 // Creates the backend that installs the iptables or nftables rules of one IP family. After its first successful sync,
 // the backend removes the rules that an earlier proxy left in another mode. A "listing" is the output of iptables-save
-// or `nft list`, and "leftovers" are the rules that could not be removed. The removal is retried while there are any.
+// or `nft list`.
 
 import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
@@ -18,7 +18,7 @@ export interface BackendDependencies {
   /** Only set in nftables mode. */
   readonly serviceCidrInformer: Informer<ServiceCidr> | undefined
   /**
-   * Determines which UDP conntrack entries are stale. `flows.inherit(listing)` records the UDP Service addresses in an
+   * Determines which UDP conntrack entries are stale. Its `recordPreviousRules` records the UDP Service addresses in an
    * earlier proxy's rules, so that entries for those that no longer exist are deleted too.
    */
   readonly flowTracker: UdpFlowTracker
@@ -34,8 +34,25 @@ export function createBackend(
   usableFamily: UsableFamily,
   dependencies: BackendDependencies,
 ): { readonly backend: RuleBackend; readonly leftoverRemoval: LeftoverRemoval } {
-  const { flowTracker, onStaleFlows } = dependencies
-  const { log } = context.options
+  const { removeOldRules, onFirstListing } = createOldRuleRemover(context, usableFamily, dependencies)
+  // Retries `removeOldRules` until it reports no failure.
+  const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
+  const backend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
+  return { backend: withLeftoverRemoval(backend, leftoverRemoval), leftoverRemoval }
+}
+
+interface OldRuleRemover {
+  /** Makes one attempt to remove the rules of other proxy modes and iptables variants. */
+  readonly removeOldRules: () => Promise<readonly CleanupFailure[]>
+  /** Takes the backend's first listing of the kernel's rules, which shows what the previous proxy left. */
+  readonly onFirstListing: (listing: string) => void
+}
+
+function createOldRuleRemover(
+  { options: { log } }: ProxyContext,
+  usableFamily: UsableFamily,
+  { flowTracker, onStaleFlows }: BackendDependencies,
+): OldRuleRemover {
   // Whether packets could still reach the other modes' rules before the current attempt to remove them.
   let areOldRulesActive = true
   // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
@@ -43,13 +60,13 @@ export function createBackend(
   let mayHaveObsoleteChains = true
   const removeOldRules = async (): Promise<readonly CleanupFailure[]> => {
     const oldRuleListings: string[] = []
-    const leftovers = await cleanUpOtherModes(
+    const failures = await cleanUpOtherModes(
       usableFamily,
       (listing) => oldRuleListings.push(listing),
       mayHaveObsoleteChains,
     )
     if (oldRuleListings.some(hasServiceRules)) {
-      if (leftovers.length === 0)
+      if (failures.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', {
           family: familyName(usableFamily.family),
         })
@@ -60,18 +77,15 @@ export function createBackend(
         onStaleFlows()
       }
     }
-    // Leftover chains are inactive once the jumps to them are gone.
-    areOldRulesActive = mayLeaveActiveRules(leftovers)
-    return leftovers
+    // Chains that could not be removed are inactive once the jumps to them are gone.
+    areOldRulesActive = mayLeaveActiveRules(failures)
+    return failures
   }
-  const leftoverRemoval = createLeftoverRemoval(removeOldRules, context)
-  // The first listing of the kernel's rules shows what the previous proxy left.
   const onFirstListing = (listing: string): void => {
     flowTracker.recordPreviousRules(listing)
     mayHaveObsoleteChains = listsObsoleteChains(listing)
   }
-  const backend = createModeBackend(context, usableFamily, dependencies, onFirstListing)
-  return { backend: withLeftoverRemoval(backend, leftoverRemoval), leftoverRemoval }
+  return { removeOldRules, onFirstListing }
 }
 
 /**

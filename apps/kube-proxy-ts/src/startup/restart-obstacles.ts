@@ -8,7 +8,6 @@ import { type Node, printProblem } from '@kubewire/kube-model'
 import { detectUsableFamilies } from '../kernel/platform.ts'
 import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
 
-/** The settings of the running proxy. `loadConfigFromText` loads a configuration from file content and the current flags. */
 type RunningProxyOptions = Pick<ProxyServeOptions, 'configuration' | 'loadConfigFromText' | 'master' | 'nftablesLayout'>
 
 /**

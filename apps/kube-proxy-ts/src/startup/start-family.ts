@@ -4,6 +4,7 @@
 
 import { hash } from 'node:crypto'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
+import type { ProxyOptions } from '@kubewire/iptables-gen'
 import { familyOptions } from '@kubewire/iptables-gen/config'
 import { createUdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import { deepEqual, type IpFamily, objectKey } from '@kubewire/kube-model'
@@ -55,37 +56,23 @@ export interface RunningFamily {
   readonly audit: RuleBackend['audit']
 }
 
-/** Creates the components of one IP family. The caller starts the first sync with `syncNow` or `request`. */
+/** Creates the components of one IP family. The caller starts the first sync with `syncNow` or `requestSync`. */
 export function startFamily(context: ProxyContext, usableFamily: UsableFamily, inputs: FamilyInputs): RunningFamily {
-  const { options, clock, metrics, nodeInformer, nodeIps, nodeName, healthState } = context
+  const { options, clock, metrics, healthState } = context
   const { configuration, log, shutdown } = options
   const { family } = usableFamily
   const familyLabel = familyName(family)
   // `syncRules` turns this off if the kernel has the counters but not the iptables match for them.
   let { hasNfacct } = inputs
-  const generatorOptions = () =>
-    familyOptions(
-      configuration,
-      {
-        nodeName,
-        node: nodeInformer.store.getByKey(objectKey(undefined, nodeName)),
-        nodeIps,
-        interfaceAddresses: readInterfaceAddresses(
-          configuration.nodePortAddresses,
-          family === 4 ? nodeIps.v4 : nodeIps.v6,
-        ),
-        isTcpLiberal: inputs.isTcpLiberal,
-        hasNfacct,
-        digest: chainNameDigest,
-      },
-      family,
-    )
+  const generatorOptions = (): ProxyOptions =>
+    readGeneratorOptions(context, family, { isTcpLiberal: inputs.isTcpLiberal, hasNfacct })
   // The addresses that serve NodePorts, as of the latest sync.
   let nodePortAddresses = generatorOptions().nodePortAddresses
   const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
   // Tracks which UDP conntrack entries the rule changes make stale. `proxier.flowCleaner` deletes those entries.
   const flowTracker = createUdpFlowTracker()
-  // `leftoverRemoval` removes the rules that other proxy modes and iptables variants left behind.
+  // `leftoverRemoval` removes the rules that other proxy modes and iptables variants left behind. The backend calls
+  // the two callbacks only during a sync or an audit, when `proxier` and `runner` below exist.
   const { backend, leftoverRemoval } = createBackend(context, usableFamily, {
     serviceCidrInformer: inputs.serviceCidrs,
     flowTracker,
@@ -139,25 +126,21 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     const isUnused = !proxier.hasServices()
     healthState.health = withSyncQueued(healthState.health, familyLabel, clock.nowMs(), isUnused)
   }
-  // Each sync is chained to the previous one, so that they never overlap. Resolves to false if it must be retried.
-  let lastSync: Promise<boolean> = Promise.resolve(true)
-  const sync = (): Promise<boolean> => {
-    lastSync = lastSync.then(async () => {
-      // A health check node port that could not be opened counts as a failure, so that the runner retries.
-      if (await syncRules()) return healthPorts.areAllPortsOpen
-      // Count the failed sync as pending. A periodic sync or `syncNow` did not go through `request`, which does that.
-      markSyncPending()
-      if (!proxier.hasServices()) failureWithoutServices.open()
-      return false
-    })
-    return lastSync
-  }
+  // Resolves to false if the sync must be retried.
+  const sync = withoutOverlap(async () => {
+    // A health check node port that could not be opened counts as a failure, so that the runner retries.
+    if (await syncRules()) return healthPorts.areAllPortsOpen
+    // Count the failed sync as pending. A periodic sync or `syncNow` did not go through `requestSync`, which does that.
+    markSyncPending()
+    if (!proxier.hasServices()) failureWithoutServices.open()
+    return false
+  })
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
   const runner = createSyncRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
   shutdown.defer(`sync loop ${familyLabel}`, () => runner.close())
   // The family counts as healthy when it starts, before its first sync.
   healthState.health = withSyncSucceeded(healthState.health, familyLabel, clock.nowMs())
-  // Initialize the metric for the time of the last sync request, because the first sync does not use `request`.
+  // Initialize the metric for the time of the last sync request, because the first sync does not use `requestSync`.
   metrics.lastQueuedTimestamp.set({ ip_family: familyLabel }, wallClockMs(clock) / 1000)
   const requestSync = (): void => {
     markSyncPending()
@@ -176,6 +159,31 @@ export function startFamily(context: ProxyContext, usableFamily: UsableFamily, i
     },
     haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, nodePortAddresses),
     oldRulesInactive: Promise.race([leftoverRemoval.oldRulesInactive, failureWithoutServices.opened]),
+  }
+}
+
+/** Returns the rule generator's options for the current Node object and the node's current addresses. */
+function readGeneratorOptions(
+  { options: { configuration }, nodeInformer, nodeIps, nodeName }: ProxyContext,
+  family: IpFamily,
+  { isTcpLiberal, hasNfacct }: Pick<FamilyInputs, 'isTcpLiberal' | 'hasNfacct'>,
+): ProxyOptions {
+  const node = nodeInformer.store.getByKey(objectKey(undefined, nodeName))
+  const nodeIp = family === 4 ? nodeIps.v4 : nodeIps.v6
+  const interfaceAddresses = readInterfaceAddresses(configuration.nodePortAddresses, nodeIp)
+  return familyOptions(
+    configuration,
+    { nodeName, node, nodeIps, interfaceAddresses, isTcpLiberal, hasNfacct, digest: chainNameDigest },
+    family,
+  )
+}
+
+/** Wraps `sync`, so that each call starts only after the previous one has finished. */
+function withoutOverlap(sync: () => Promise<boolean>): () => Promise<boolean> {
+  let lastSync: Promise<boolean> = Promise.resolve(true)
+  return () => {
+    lastSync = lastSync.then(sync)
+    return lastSync
   }
 }
 

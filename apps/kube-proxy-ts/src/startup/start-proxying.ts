@@ -83,8 +83,8 @@ function scheduleNodeCleanup(context: ProxyContext, runningFamilies: readonly Ru
   const servesIpv6 = runningFamilies.some(({ family }) => family === 6)
   const removal = createLeftoverRemoval(async () => {
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
-    const nftablesLeftovers = servesIpv6 ? [] : await cleanUpNftables(6)
-    return [...nftablesLeftovers, ...(await cleanUpIpvs(context.options.configuration))]
+    const nftablesFailures = servesIpv6 ? [] : await cleanUpNftables(6)
+    return [...nftablesFailures, ...(await cleanUpIpvs(context.options.configuration))]
   }, context)
   void Promise.all(runningFamilies.map(({ oldRulesInactive }) => oldRulesInactive)).then(removal.start)
 }

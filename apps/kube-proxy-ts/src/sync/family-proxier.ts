@@ -10,7 +10,6 @@ import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
 import { wallClockMs } from '@kubewire/daemon-kit/internal'
 import {
   type BuiltRuleset,
-  countRules,
   createRulesetBuilder,
   createServiceChanges,
   createSliceChanges,
@@ -27,10 +26,10 @@ import { deepEqual, type EndpointSlice, type IpFamily, keyOf, type Service } fro
 import { type HealthPorts, localEndpointCountsOf } from '../health/health-ports.ts'
 import type { Conntrack } from '../kernel/conntrack.ts'
 import { createLocalAddressPredicate } from '../kernel/interface-addresses.ts'
-import type { RuleBackend, WrittenRuleCounts } from '../kernel/rule-backend.ts'
+import type { RuleBackend } from '../kernel/rule-backend.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
-import { suggestFix } from '../report/suggest-fix.ts'
 import { createFlowCleaner } from './flow-cleaner.ts'
+import { recordFailure, recordSuccess } from './sync-metrics.ts'
 import { createTriggerTimes } from './trigger-times.ts'
 
 /** The dependencies of a proxier. */
@@ -98,8 +97,11 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     flowTracker.createStaleFlowCheck(
       installedOptions ? nodePortAddressPredicate(installedOptions, createLocalAddressPredicate(family)) : () => false,
     )
-  // The cleaner does not know that predicate, so it gets the tracker with `createStaleFlowCheck` replaced by the one above.
-  const flowCleaner = createFlowCleaner(options, { ...flowTracker, createStaleFlowCheck }, () => applySettled)
+  const flowCleaner = createFlowCleaner(
+    options,
+    { beginCleanUp: flowTracker.beginCleanUp, createStaleFlowCheck },
+    () => applySettled,
+  )
   // Records newly installed rules, and triggers the conntrack cleanup if they may have made UDP flows stale.
   const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFullSync: boolean): void => {
     const hasNewAddresses =
@@ -169,6 +171,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
         installed = built
         recordSuccess({ built, isFullSync, startMs, writtenRuleCounts, ip_family }, options)
+        options.onSyncSuccess()
         for (const ms of triggerTimes.take())
           metrics.networkProgrammingSeconds.observe({ ip_family }, Math.max(0, wallClockMs(clock) - ms) / 1000)
         await updateHealthPorts(built, options)
@@ -186,55 +189,12 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   }
 }
 
-function recordSuccess(
-  result: {
-    readonly built: BuiltRuleset
-    readonly isFullSync: boolean
-    readonly startMs: number
-    readonly writtenRuleCounts: WrittenRuleCounts | undefined
-    readonly ip_family: string
-  },
-  { metrics, clock, onSyncSuccess }: FamilyProxierOptions,
-): void {
-  const { built, isFullSync, startMs, writtenRuleCounts, ip_family } = result
-  const { tables } = built.ruleset
-  // Only the iptables backend reports how many rules it wrote.
-  if (writtenRuleCounts !== undefined)
-    for (const table of ['filter', 'nat'] as const) {
-      metrics.rulesTotal.set({ table, ip_family }, countRules(tables[table]))
-      metrics.rulesLastSync.set({ table, ip_family }, writtenRuleCounts[table] ?? 0)
-    }
-  metrics.noLocalEndpoints.set({ traffic_policy: 'internal', ip_family }, built.noLocalEndpoints.internal)
-  metrics.noLocalEndpoints.set({ traffic_policy: 'external', ip_family }, built.noLocalEndpoints.external)
-  const seconds = (clock.nowMs() - startMs) / 1000
-  const histogram = isFullSync ? metrics.fullSyncSeconds : metrics.partialSyncSeconds
-  histogram.observe({ ip_family }, seconds)
-  metrics.lastSyncTimestamp.set({ ip_family }, wallClockMs(clock) / 1000)
-  onSyncSuccess()
-}
-
 function hasClusterIp({ spec }: Service, family: IpFamily): boolean {
   const isOfFamily = (text = ''): boolean => text.includes(family === 4 ? '.' : ':')
   return isOfFamily(spec?.clusterIP) || (spec?.clusterIPs ?? []).some(isOfFamily)
 }
 
-function recordFailure(error: unknown, isFullSync: boolean, ip_family: string, options: FamilyProxierOptions): void {
-  const { metrics, log, isNftables } = options
-  if (isNftables) metrics.nftSyncFailures.inc({ ip_family })
-  else metrics.restoreFailures.inc({ ip_family })
-  if (!isNftables && !isFullSync) metrics.partialRestoreFailures.inc({ ip_family })
-  log.error(`Failed to sync ${isNftables ? 'nftables' : 'iptables'} rules; will retry`, {
-    family: ip_family,
-    err: messageOf(error),
-    fix: suggestFix(error),
-  })
-}
-
 async function updateHealthPorts(built: BuiltRuleset, { healthPorts }: FamilyProxierOptions): Promise<void> {
   await healthPorts.setServices(built.healthChecks)
   healthPorts.setLocalEndpointCounts(localEndpointCountsOf(built.healthChecks))
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
 }

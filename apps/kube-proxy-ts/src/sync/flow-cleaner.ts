@@ -2,10 +2,14 @@
 // proxier triggers it after a sync. It runs in a separate loop, so that a large conntrack table never delays a sync.
 
 import { type Clock, createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
+import type { TrackedFlow } from '@kubewire/iptables-gen'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Conntrack } from '../kernel/conntrack.ts'
 import type { ProxyMetrics } from '../metrics/metrics.ts'
+
+/** Returns the name of the Service port for a stale flow (a conntrack entry), and `undefined` for any other flow. */
+type StaleFlowCheck = (flow: TrackedFlow) => string | undefined
 
 interface FlowCleanerOptions {
   readonly family: IpFamily
@@ -19,15 +23,15 @@ interface FlowCleanerOptions {
  * Creates the cleanup loop. Calling its `markDirty` requests a run, which calls `snapshot`, `plan` and `apply` in turn,
  * and passes the result of each to the next.
  *
- * @param tracker - knows the UDP destinations (Service addresses and ports) of the installed rules, and remembers the
- * removed ones, so that their flows can still be recognized as stale
- * @param waitForCurrentSync - must resolve once any rule sync in progress has finished, so that `flowTracker` knows every
- * rule that the kernel may have
+ * @param flowTracker - knows the UDP destinations (Service addresses and ports) of the installed rules, and remembers
+ * the removed ones, so that their flows can still be recognized as stale
+ * @param waitForCurrentSync - must resolve once any rule sync in progress has finished, so that `flowTracker` knows
+ * every rule that the kernel may have
  */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
   flowTracker: Pick<UdpFlowTracker, 'beginCleanUp'> & {
-    createStaleFlowCheck(): ReturnType<UdpFlowTracker['createStaleFlowCheck']>
+    createStaleFlowCheck(): StaleFlowCheck
   },
   waitForCurrentSync: () => Promise<unknown>,
 ): SyncLoop {
@@ -40,19 +44,18 @@ export function createFlowCleaner(
     snapshot: () => flowTracker.beginCleanUp(),
     async plan(forgetRemovedDestinations) {
       await waitForCurrentSync()
-      // The finder returns the name of the Service port for a stale flow, and `undefined` for any other.
-      const stalePortBeforeListing = flowTracker.createStaleFlowCheck()
-      const listed = await conntrack.list(family, (flow) => stalePortBeforeListing(flow) !== undefined)
+      const checkBeforeListing = flowTracker.createStaleFlowCheck()
+      const listed = await conntrack.list(family, isStaleBy(checkBeforeListing))
       // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.
       await waitForCurrentSync()
       const staleServicePortOf = flowTracker.createStaleFlowCheck()
       return {
-        stale: listed.filter((flow) => staleServicePortOf(flow) !== undefined),
-        servicePortOf: staleServicePortOf,
+        stale: listed.filter(isStaleBy(staleServicePortOf)),
+        staleServicePortOf,
         forgetRemovedDestinations,
       }
     },
-    async apply({ stale, servicePortOf: staleServicePortOf, forgetRemovedDestinations }) {
+    async apply({ stale, staleServicePortOf, forgetRemovedDestinations }) {
       const deleted = await conntrack.remove(family, stale)
       const entries = deleted.reduce((sum, { count }) => sum + count, 0)
       const servicePorts = new Set(deleted.map(staleServicePortOf)).size
@@ -67,4 +70,8 @@ export function createFlowCleaner(
       log.error('Failed to delete stale UDP conntrack entries; retrying', { family: ip_family, err: String(error) }),
   })
   return loop
+}
+
+function isStaleBy(check: StaleFlowCheck): (flow: TrackedFlow) => boolean {
+  return (flow) => check(flow) !== undefined
 }

@@ -1,6 +1,6 @@
-// Schedules the removal of rules that a previous proxy left in another mode or iptables variant. The removal runs only
-// after the new rules are installed. Remaining old rules may match packets before the new ones do, so a failed removal
-// is retried and counted in a metric.
+// Schedules the removal of leftovers: the rules that a previous proxy left in another mode or iptables variant. The
+// removal runs only after the new rules are installed. Remaining old rules may match packets before the new ones do, so
+// a failed removal is retried and counted in a metric.
 
 import { type CleanupFailure, mayLeaveActiveRules, toCleanupFailures } from '../kernel/cleanup-table.ts'
 import type { RuleBackend } from '../kernel/rule-backend.ts'
@@ -34,11 +34,11 @@ export function createLeftoverRemoval(
   let loggedError = ''
   const attempt = async (): Promise<void> => {
     if (shutdown.signal.aborted) return
-    const leftovers = await remove().catch(toCleanupFailures)
-    const isActive = mayLeaveActiveRules(leftovers)
+    const failures = await remove().catch(toCleanupFailures)
+    const isActive = mayLeaveActiveRules(failures)
     if (!isActive) onOldRulesInactive()
-    if (leftovers.length === 0) return
-    const err = [...new Set(leftovers.map(({ reason }) => reason))].join('; ')
+    if (failures.length === 0) return
+    const err = [...new Set(failures.map(({ reason }) => reason))].join('; ')
     const isNewError = err !== loggedError
     if (isActive || isNewError) metrics.leftoverRemovalFailures.inc()
     if (isNewError) log.warn(isActive ? activeMessage : unreferencedMessage, { err })
