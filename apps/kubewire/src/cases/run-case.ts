@@ -46,9 +46,9 @@ export async function runCase(scenario: ParsedCase, output: Output): Promise<Sce
   })
   try {
     if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
-    // The DNS, proxy and ingress areas read only the file's data, so `buildScenarioCluster` adds the manifests' objects to that
-    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isAnalysedKind` leaves out the
-    // kinds that kubewire does not analyse, such as a Knative Service.
+    // The DNS, proxy and ingress areas read only the file's data, so `buildScenarioCluster` adds the manifests' objects
+    // to that data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isAnalysedKind`
+    // leaves out the kinds that kubewire does not analyse, such as a Knative Service.
     const data = buildScenarioCluster(
       withEnvironmentSettings(scenario, environment),
       input?.objects.filter(isAnalysedKind) ?? [],

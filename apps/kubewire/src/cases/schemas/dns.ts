@@ -2,9 +2,9 @@
 // test/conformance/cases/dns/README.md describes the keys.
 //
 // The schema accepts several spellings of a value. An "empty" value is null, `''`, `[]` or `{}`, and a "blank" is an
-// empty value, `false` or `0`. `normalized(convert, schema)` converts a value before it validates it.
-// `lenientMapping(required, optional)` drops an optional key whose value is blank and invalid, unless the key is listed
-// in `assertionKeys`. `presenceFlag` is a boolean for which `[]` and `{}` also mean true.
+// empty value, `false` or `0`. `lenientMapping(required, optional)` drops an optional key whose value is blank and
+// invalid, unless the key is listed in `assertionKeys`. `presenceFlag` is a boolean for which `[]` and `{}` also mean
+// true.
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'

@@ -6,30 +6,23 @@
 //       - { host: shop.example.org, path: /tea, expect: { status: 200, backend: tea } }
 //
 // The project's conformance suite runs the same format against a real controller, and its
-// test/conformance/cases/ingress/README.md describes every key. The schemas are built from these helpers:
+// test/conformance/cases/ingress/README.md describes every key.
 //
-// - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
-// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertionKeys` lists that key. A
-//   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
-// - `blankAsEmptyMapping` reads a blank as `{}`, and `dropBlankItems` drops the blank items of a list.
-// - `normalized(convert, schema)` converts alternative spellings before it validates.
-// - `nonEmptyAssertion` rejects an expectation that would compare nothing.
-// - `text`, `textList` and `textsByName` are a string, a list and a mapping of strings. `settingList` and
-//   `settingsByName` also drop null entries. `integer` is an integer, and `presenceFlag` is a boolean for which `{}`
-//   means true.
+// `mapping` and `lenientMapping` take the required keys, and then the optional ones. An optional key whose value is
+// null counts as absent, unless `rejectsNull` is set. `lenientMapping` also drops an optional key whose value is
+// invalid and "blank" (null, `''`, `[]`, `{}`, `false` or `0`), unless `assertionKeys` lists that key.
 
-import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
+import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
 import * as v from 'valibot'
-import { clusterChangeKeys, commonFileKeys, hasContent, nonEmptyAssertion } from './common.ts'
+import { clusterChangeKeys, commonFileKeys, nonEmptyAssertion } from './common.ts'
+import { requests, statusCodes } from './ingress-requests.ts'
 import {
   blankAsEmptyMapping,
   boolean,
   caseInsensitiveEnum,
   dropBlankItems,
   integer,
-  isBlank,
-  isEmpty,
   lenientMapping,
   number,
   presenceFlag,
@@ -37,110 +30,7 @@ import {
   settingsByName,
   text,
   textList,
-  textsByName,
-  withNormalizer,
 } from './values.ts'
-
-const textOrTexts = v.union([textList, scalar], 'a string or a list of them')
-const statuses = v.union([integer, dropBlankItems(sequenceOf(integer))], 'a status or a list of them')
-/** One end of a range. A blank means 0. */
-const bound = withNormalizer((value) => (isBlank(value) ? 0 : value), number)
-/** A `[min, max]` pair. `[5]` means at least 5. */
-const range = withNormalizer(
-  (value) => (Array.isArray(value) && value.length === 1 ? [...value, Number.MAX_SAFE_INTEGER] : value),
-  v.strictTuple([bound, bound], '[least, most]'),
-)
-const ranges = mappingOf(range)
-
-/** The request as the backend must receive it. `true` or an empty value asserts only that some backend receives it. */
-const upstream = withNormalizer(
-  (value) => (value === true || isEmpty(value) ? {} : value),
-  mapping({}, { path: text, headers: textsByName, absentHeaders: textList }, { rejectsNull: true }),
-)
-
-/** The keys of a request's `expect`: what the client and the backends must observe. */
-const responseAssertions = mapping(
-  {},
-  {
-    status: v.nullable(v.union([statuses, v.string()], 'a status, a list of them or a /regex/')),
-    notStatus: statuses,
-    backend: text,
-    location: text,
-    responseHeaders: textsByName,
-    headers: textsByName,
-    absentHeaders: textList,
-    upstream,
-    // By header name, text that the backend must not receive.
-    upstreamLacks: textsByName,
-    // The last request that a named backend must have received, and the backends that must receive none.
-    seen: sequenceOf(
-      mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: boolean }),
-    ),
-    notSeen: textList,
-    // For a request with `repeat`: how often each backend and each status must occur, and whether one backend gets all.
-    distribution: ranges,
-    statuses: ranges,
-    sameBackend: boolean,
-    setCookie: sequenceOf(
-      mapping(
-        { name: text },
-        {
-          path: text,
-          domain: text,
-          maxAge: integer,
-          sameSite: text,
-          secure: boolean,
-          httpOnly: boolean,
-          has: textList,
-          absent: textList,
-        },
-      ),
-    ),
-    tlsSubject: text,
-    httpVersion: text,
-    bodyLacks: textOrTexts,
-    locationLacks: textOrTexts,
-    // The outcome of a `tcp` or `udp` request.
-    reply: text,
-    refused: boolean,
-  },
-  { rejectsNull: true },
-)
-
-// Rejects an `expect` that compares nothing. An empty `upstream` counts, because it asserts that some backend gets the
-// request. A `status` of null does not count, because it matches any status.
-const expectedResponse = nonEmptyAssertion(
-  responseAssertions,
-  ({ upstream, status, ...rest }) => upstream !== undefined || hasContent([status ?? [], rest]),
-)
-
-const requests = sequenceOf(
-  lenientMapping(
-    { expect: expectedResponse },
-    {
-      method: text,
-      scheme: caseInsensitiveEnum(['http', 'https']),
-      host: text,
-      path: text,
-      headers: settingsByName,
-      body: text,
-      bodySize: integer,
-      client: withNormalizer((value) => (isEmpty(value) ? '' : value), text),
-      repeat: v.pipe(integer, v.minValue(1)),
-      // The name of a cookie jar, which the scenario's requests can share.
-      jar: text,
-      sni: text,
-      clientCert: text,
-      rawPath: boolean,
-      // The HTTP version, such as `2`.
-      http: text,
-      // Instead of an HTTP request: a TCP or UDP port, and the data to send to it.
-      tcp: integer,
-      udp: integer,
-      send: text,
-    },
-  ),
-)
 
 /** Assertions about the generated nginx.conf. */
 const config = mapping(
@@ -172,7 +62,7 @@ const admission = v.union(
           // Instead of `object`: a malformed request to the webhook, and the status that it must get.
           rawBody: text,
           rawBodySize: integer,
-          httpStatus: statuses,
+          httpStatus: statusCodes,
         },
         { assertionKeys: ['object', 'httpStatus'] },
       ),

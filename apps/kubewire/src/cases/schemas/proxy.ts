@@ -5,27 +5,24 @@
 //     to: { ip: 10.96.0.20, port: 80, protocol: TCP }
 //     expect: { dnat: ['10.244.1.7:8080'], masquerade: false }
 //
-// test/conformance/cases/proxy/README.md describes every key. The schemas are built from these helpers:
+// test/conformance/cases/proxy/README.md describes every key.
 //
-// - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
-// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertionKeys` lists that key. A
-//   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
-// - `blankAsEmptyMapping` reads a blank as `{}`, and `dropBlankItems` drops the blank items of a list.
-// - `normalized(convert, schema)` converts alternative spellings before it validates.
-// - `nonEmptyAssertion` rejects an expectation that would compare nothing. `remarkKeys` are ignored keys such as `note`.
-// - `text` is a string, and `integer` is an integer. `textList` is a list of strings, and so is `settingList`, which drops
-//   items that are null, `[]` or `{}`. `caseInsensitiveEnum` accepts one of the given words in any case.
+// `mapping` and `lenientMapping` take the required keys, and then the optional ones. An optional key whose value is
+// null counts as absent, unless `rejectsNull` is set. `lenientMapping` also drops an optional key whose value is
+// invalid and "blank" (null, `''`, `[]`, `{}`, `false` or `0`), unless `assertionKeys` lists that key.
+// `remarkKeys` are keys for human readers, such as `note`.
 
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { clusterChangeKeys, commonFileKeys, hasContent, nonEmptyAssertion, remarkKeys } from './common.ts'
+import { config } from './proxy-config.ts'
+import { conntrackStepKeys, protocol } from './proxy-conntrack.ts'
 import {
   blankAsEmptyMapping,
   boolean,
   caseInsensitiveEnum,
-  dropBlankItems,
   integer,
   isBlank,
   isEmpty,
@@ -35,7 +32,6 @@ import {
   text,
   textList,
   textsByName,
-  withDefaults,
   withNormalizer,
 } from './values.ts'
 
@@ -44,10 +40,6 @@ const familyKey = v.picklist(['IPv4', 'IPv6'])
 /** An IP family as the value of `family:`, which is case-insensitive and IPv4 if blank. */
 const familyValue = withNormalizer((value) => (isBlank(value) ? 'IPv4' : value), caseInsensitiveEnum(familyKey.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
-const protocol = v.pipe(
-  text,
-  v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
-)
 /**
  * Expected rules as iptables-save prints them, by family, table and chain. A step that lists only the changed chains
  * (`savedChanges`) writes null for a deleted one.
@@ -58,7 +50,8 @@ const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chain
 
 /**
  * Where a connection comes from: `node`, `pod` or `external`. A near miss of the first two, such as `pods`, is left
- * unchanged, so that `caseInsensitiveEnum` rejects it as a typo. Any other word, such as `outside`, is read as `external`.
+ * unchanged, so that `caseInsensitiveEnum` rejects it as a typo. Any other word, such as `outside`, is read as
+ * `external`.
  */
 const clientKind = v.pipe(
   text,
@@ -156,44 +149,6 @@ const sync = lenientMapping(
   { assertionKeys: ['rulesTotal'] },
 )
 
-// A step can create conntrack entries with either `conntrackTable` or `seed`, whose field names differ. Its `conntrack`
-// asserts which of them the sync keeps or deletes, and `remaining` lists the IDs that must be left.
-
-/** The fields of an entry of `conntrackTable`. */
-const conntrackTableKeys = {
-  id: integer,
-  protocol,
-  origSrc: text,
-  origSrcPort: integer,
-  origDst: text,
-  origPort: integer,
-  replySrc: text,
-  replyPort: integer,
-}
-/** The optional fields of an entry of `seed`. */
-const optionalSeedKeys = { src: text, srcPort: integer }
-/** The required fields of an entry of `seed`. */
-const requiredSeedKeys = {
-  protocol,
-  origDst: text,
-  origDstPort: integer,
-  replySrc: text,
-  replySrcPort: integer,
-}
-
-/** An entry of `conntrack` may use the field names of either `conntrackTable` or `seed`. */
-const expectedEntryKeys = { ...conntrackTableKeys, ...requiredSeedKeys, ...optionalSeedKeys }
-
-/** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
-const conntrackOutcome = nonEmptyAssertion(
-  lenientMapping(
-    {},
-    { op: caseInsensitiveEnum(['keep', 'delete']), ...remarkKeys, ...expectedEntryKeys },
-    { assertionKeys: Object.keys(expectedEntryKeys) },
-  ),
-  ({ op, id, origDst }) => hasContent([op, id, origDst]),
-)
-
 /** One step of a scenario: changes to the cluster (`clusterChangeKeys`), and assertions about the state after them. */
 const step = lenientMapping(
   {},
@@ -208,63 +163,12 @@ const step = lenientMapping(
     restoreContains: textList,
     restoreLacks: textList,
     largeClusterMode: boolean,
-    conntrackTable: sequenceOf(
-      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackTableKeys, remarkKeys)),
-    ),
-    seed: dropBlankItems(sequenceOf(lenientMapping(requiredSeedKeys, { ...remarkKeys, ...optionalSeedKeys }))),
-    conntrack: sequenceOf(conntrackOutcome),
-    remaining: scalarListOf(integer),
+    ...conntrackStepKeys,
     // The iptables chains and the nftables objects that differ from the state before this step.
     savedChanges: blankAsEmptyMapping(savedRules),
     tableChanges: blankAsEmptyMapping(nftTables),
   },
   { assertionKeys: [...Object.keys(stateAssertionKeys), 'largeClusterMode', 'conntrack', 'remaining'] },
-)
-
-/**
- * The fields of KubeProxyConfiguration other than `clusterCIDR` and `mode`. Any value passes here, because kube-proxy's
- * configuration validation checks them later.
- */
-const configurationKeys = v.entriesFromList(
-  [
-    'bindAddress',
-    'healthzBindAddress',
-    'metricsBindAddress',
-    'bindAddressHardFail',
-    'enableProfiling',
-    'showHiddenMetricsForVersion',
-    'detectLocalMode',
-    'detectLocal',
-    'nodePortAddresses',
-    'iptables',
-    'ipvs',
-    'nftables',
-    'winkernel',
-    'conntrack',
-    'configSyncPeriod',
-    'clientConnection',
-    'hostnameOverride',
-    'oomScoreAdj',
-    'featureGates',
-    'logging',
-    'portRange',
-    'windowsRunAsService',
-  ],
-  v.unknown(),
-)
-
-/** A KubeProxyConfiguration, plus the name, the addresses and the kernel features (`env`) of the node. */
-const config = lenientMapping(
-  {},
-  {
-    nodeName: text,
-    nodeIPs: textList,
-    localAddresses: settingList,
-    clusterCIDR: text,
-    mode: text,
-    env: lenientMapping({}, { nfacct: boolean, tcpBeLiberal: boolean }),
-    ...configurationKeys,
-  },
 )
 
 /** The schema of a whole proxy scenario file. `ruleset` is the whole expected input of the first iptables-restore. */

@@ -4,6 +4,16 @@
 //
 // A key of a scenario is either a setting, which sets up the test, or an assertion, which states an expected result.
 // Some schemas drop empty settings. Dropping an assertion would let a test pass without checking it.
+//
+// A value is "empty" if it is null, `''`, `[]` or `{}`, and "blank" if it is empty, `false` or `0`. The schemas differ
+// in how they read such values:
+//
+//                            null      ''        []        {}        false, 0
+//     presenceFlag           false     false     true      true      false
+//     textList               invalid   []        []        []        a list of one
+//     item of settingList    dropped   kept      dropped   dropped   kept
+//     item, dropBlankItems   dropped   dropped   dropped   dropped   dropped
+//     blankAsEmptyMapping    {}        {}        {}        {}        {}
 
 import { isMapping, mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
