@@ -34,35 +34,52 @@ export function buildAcceptedEntries(
 ): readonly FindingEntry[] {
   // The revisions or directories that precede file names in the findings, such as `main:`.
   const prefixes = (acceptedFile?.sidePrefixes ?? []).toSorted((a, b) => b.length - a.length)
-  const digestByEnvironment = new Map<string | undefined, string>()
-  for (const { before, after, environment } of inputPairs) {
-    const edits = findEditedFields(before, after)
-    if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
-  }
+  const digestByEnvironment = digestEditsByEnvironment(inputPairs)
   const environmentDigests = [...digestByEnvironment].map(([name = '', digest]) => `${name},${digest}`).sort()
   // `outsideChanges` has the edits that belong to no compared environment, such as those of unread files.
   const allEditDigests = [environmentDigests, digestOfEdits(outsideChanges?.edits ?? [])]
-  const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
-    // `question` is the example request, and `before` and `after` are its results on the two sides.
-    const { environment, subject, question, before, after } = finding
-    // The added space lets a prefix at the very start of the text match too.
-    const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`, prefixes))
-    const digest = sha256([findingTexts, digestByEnvironment.get(environment)])
-    const change = withoutSidePrefixes(describeChange(finding), prefixes)
-    return { section, ...(environment !== undefined && { environment }), change, digest }
-  }
   const compared = diffSectionNames.flatMap((section) =>
-    result[section].map((finding) => ({ finding, entry: entryOf(section, finding) })),
+    result[section].map((finding) => ({
+      finding,
+      entry: entryForFinding(section, finding, digestByEnvironment, prefixes),
+    })),
   )
   const uncompared = (result.uncomparedChanges ?? []).map((finding) => ({
     finding,
     entry: {
       section: 'notCompared' as const,
       change: withoutSidePrefixes(finding, prefixes),
-      digest: sha256(allEditDigests),
+      digest: digestOf(allEditDigests),
     },
   }))
   return [...compared, ...uncompared]
+}
+
+/** A digest of the edited fields, by environment name. An environment without edits has none. */
+type EditDigests = ReadonlyMap<string | undefined, string>
+
+function digestEditsByEnvironment(inputPairs: DiffSides['inputPairs']): EditDigests {
+  const digestByEnvironment = new Map<string | undefined, string>()
+  for (const { before, after, environment } of inputPairs) {
+    const edits = findEditedFields(before, after)
+    if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
+  }
+  return digestByEnvironment
+}
+
+function entryForFinding(
+  section: AcceptedEntry['section'],
+  finding: EffectChange,
+  digestByEnvironment: EditDigests,
+  prefixes: readonly string[],
+): AcceptedEntry {
+  // `question` is the example request, and `before` and `after` are its results on the two sides.
+  const { environment, subject, question, before, after } = finding
+  // The added space lets a prefix at the very start of the text match too.
+  const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`, prefixes))
+  const digest = digestOf([findingTexts, digestByEnvironment.get(environment)])
+  const change = withoutSidePrefixes(describeChange(finding), prefixes)
+  return { section, ...(environment !== undefined && { environment }), change, digest }
 }
 
 /**
@@ -78,14 +95,18 @@ function withoutSidePrefixes(text: string, prefixes: readonly string[]): string 
 }
 
 function digestOfEdits(edits: readonly EditedField[]): string {
-  return sha256(edits.map((edit) => JSON.stringify(edit)).sort())
+  return digestOf(edits.map((edit) => JSON.stringify(edit)).sort())
 }
 
-const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
+/** Returns the first 32 hex digits of the SHA-256 hash of the value's JSON text. */
+function digestOf(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
+}
 
 /**
  * Returns the result with its accepted findings marked. Only entries that the new side adds to the file can accept a
- * finding, so that an old entry cannot accept a later change. `unmatchedEntryCount` counts the added entries that match no finding.
+ * finding, so that an old entry cannot accept a later change. `unmatchedEntryCount` counts the added entries that match
+ * no finding.
  */
 export function markAcceptedFindings(
   result: NetworkDiff,

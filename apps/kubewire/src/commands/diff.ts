@@ -48,12 +48,10 @@ export const command: CliCommand = defineCommand({
   handlesEnvFlag: true,
   flags,
   run: async (invocation) => {
-    // `values` has the value of every flag, and `given` has the names of those that the user set.
     const { values, explicitFlags, output } = invocation
     const failOnFlag = explicitFlags.has('fail-on') ? parseFailOnSections(values['fail-on']) : undefined
     const { format, sides, result: unmarkedResult } = await compareEnvironments(invocation)
-    // Only the entries that NEW adds to the file of accepted changes can accept a finding. `unmatchedEntryCount` counts those that
-    // match none.
+    // Only the entries that NEW adds to the file of accepted changes can accept a finding.
     const { result, unmatchedEntryCount } = markAcceptedFindings(unmarkedResult, sides)
     const failOn = failOnFlag ?? sides.diffSettings?.failOn
     output.writeStdout(printDiff(result, format, { failOn }))
@@ -86,14 +84,21 @@ async function compareEnvironments(invocation: Invocation<typeof flags>): Promis
   const { values, explicitFlags, output } = invocation
   const proxy = await readProxySettings(values, output)
   const corefile = await readCorefileFlag(values, output)
-  const { format, collectChanges, sides, uncomparedValues, uncomparedChanges, ...rest } = await compareSides(
-    invocation,
-    (before, after, environmentValues) =>
-      diff(before, after, {
-        ingress: ingressOptionsOf(environmentValues, explicitFlags),
-        proxy: { ...proxy, clusterCidrs: environmentValues['cluster-cidr'] },
-        corefile,
-      }),
+  const {
+    format,
+    collectChanges,
+    sides,
+    uncomparedValues,
+    uncomparedChanges,
+    notCompared,
+    hasUncomparedChanges,
+    problems,
+  } = await compareSides(invocation, (before, after, environmentValues) =>
+    diff(before, after, {
+      ingress: ingressOptionsOf(environmentValues, explicitFlags),
+      proxy: { ...proxy, clusterCidrs: environmentValues['cluster-cidr'] },
+      corefile,
+    }),
   )
   // `collectChanges` concatenates one section of the results of all environments.
   const sections = {
@@ -104,9 +109,11 @@ async function compareEnvironments(invocation: Invocation<typeof flags>): Promis
     changes: collectChanges((result) => result.changes),
   }
   const result = {
-    hasChanges: rest.hasUncomparedChanges || Object.values(sections).some(({ length }) => length > 0),
+    hasChanges: hasUncomparedChanges || Object.values(sections).some(({ length }) => length > 0),
     ...sections,
-    ...rest,
+    notCompared,
+    hasUncomparedChanges,
+    problems,
     ...(uncomparedChanges.length > 0 && { uncomparedChanges }),
     ...(uncomparedValues.length > 0 && { uncomparedValues }),
   }

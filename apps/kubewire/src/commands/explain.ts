@@ -1,7 +1,14 @@
 // `kubewire explain` predicts whether a client reaches a URL or port, and if not, names the object to fix. With
 // `--probe`, it checks the prediction with real connections.
 
-import { type Diagnosis, explain, type Input, printDiagnosis } from '@kubewire/analysis'
+import {
+  type Diagnosis,
+  type ExplainOptions,
+  explain,
+  type Input,
+  printDiagnosis,
+  type Question,
+} from '@kubewire/analysis'
 import {
   assertSafeProbeRequest,
   describeSkipped,
@@ -14,12 +21,13 @@ import {
 } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
-import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
+import { clusterFlags } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefileFlag } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
 import { proxyFlags, readProxySettings } from '../input/proxy-flags.ts'
-import { type InputValues, inputFlags, inputPathsOf, readFiles, slowAnalysisObjectCount } from '../input/read-input.ts'
-import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
+import { readConnectionInput } from '../input/read-connection-input.ts'
+import { inputFlags, inputPathsOf, slowAnalysisObjectCount } from '../input/read-input.ts'
+import { reportProblems, writeStderrLines } from '../output/output.ts'
 import { checkTextOrJson, printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 import { createCommandRunner } from '../probe/run-command.ts'
 import { scripts } from '../probe/scripts.ts'
@@ -70,11 +78,14 @@ export const command: CliCommand = defineCommand({
   takesArguments: true,
   flags,
   run: async (invocation) => {
-    // `values` has the value of every flag, and `explicitFlags` has the names of those that the user set.
     const { values, explicitFlags, output } = invocation
     const request = parseRequest(invocation)
     // No label selector applies, because a connection can involve any object.
-    const { input, namespace } = await readObjects({ ...values, selector: '' }, [request.from, request.to], output)
+    const { input, namespace } = await readConnectionInput(
+      { ...values, selector: '' },
+      [request.from, request.to],
+      output,
+    )
     // A progress message normally appears after a second. That of a slow step appears at once.
     const isSlow = input.objects.length > slowAnalysisObjectCount
     output.showProgress?.('following the connection', isSlow)
@@ -90,39 +101,55 @@ export const command: CliCommand = defineCommand({
       corefile: await readCorefileFlag(values, output),
     }
     const prediction = await explain(input, namespacedRequest, options)
-    const style = { isVerbose: values.verbose }
     if (!values.probe) {
-      const printPrediction = (): string => printDiagnosis(prediction, style) + probeHint(prediction, input)
+      const printPrediction = (): string =>
+        printDiagnosis(prediction, { isVerbose: values.verbose }) + probeHint(prediction, input)
       return reportDiagnosis(invocation, input, prediction, printPrediction)
     }
-
-    const kubectlFlags = (['kubeconfig', 'context'] as const)
-      .filter((name) => values[name])
-      .map((name) => `--${name}=${values[name]}`)
-    const plan = await planProbe(input, namespacedRequest, {
-      ...options,
-      scripts,
-      kubectlFlags,
-      image: values['probe-image'],
-      isInsecure: values.insecure,
-    })
-    if (values['dry-run']) {
-      const script = printProbeScript(plan)
-      output.writeStdout(
-        printTextOrJson(
-          values.output,
-          () => script,
-          () => ({ script }),
-        ),
-      )
-      return exitCode.ok
-    }
-    const isProbeSlow = true
-    output.showProgress?.('probing', isProbeSlow)
-    const probed = await probe(plan, prediction, createCommandRunner(performance.now()))
-    return reportDiagnosis(invocation, input, probed, () => printProbeDiagnosis(probed, style))
+    return runProbe(invocation, { input, request: namespacedRequest, options, prediction })
   },
 })
+
+/** A prediction, and the arguments of `explain` that produced it. */
+interface ExplainedConnection {
+  readonly input: Input
+  readonly request: Question
+  readonly options: ExplainOptions
+  readonly prediction: Diagnosis
+}
+
+/** Checks the prediction with real connections. With `--dry-run`, only prints the commands that would do so. */
+async function runProbe(
+  invocation: Invocation<typeof flags>,
+  { input, request, options, prediction }: ExplainedConnection,
+): Promise<ExitCode> {
+  const { values, output } = invocation
+  const kubectlFlags = (['kubeconfig', 'context'] as const)
+    .filter((name) => values[name])
+    .map((name) => `--${name}=${values[name]}`)
+  const plan = await planProbe(input, request, {
+    ...options,
+    scripts,
+    kubectlFlags,
+    image: values['probe-image'],
+    isInsecure: values.insecure,
+  })
+  if (values['dry-run']) {
+    const script = printProbeScript(plan)
+    output.writeStdout(
+      printTextOrJson(
+        values.output,
+        () => script,
+        () => ({ script }),
+      ),
+    )
+    return exitCode.ok
+  }
+  const isProbeSlow = true
+  output.showProgress?.('probing', isProbeSlow)
+  const probed = await probe(plan, prediction, createCommandRunner(performance.now()))
+  return reportDiagnosis(invocation, input, probed, () => printProbeDiagnosis(probed, { isVerbose: values.verbose }))
+}
 
 /**
  * Returns the connection to explain. It is validated before any input is read, because reading a cluster takes time.
@@ -172,49 +199,4 @@ function reportDiagnosis(
 function probeHint({ verdict }: Diagnosis, { isCluster }: Input): string {
   const showsNoFailure = verdict === 'reaches' || verdict === 'unknown'
   return isCluster && showsNoFailure ? 'next: add --probe to check this with real connections\n' : ''
-}
-
-/**
- * Reads the files, or the cluster if no file is given. `-n` only sets the default namespace here and does not filter
- * objects, because a connection can cross namespaces.
- */
-async function readObjects(
-  values: InputValues,
-  clientAndTarget: readonly string[],
-  output: Output,
-): Promise<{ readonly input: Input; readonly namespace: string }> {
-  if (inputPathsOf(values).length > 0) {
-    if (selectsCluster(values)) throw new UsageError('expected files or a cluster, found both')
-    return {
-      input: await readFiles(values, output),
-      namespace: values.namespace || (values.environment?.namespace ?? ''),
-    }
-  }
-  const { readClusterInput } = await import('../input/read-cluster.ts')
-  // Notes about missing permissions are shown only with `-v`.
-  const quiet = { ...output, writeStderr: output.isVerbose ? output.writeStderr : () => {} }
-  // These namespaces are read one by one if the user may not list objects cluster-wide.
-  const guesses = [values.namespace, ...clientAndTarget.flatMap(possibleNamespaces), 'kube-system']
-  const fallbackNamespaces = guesses.filter(looksLikeNamespace)
-  const input = await readClusterInput({ ...values, namespace: '' }, quiet, {
-    fallbackNamespaces,
-    readsWorkloads: true,
-  })
-  return { input, namespace: values.namespace || (input.namespace ?? '') }
-}
-
-/**
- * Returns the parts of a name or URL that may be a namespace, such as `shop` in `deploy/shop/web` or `api.shop.svc`.
- */
-function possibleNamespaces(argument: string): readonly string[] {
-  const objectNamespace = /^\w+\/([^/]+)\//.exec(argument)?.[1]
-  if (objectNamespace !== undefined) return [objectNamespace]
-  const host = /^(?:https?:\/\/)?([^/:]+)/.exec(argument)?.[1] ?? ''
-  // The namespace is the second label of a Service's name, and the third of a Pod's.
-  return host.split('.').slice(1, 3)
-}
-
-/** Rejects guesses such as the numbers of an IP address, or the DNS label `svc`. */
-function looksLikeNamespace(name: string): boolean {
-  return /^[a-z][\w-]*$/.test(name) && name !== 'svc'
 }

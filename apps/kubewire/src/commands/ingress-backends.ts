@@ -9,8 +9,8 @@ import { printTable } from '../output/print-table.ts'
 import { defineIngressModelCommand } from './ingress-model-command.ts'
 
 /**
- * The command builds the ingress controller's `Model` (its routes and backends) from the input, and passes it to `printText`
- * or `toJson`, depending on the output format. The optional NAME argument selects one backend.
+ * The command builds the ingress controller's `Model` (its routes and backends) from the input, and passes it to
+ * `printText` or `toJson`, depending on the output format. The optional NAME argument selects one backend.
  */
 export const command: CliCommand = defineIngressModelCommand({
   usage: '[NAME] -f FILE [flags]',

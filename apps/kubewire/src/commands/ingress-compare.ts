@@ -29,7 +29,6 @@ export const command: CliCommand = defineCommand({
     const input = await readInput(values, output)
     const result = compareIngress(input, {
       nginxConf,
-      // `explicitFlags` has the names of the flags that the user set.
       flags: ingressOptionsOf(values, explicitFlags),
       runningVersion: values['running-version'],
       // `-n` and `-l` select only some Ingresses, so hosts that appear only in nginx.conf are then not compared.

@@ -2,8 +2,7 @@
 // lists canaries, www redirects and Gateway API routes. The rows come from the ingress controller's `Model`: the nginx
 // servers, backends and certificates that it derives from the objects.
 
-import { servedRules } from '@kubewire/analysis/internal'
-import { keyOf, printRef } from '@kubewire/kube-model'
+import { printRef } from '@kubewire/kube-model'
 import {
   type Backend,
   backendsByName,
@@ -15,19 +14,8 @@ import {
 import type { CliCommand } from '../command.ts'
 import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
+import { httpRouteRows, type Row, streamRows } from './ingress-list-gateway.ts'
 import { defineIngressModelCommand } from './ingress-model-command.ts'
-
-interface Row {
-  /** The Ingress or Gateway API route that defines the row, or `-`. */
-  readonly ingress: string
-  readonly host: string
-  readonly path: string
-  /** How requests are matched, such as `prefix`, `regex`, `canary 10%` or `TCP port 5432`. */
-  readonly match: string
-  readonly tls: string
-  readonly backend: string
-  readonly endpoints: number
-}
 
 export const command: CliCommand = defineIngressModelCommand({
   usage: '[HOST] -f FILE [flags]',
@@ -110,9 +98,9 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
   // The `match` column reads like `canary 10% X-Beta`. A weight of 0 is omitted if a header or cookie is shown.
   const selectors = [header, cookie].filter((name) => name !== undefined).join(', ')
   const share = weight > 0 || selectors === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
-  const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
+  const servicePort = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
   const match = ['canary', share, selectors].filter((part) => part !== '').join(' ')
-  return [{ ...row, match, backend, endpoints: canaryBackend.endpoints.length, ingress: '-' }]
+  return [{ ...row, match, backend: servicePort, endpoints: canaryBackend.endpoints.length, ingress: '-' }]
 }
 
 function redirectRows(model: Model): readonly Row[] {
@@ -125,46 +113,6 @@ function redirectRows(model: Model): readonly Row[] {
     endpoints: 0,
     ingress: '-',
   }))
-}
-
-const pathTypeNames = { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }
-
-/** Returns the rows of HTTPRoutes and GRPCRoutes. A rule is `conditional` if it matches on more than host and path. */
-function httpRouteRows(model: Model): readonly Row[] {
-  const endpointCounts = new Map(model.backends.map(({ servicePort, endpoints }) => [servicePort, endpoints.length]))
-  return servedRules(model).map(({ route, listener, hostname, match, target: { backend, filters } }) => {
-    const isConditional = Boolean(match.method) || match.headers.length > 0 || match.queryParams.length > 0
-    const withoutBackend = filters.redirect ? 'redirect' : '-'
-    return {
-      host: hostname,
-      path: match.path || '/',
-      match: pathTypeNames[match.pathType] + (isConditional ? ', conditional' : ''),
-      tls: listener.object.tls?.certificateRefs?.[0]?.name ?? '-',
-      backend: backend ? `${keyOf(backend.service)}:${backend.port.port}` : withoutBackend,
-      endpoints: (backend && endpointCounts.get(backend.port)) ?? 0,
-      ingress: printRef(route),
-    }
-  })
-}
-
-/** Returns the rows of the routes on the TCP, UDP and TLS listeners of Gateways, with one row per backend. */
-function streamRows({ gateway }: Model): readonly Row[] {
-  const rows: Row[] = []
-  for (const { port, protocol, hosts } of [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])])
-    for (const { hostname, route, targets } of hosts) {
-      if (route === undefined) continue
-      for (const { backend } of targets)
-        rows.push({
-          host: hostname,
-          path: '-',
-          match: `${protocol} port ${port}`,
-          tls: protocol === 'TLS' ? 'passthrough' : '-',
-          backend: backend ? `${backend.service.namespace}/${backend.service.name}:${backend.port}` : '-',
-          endpoints: backend?.endpoints?.length ?? 0,
-          ingress: printRef(route),
-        })
-    }
-  return rows
 }
 
 /**

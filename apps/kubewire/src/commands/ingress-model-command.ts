@@ -16,8 +16,8 @@ import { printTextOrJson, textOrJsonFlags } from '../output/text-or-json.ts'
 const flags = { ...inputFlags, ...clusterFlags, ...ingressFlags, ...textOrJsonFlags } as const
 
 /**
- * Defines a command that prints the model with `printText` or `toJson`, depending on `--output`. With `takesArguments`, the
- * command accepts at most one positional argument, such as a host, which both functions receive.
+ * Defines a command that prints the model with `printText` or `toJson`, depending on `--output`. With `takesArguments`,
+ * the command accepts at most one positional argument, such as a host, which both functions receive.
  */
 export function defineIngressModelCommand<const T extends FlagTable>(definition: {
   readonly usage: string
@@ -39,7 +39,7 @@ export function defineIngressModelCommand<const T extends FlagTable>(definition:
       const [argument, ...more] = args
       if (more.length > 0) throw new UsageError(`expected one name, found ${args.join(' ')}`)
       const input = await readInput(values, output)
-      // The flags that the user gave (`invocation.explicitFlags`) override the arguments of an ingress controller in the input.
+      // The flags that the user gave override the arguments of an ingress controller in the input.
       const { value: model, problems } = inferMainController(
         input,
         ingressOptionsOf(values, invocation.explicitFlags),

@@ -19,9 +19,9 @@ export const command: CliCommand = defineIngressModelCommand({
     },
     static: { kind: 'bool', default: false, help: 'nginx.conf in full, with a server for each host' },
   },
-  // `printText` and `toJson` produce the two formats of `--output`. Both receive the model: the nginx servers, backends and
-  // certificates translated from the objects. Only Ingresses are rendered, so its Gateway API part is dropped. `_` is
-  // the positional argument, which this command does not take.
+  // `printText` and `toJson` produce the two formats of `--output`. Both receive the model: the nginx servers, backends
+  // and certificates translated from the objects. Only Ingresses are rendered, so its Gateway API part is dropped. `_`
+  // is the positional argument, which this command does not take.
   printText: ({ gateway: _gateway, ...model }, _, { host, static: isStatic }) => {
     const dynamicConfig = renderRouted(model)
     if (isStatic || Object.keys(dynamicConfig.table).length === 0) {

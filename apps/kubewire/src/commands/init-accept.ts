@@ -1,18 +1,15 @@
 // `kubewire init --accept` records the current findings of `kubewire diff` in the file of accepted changes, so that
 // they do not fail CI. It also updates the test files that `init --ci` generated for `kubewire test`.
 
-import { existsSync, mkdirSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { failingSections } from '@kubewire/analysis/internal'
-import { isDirectory, type RepositoryConfig, readFileText } from '@kubewire/manifests/internal'
+import { isDirectory, type RepositoryConfig } from '@kubewire/manifests/internal'
 import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, writeAcceptedFile } from '../input/accepted-file.ts'
-import { writePullRequestRevisions } from '../input/git-revision.ts'
+import { writePullRequestRevisions } from '../input/git.ts'
 import { type Output, reportProblems, writeStderrLines } from '../output/output.ts'
-import { guardWrite, writeTextFile } from '../output/write-file.ts'
-import { hasTests, workflowPathOf } from '../starter/ci-files.ts'
-import { type PlannedScenarioFile, planTests, type RenderedEnvironment } from '../starter/plan-tests.ts'
-import { describeOutdatedSteps } from '../starter/workflow.ts'
+import { planTests, type RenderedEnvironment } from '../starter/plan-tests.ts'
+import { applyTestFileUpdate, workflowNotes } from '../starter/update-ci-files.ts'
 import { buildAcceptedEntries } from './accept-changes.ts'
 import { compareFromArgv } from './diff.ts'
 
@@ -28,8 +25,8 @@ interface AcceptFlagValues {
  * Compares the work tree with the target branch (the two "sides" of the diff), and records the findings. Writes nothing
  * unless both sides can be read.
  *
- * @param rendered - the environments (named sets of manifests) of kubewire.yaml with their rendered objects, from which
- * the tests are generated
+ * @param renderedEnvironments - the environments (named sets of manifests) of kubewire.yaml with their rendered
+ * objects, from which the tests are generated
  */
 export async function acceptChanges(
   config: RepositoryConfig,
@@ -79,41 +76,4 @@ export async function acceptChanges(
     ...workflowNotes(config),
   ])
   return exitCode.ok
-}
-
-/**
- * Writes or removes one generated test file, and returns the messages for the user. `old` is the file's current text.
- * `updated` has its new `text` and the number of hand-written assertions that were `handWrittenCount`, or is `undefined` if the
- * file cannot be edited automatically.
- */
-function applyTestFileUpdate({ path, oldText, updated }: PlannedScenarioFile): readonly string[] {
-  if (updated === undefined)
-    return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]
-  const { text, handWrittenCount } = updated
-  const handWrittenNotes =
-    handWrittenCount > 0
-      ? [
-          `assertions in ${path} that are not marked as generated: ${handWrittenCount}; edit them if kubewire test fails`,
-        ]
-      : []
-  if (text === oldText) return handWrittenNotes
-  // Without `text`, no assertion is left, so the file is not needed.
-  if (text === undefined) {
-    guardWrite(path, () => rmSync(path))
-    return [`removed ${path}`, ...handWrittenNotes]
-  }
-  guardWrite(path, () => mkdirSync(dirname(path), { recursive: true }))
-  writeTextFile(path, text)
-  return [`updated ${path}`, ...handWrittenNotes]
-}
-
-/**
- * Returns a message for each step that the existing GitHub workflow lacks or should not have. It checks neither the
- * lint step (`hasLint: false`) nor where kubewire is installed from (the `undefined` argument).
- */
-function workflowNotes(config: RepositoryConfig): readonly string[] {
-  const path = workflowPathOf(config)
-  const steps = { hasLint: false, hasTests: hasTests(config) }
-  const gaps = existsSync(path) ? describeOutdatedSteps(readFileText(path), config, steps, undefined) : []
-  return gaps.map((gap) => `${path} needs an edit: ${gap}`)
 }

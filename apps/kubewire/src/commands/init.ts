@@ -5,35 +5,29 @@
 // manifests that are deployed together. Scenario files are the assertions that `kubewire test` checks.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Input } from '@kubewire/analysis'
 import { titledListLines } from '@kubewire/analysis/internal'
 import {
   configFileName,
-  type Environment,
   environmentsOf,
   isDirectory,
-  loadEnvironment,
-  type ProjectSettings,
-  pathOfSource,
-  proposeEnvironments,
   type RepositoryConfig,
   readConfigAt,
-  repositoryRoot,
-  requireRenderedEnvironment,
 } from '@kubewire/manifests/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
-import { type Output, writeStderrLines } from '../output/output.ts'
+import { writeStderrLines } from '../output/output.ts'
 import { guardWrite } from '../output/write-file.ts'
-import {
-  adviceOnDiffCoverage,
-  adviceOnVariables,
-  allowSnippetsConfigMapData,
-  needsSnippetsAllowed,
-} from '../starter/advice.ts'
+import { adviceOnDiffCoverage } from '../starter/advice.ts'
 import { planCiFiles, type StarterFile } from '../starter/ci-files.ts'
 import type { RenderedEnvironment } from '../starter/plan-tests.ts'
 import { printStarterConfig } from '../starter/print-config.ts'
+import {
+  createCachedRenderer,
+  describeConfigGaps,
+  proposeConfig,
+  type RenderEnvironment,
+  tryRendering,
+} from '../starter/propose-config.ts'
 import { parseInstallSource } from '../starter/workflow.ts'
 import { acceptChanges } from './init-accept.ts'
 
@@ -61,12 +55,7 @@ const flags = {
   'dry-run': { kind: 'bool', default: false, help: 'print the files instead of writing them' },
 } as const
 
-/**
- * Renders the charts, kustomizations and manifests of an environment (one deployment in kubewire.yaml) into objects.
- */
-type RenderEnvironment = (environment: Environment) => Input
-
-/** What the three modes of the command work with. `explicitFlags` has the names of the flags that the user set. */
+/** What the three modes of the command work with. */
 interface InitContext extends Omit<Invocation<typeof flags>, 'args'> {
   readonly directory: string
   /** The path of kubewire.yaml, which may not exist yet. */
@@ -116,7 +105,7 @@ function initConfig(context: InitContext): void {
  *
  * @param gitPackage - the git repository from which the workflow builds kubewire, if `--install-from` is given
  */
-async function initCi(context: InitContext, gitPackage: Parameters<typeof planCiFiles>[2]): Promise<void> {
+async function initCi(context: InitContext, gitPackage: string | undefined): Promise<void> {
   const { output, directory, configPath, render } = context
   const existingConfig = readConfigAt(directory)
   // The file may exist without being a configuration, because a Kubernetes manifest can be called kubewire.yaml too.
@@ -170,72 +159,10 @@ function renderWithAdvice(
   return rendered
 }
 
-/** Returns a function that renders an environment. Environments that differ only in name are rendered once. */
-function createCachedRenderer(output: Output): RenderEnvironment {
-  const inputs = new Map<string, Input>()
-  return (environment) => {
-    const { name: _name, config, ...declared } = environment
-    const key = JSON.stringify([declared, config.settings.exclude])
-    output.showProgress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
-    const input = inputs.get(key) ?? loadEnvironment(environment)
-    inputs.set(key, input)
-    return input
-  }
-}
-
 /**
- * Proposes a configuration for the directory. An environment whose Ingresses use snippet annotations also gets the
- * controller settings that allow them.
- */
-function proposeConfig(directory: string, render: RenderEnvironment): RepositoryConfig {
-  const configOf = (environments: ProjectSettings['environments']): RepositoryConfig => ({
-    directory,
-    root: repositoryRoot(directory),
-    settings: { environments, lint: { failOn: 'error' } },
-  })
-  const entries = environmentsOf(configOf(proposeEnvironments(directory, render))).map((environment) => {
-    const { name, sources } = environment
-    const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
-    return [name, { sources, ...(needsSettings && { controller: { config: allowSnippetsConfigMapData } }) }] as const
-  })
-  return configOf(Object.fromEntries(entries))
-}
-
-function lacksSnippetSettings({ environment, input }: RenderedEnvironment): boolean {
-  return input !== undefined && needsSnippetsAllowed(environment, input)
-}
-
-/**
- * Describes what the existing kubewire.yaml lacks compared with a new proposal: undeclared sources, and settings that
- * snippets need.
- */
-function describeConfigGaps(
-  declaredEnvironments: readonly RenderedEnvironment[],
-  proposal: RepositoryConfig,
-  render: RenderEnvironment,
-): readonly string[] {
-  const nameOf = (source: Environment['sources'][number]): string =>
-    [pathOfSource(source), ...(source.values ?? [])].join(' with ')
-  const sources = new Set(declaredEnvironments.flatMap(({ environment }) => environment.sources.map(nameOf)))
-  const undeclared = environmentsOf(proposal)
-    .filter((environment) => tryRendering(environment, render).input !== undefined)
-    .flatMap((environment) => environment.sources.map(nameOf))
-    .filter((name) => !sources.has(name))
-  return [
-    ...titledListLines('sources that are in no environment', undeclared),
-    ...declaredEnvironments
-      .filter(lacksSnippetSettings)
-      .map(
-        ({ environment: { name } }) =>
-          `${name} uses snippets, and needs controller: {config: ${JSON.stringify(allowSnippetsConfigMapData)}}`,
-      ),
-  ]
-}
-
-/**
- * Writes one file of `--ci`, or prints it with `--dry-run`. An existing file is kept, and `gaps` says how it is out of
- * date. If `content` is not a string, it maps file names to bytes, and `path` is the directory for the copy of kubewire
- * that the workflow runs.
+ * Writes one file of `--ci`, or prints it with `--dry-run`. An existing file is kept, and `outdatedNotes` say how it is
+ * out of date. If `content` is not a string, it maps file names to bytes, and `path` is the directory for the copy of
+ * kubewire that the workflow runs.
  */
 function writeCiFile({ path, content, outdatedNotes }: StarterFile, { values, output }: InitContext): void {
   if (existsSync(path)) {
@@ -259,26 +186,4 @@ function writeNewFile(file: string, content: string | Buffer): void {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, content, { flag: 'wx' })
   })
-}
-
-/**
- * Renders an environment, and returns it with `lines` to show to the user. If rendering fails with an `InputError`, the
- * result has no `input`, and `lines` gives the error.
- */
-function tryRendering(
-  environment: Environment,
-  render: RenderEnvironment,
-): RenderedEnvironment & { readonly lines: readonly string[] } {
-  try {
-    // `requireRenderedEnvironment` throws if the result is incomplete, such as when a chart could not be rendered.
-    const input = requireRenderedEnvironment(environment, render(environment))
-    const { objects, skipped = [] } = input
-    // A file that is not a manifest had nothing to render, so it is not counted.
-    const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
-    const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
-    return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }
-  } catch (error) {
-    if (error instanceof InputError) return { environment, lines: [`needs an edit: ${error.message}`] }
-    throw error
-  }
 }

@@ -70,7 +70,6 @@ export const command: CliCommand = defineCommand({
   },
 })
 
-/** `values` has the value of every flag, and `given` has the names of those that the user set. */
 type LintInvocation = Omit<Invocation<typeof flags>, 'args'>
 
 async function runLint(
@@ -85,7 +84,8 @@ async function runLint(
     throw new UsageError(
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
-  const { results, renderErrors } = await lintEnvironments(environments, { values, explicitFlags, output })
+  const run = await lintEnvironments(environments, { values, explicitFlags, output })
+  const { results, renderErrors } = run
   const allFindings = results.flatMap((result) => result.findings)
   const problems = results.flatMap((result) => result.problems)
   const isRelevant = ({ suppression, severity }: RuleFinding): boolean => {
@@ -102,21 +102,9 @@ async function runLint(
       ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } }
       : finding,
   )
-  // Machine-readable reports also list unreadable input as findings. With text output, standard error shows it.
-  const inputErrorFindings = [
-    ...inputProblemFindings(problems),
-    ...[...renderErrors.values()].map((message) => unreadablePathFinding(message)),
-  ]
-  output.writeStdout(
-    printFindings([...(format === 'text' ? [] : inputErrorFindings), ...reportedFindings], format, version),
-  )
+  printReport(run, reportedFindings, format, output)
   const code = reportProblems(output, problems)
-  const suppressedCount = allFindings.filter(({ suppression }) => suppression !== undefined).length
-  writeStderrLines(output, [
-    ...(suppressedCount === 0 ? [] : [`findings suppressed by annotations: ${suppressedCount}`]),
-    ...results.flatMap((result) => result.notes),
-    ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
-  ])
+  writeStderrLines(output, summaryLines(run))
   if (renderErrors.size > 0) return exitCode.unreadable
   const hasFailingFinding = relevantFindings.some(
     (finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity),
@@ -126,20 +114,46 @@ async function runLint(
   return code === exitCode.ok && fails ? exitCode.findings : code
 }
 
+/** Writes the findings to standard output. */
+function printReport(
+  { results, renderErrors }: LintRun,
+  findings: readonly RuleFinding[],
+  format: FindingsFormat,
+  output: Output,
+): void {
+  // Machine-readable reports also list unreadable input as findings. With text output, standard error shows it.
+  const inputErrorFindings = [
+    ...inputProblemFindings(results.flatMap((result) => result.problems)),
+    ...[...renderErrors.values()].map((message) => unreadablePathFinding(message)),
+  ]
+  output.writeStdout(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...findings], format, version))
+}
+
+/** Returns the closing lines for standard error: what annotations suppressed, and what was not checked. */
+function summaryLines({ results, renderErrors }: LintRun): readonly string[] {
+  const findings = results.flatMap((result) => result.findings)
+  const suppressedCount = findings.filter(({ suppression }) => suppression !== undefined).length
+  return [
+    ...(suppressedCount === 0 ? [] : [`findings suppressed by annotations: ${suppressedCount}`]),
+    ...results.flatMap((result) => result.notes),
+    ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
+  ]
+}
+
 /**
  * Applies the `lint` settings of kubewire.yaml. `--fail-on` and `--baseline` override them. The rules that the file
  * skips are added to `--skip`, except those named by `--only`.
  */
 function withLintSettings(
   values: LintInvocation['values'],
-  given: ReadonlySet<string>,
+  explicitFlags: ReadonlySet<string>,
   config: RepositoryConfig | undefined,
 ): LintInvocation['values'] {
   const { failOn, baseline, skip = [] } = config?.settings.lint ?? {}
   return {
     ...values,
-    ...(failOn && !given.has('fail-on') && { 'fail-on': failOn }),
-    ...(config && baseline && !given.has('baseline') && { baseline: join(config.directory, baseline) }),
+    ...(failOn && !explicitFlags.has('fail-on') && { 'fail-on': failOn }),
+    ...(config && baseline && !explicitFlags.has('baseline') && { baseline: join(config.directory, baseline) }),
     skip: [...values.skip, ...skip.filter((rule) => !values.only.includes(rule))],
   }
 }

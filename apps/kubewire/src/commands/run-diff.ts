@@ -42,20 +42,29 @@ interface DiffInvocation<Values> {
   readonly output: Output
 }
 
+type ComparisonResult = DiffResult & Pick<NetworkDiff, 'uncomparedValues' | 'uncomparedChanges'>
+
 interface EnvironmentResult<Result> {
   /** The environment's name, or `undefined` without a kubewire.yaml. */
   readonly name: string | undefined
   readonly result: Result
 }
 
-/** The merged results of all environments. */
-interface MergedDiff<Result> extends Required<Omit<DiffResult, 'changes'>> {
-  readonly sides: DiffSides
-  readonly format: 'text' | 'markdown' | 'json'
-  /** Suggested `diff.harmlessValues` patterns for the edited values whose effect could not be compared. */
-  readonly uncomparedValues: readonly string[]
+/**
+ * What could not be compared. The inherited `notCompared` describes all of it, whether it changed or not, and
+ * `hasUncomparedChanges` says whether any of it changed in a way that is not harmless.
+ */
+interface UncomparedSummary extends Required<Omit<DiffResult, 'changes'>> {
   /** The entries of `notCompared` that describe a change. The other entries are unchanged or harmless. */
   readonly uncomparedChanges: readonly string[]
+  /** Suggested `diff.harmlessValues` patterns, such as `image.tag`, for the edited values that were not compared. */
+  readonly uncomparedValues: readonly string[]
+}
+
+/** The merged results of all environments. */
+interface MergedDiff<Result> extends UncomparedSummary {
+  readonly sides: DiffSides
+  readonly format: 'text' | 'markdown' | 'json'
   /**
    * Concatenates the list that `select` returns for each environment's result, and labels each change with its
    * environment.
@@ -67,10 +76,7 @@ interface MergedDiff<Result> extends Required<Omit<DiffResult, 'changes'>> {
  * Reads both sides, and calls `compare` once per environment, with that environment's settings applied to the flag
  * values.
  */
-export async function compareSides<
-  Values extends DiffFlagValues,
-  Result extends DiffResult & Pick<NetworkDiff, 'uncomparedValues' | 'uncomparedChanges'>,
->(
+export async function compareSides<Values extends DiffFlagValues, Result extends ComparisonResult>(
   { values, explicitFlags, args, output }: DiffInvocation<Values>,
   compare: (before: Input, after: Input, values: Values) => Result | Promise<Result>,
 ): Promise<MergedDiff<Result>> {
@@ -78,20 +84,35 @@ export async function compareSides<
   if (format !== 'text' && format !== 'markdown' && format !== 'json')
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
-  const { inputPairs } = sides
+  output.showProgress?.('comparing', true)
+  const results: EnvironmentResult<Result>[] = []
+  for (const { before, after, environment } of sides.inputPairs)
+    results.push({
+      name: environment?.name,
+      result: await compare(before, after, withEnvironmentFlags(values, explicitFlags, environment)),
+    })
+  return {
+    format,
+    sides,
+    collectChanges: (select) =>
+      results.flatMap(({ name, result }) =>
+        select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
+      ),
+    ...mergeUncompared(results, sides),
+  }
+}
+
+/** Merges what the environments could not compare or read, and adds the edits that belong to no environment. */
+function mergeUncompared(
+  results: readonly EnvironmentResult<ComparisonResult>[],
+  { inputPairs, outsideChanges }: DiffSides,
+): UncomparedSummary {
   // Some edits show in no environment's objects, such as an edit of a file that no environment reads.
   const {
     mayAffectAccess: unrenderedEdits = [],
     harmless: harmlessEdits = [],
     suggestedHarmlessPaths: suggestedPatterns = [],
-  } = sides.outsideChanges ?? {}
-  output.showProgress?.('comparing', true)
-  const results: EnvironmentResult<Result>[] = []
-  for (const { before, after, environment } of inputPairs)
-    results.push({
-      name: environment?.name,
-      result: await compare(before, after, withEnvironmentFlags(values, explicitFlags, environment)),
-    })
+  } = outsideChanges ?? {}
   // A diff's `problems` are about input that could not be read, on either side.
   const problems = results.flatMap(({ result }) => result.problems)
   // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
@@ -106,15 +127,9 @@ export async function compareSides<
     ...unrenderedEdits,
   ]
   return {
-    format,
-    sides,
     uncomparedValues: [
       ...new Set([...suggestedPatterns, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])]),
     ],
-    collectChanges: (select) =>
-      results.flatMap(({ name, result }) =>
-        select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
-      ),
     notCompared: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.notCompared), ...harmlessEdits],
     uncomparedChanges: [...otherUncomparedChanges, ...mergedLines(results, (result) => result.uncomparedChanges ?? [])],
     hasUncomparedChanges:

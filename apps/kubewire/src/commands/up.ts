@@ -46,7 +46,8 @@ export const command: CliCommand = defineCommand({
     const defaultName = values.once ? `kw${process.pid}` : 'kubewire'
     const name = values.name || defaultName
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
-    // Each `whyNo…` function returns a message about what this machine lacks, or `undefined` if it lacks nothing.
+    // Each `why…CannotRun` function returns a message about what this machine lacks, or `undefined` if it lacks
+    // nothing.
     const whyNoNamespaces = whyFullDemoCannotRun()
     const missingPrerequisite = whyNoNamespaces ?? whyIngressCannotRun()
     const startVariant = whyNoNamespaces === undefined ? startFullDemo : startHighPortDemo
@@ -93,7 +94,6 @@ async function runOnce(start: StartDemo, path: string, output: Output): Promise<
       await demo.close()
     }
   } finally {
-    // Remove the signal handlers.
     shutdown.removeHandlers()
     await rm(copy, { recursive: true, force: true })
   }

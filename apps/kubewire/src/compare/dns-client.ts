@@ -39,8 +39,8 @@ const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 export function createDnsClient(options: DnsClientOptions): DnsClient {
   const pools = { udp: createPool('udp', options), tcp: createPool('tcp', options) }
   const waitForTurn = createRateLimiter(options.queriesPerSecond)
-  // Counts down with each failed query, and `sendQuery` throws when it reaches 0. It starts at 1, so that a wrong address
-  // throws on the first query. Each reply resets it to `maxFailuresInARow`.
+  // Counts down with each failed query, and `sendQuery` throws when it reaches 0. It starts at 1, so that a wrong
+  // address throws on the first query. Each reply resets it to `maxFailuresInARow`.
   let failedQueriesLeft = 1
   return {
     async sendQuery(query) {

@@ -69,17 +69,22 @@ export function readAcceptedFile(
   if (isAbsolute(configuredPath)) throw new UsageError('expected --accepted with a path relative to OLD and NEW')
   const relativePath = normalize(configuredPath)
   const newEntries = readEntries(join(after, relativePath))
-  const old = entriesOrError(join(before, relativePath))
+  const oldEntries = entriesOrError(join(before, relativePath))
   // The new side's entries that the old side already has. If the old file is unreadable, all count as existing, so
   // that nothing is accepted.
   const existingEntries =
-    old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
+    oldEntries instanceof InputError
+      ? new Set(newEntries)
+      : matchEntries(newEntries, keyOfEntry, oldEntries.map(keyOfEntry))
   return {
     relativePath,
     // Anchor the name and escape its glob characters. A file outside the side's directory needs no pattern.
     excludePatterns: relativePath.startsWith('..') ? [] : [`/${relativePath.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
     // `toDisplayPaths` replaces the path of a revision's temporary checkout with `REVISION:PATH`.
-    oldEntries: old instanceof InputError ? new InputError(sides[0]?.toDisplayPaths(old.message) ?? '') : old,
+    oldEntries:
+      oldEntries instanceof InputError
+        ? new InputError(sides[0]?.toDisplayPaths(oldEntries.message) ?? '')
+        : oldEntries,
     addedEntries: newEntries.filter((entry) => !existingEntries.has(entry)),
     sidePrefixes: [before, after]
       .map((directory, index) => sides[index]?.toDisplayPaths(join(directory, '/')) ?? '')

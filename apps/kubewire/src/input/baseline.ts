@@ -50,8 +50,8 @@ export function updateBaseline(file: string, findings: readonly RuleFinding[], w
 
 /**
  * Compares findings with the baseline. A finding is `baselined` if it matches an entry, or if its rule is in
- * `rulesAddedAfterBaselines` but not in the file's `covers`. Each entry matches at most one finding. `staleEntryCount` counts the
- * entries that this run checked and that match no finding.
+ * `rulesAddedAfterBaselines` but not in the file's `covers`. Each entry matches at most one finding. `staleEntryCount`
+ * counts the entries that this run checked and that match no finding.
  */
 export function matchBaseline(
   file: string,

@@ -32,16 +32,12 @@ export interface InputSourceFlagValues extends FileFlags, Partial<ClusterFlagVal
  * @throws ArgumentError (or its subclass UsageError) when a flag cannot apply to the input, or when `--env` is needed
  *   to choose among several environments
  */
-export function selectEnvironments(
-  values: InputSourceFlagValues,
-  { takesAll: defaultsToAll = false } = {},
-): readonly Environment[] {
+export function selectEnvironments(values: InputSourceFlagValues, { takesAll = false } = {}): readonly Environment[] {
   const { env } = values
   const config = selectsOtherInput(values) ? undefined : findConfig(values.filename[0])
   // Reject `--values`, `--set` and `--release` unless `-f` names a Helm chart. kubewire.yaml sets its own values.
   rejectUnusedHelmOptions(values, config ? [] : values.filename)
-  if (config !== undefined)
-    return defaultsToAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
+  if (config !== undefined) return takesAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
   if (env !== '') throw new UsageError('--env needs a kubewire.yaml, and no other files or cluster; see kubewire init')
   return []
 }
@@ -70,7 +66,7 @@ function findConfig(path: string | undefined): ReturnType<typeof readConfigAt> {
  * Returns the flag values with the environment's charts and manifests as input. The environment also supplies
  * `--complete` (the files are the whole cluster) and `--cluster-cidr`, unless the user set those flags.
  *
- * @param given - the names of the flags that the user set
+ * @param explicitFlags - the names of the flags that the user set
  */
 export function withEnvironmentFlags<T extends object>(
   values: T,

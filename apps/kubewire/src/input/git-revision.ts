@@ -1,18 +1,13 @@
 // Opens one side of a diff, given as a path, `REVISION` or `REVISION:PATH`. A revision is checked out into a temporary
 // directory, so the work tree is not touched.
 
-import { type SpawnSyncReturns, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative, resolve } from 'node:path'
+import { join, relative } from 'node:path'
 import type { Input, Skipped } from '@kubewire/analysis'
 import { isDirectory, isInstalled } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
-
-interface Submodule {
-  readonly path: string
-  readonly commit: string
-}
+import { checkOutTree, gitOutput, parseSubmodules, type Submodule } from './git.ts'
 
 /** The old or the new side of a diff, as files on disk. */
 export interface DiffSide {
@@ -117,112 +112,22 @@ function openRevision(argument: string): DiffSide {
   }
 }
 
-/**
- * Returns the two revisions that a pull request of the work tree would compare: the merge base with `target`, and a
- * tree object of the current files that git does not ignore. Neither the index nor a ref is changed.
- *
- * @throws InputError when there is no merge base, or git cannot write the tree
- */
-export function writePullRequestRevisions(target: string): readonly [string, string] {
-  const base = target.startsWith('-') ? undefined : gitOutput(['merge-base', target, 'HEAD'])
-  if (base === undefined)
-    throw new InputError(`expected a directory, or a git revision that shares history with HEAD, at ${target}`)
-  const scratch = mkdtempSync(join(tmpdir(), 'kubewire-'))
-  try {
-    const env = { GIT_INDEX_FILE: join(scratch, 'index') }
-    const index = resolve(gitOutput(['rev-parse', '--git-path', 'index']) ?? '')
-    // The copy must keep the index's modification time. git rereads any file that is not older than the index, so a
-    // copy with a later time could make it miss an edit.
-    if (existsSync(index)) cpSync(index, env.GIT_INDEX_FILE, { preserveTimestamps: true })
-    const added = runGit(['-c', 'core.splitIndex=false', 'add', '--all'], undefined, env)
-    const { status, stdout, stderr } = added.status === 0 ? runGit(['write-tree'], undefined, env) : added
-    if (status !== 0) throw new InputError(`git cannot read the work tree: ${stderr.trim().split('\n')[0]}`)
-    return [base, stdout.trim()]
-  } finally {
-    rmSync(scratch, { recursive: true, force: true })
-  }
-}
-
 /** Replaces the paths of the temporary checkout with `REVISION:PATH` in the parts of the input that users see. */
-function withDisplayPaths(input: Input, displayPaths: DiffSide['toDisplayPaths']): Input {
+function withDisplayPaths(input: Input, toDisplayPaths: DiffSide['toDisplayPaths']): Input {
   const { directories } = input
   return {
     ...input,
     ...(directories && {
-      directories: () => directories().map((entry) => ({ ...entry, directory: displayPaths(`/${entry.directory}`) })),
+      directories: () => directories().map((entry) => ({ ...entry, directory: toDisplayPaths(`/${entry.directory}`) })),
     }),
     skipped: (input.skipped ?? []).map((entry) => ({
       ...entry,
-      name: displayPaths(entry.name),
-      ...(entry.why ? { why: displayPaths(entry.why) } : {}),
+      name: toDisplayPaths(entry.name),
+      ...(entry.why ? { why: toDisplayPaths(entry.why) } : {}),
     })),
     // A path can appear in several fields of a problem, so replace it in the JSON text.
-    problems: JSON.parse(displayPaths(JSON.stringify(input.problems))) as Input['problems'],
+    problems: JSON.parse(toDisplayPaths(JSON.stringify(input.problems))) as Input['problems'],
   }
-}
-
-function runGit(args: readonly string[], cwd?: string, env: object = {}): SpawnSyncReturns<string> {
-  const options = {
-    encoding: 'utf8',
-    timeout: 300_000,
-    maxBuffer: 2 ** 30,
-    cwd,
-    env: { ...process.env, ...env },
-  } as const
-  return spawnSync('git', args, options)
-}
-
-/** Runs git and returns its output, or `undefined` if it fails. */
-function gitOutput(args: readonly string[], cwd?: string): string | undefined {
-  const { status, stdout } = runGit(args, cwd)
-  return status === 0 ? stdout.trim() : undefined
-}
-
-/** Parses the submodules (mode 160000) from the output of `git ls-files --stage -z`. */
-function parseSubmodules(listing = ''): readonly Submodule[] {
-  return listing.split('\0').flatMap((line) => {
-    const [, commit, path = ''] = /^160000 (\w+) \d\t(.*)$/s.exec(line) ?? []
-    return commit === undefined ? [] : { path, commit }
-  })
-}
-
-interface CheckoutResult {
-  /** The submodules that are not initialized, or whose commits could not be checked out. */
-  readonly absentSubmodules: readonly Submodule[]
-  /** git's message, if the checkout failed. */
-  readonly failure?: string
-}
-
-/**
- * Checks out a commit or tree, with its submodules, into `target`. It uses the temporary index `indexFile`, and leaves
- * Git LFS files as pointers. `git archive` is not used because it would omit files marked `export-ignore`.
- */
-function checkOutTree(repository: string, commit: string, target: string, indexFile: string): CheckoutResult {
-  const run = (args: readonly string[]): SpawnSyncReturns<string> =>
-    runGit(['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false', ...args], repository, {
-      GIT_INDEX_FILE: indexFile,
-      GIT_LFS_SKIP_SMUDGE: '1',
-    })
-  for (const args of [
-    ['read-tree', '--no-recurse-submodules', commit],
-    ['checkout-index', '--all', `--prefix=${target}/`],
-  ]) {
-    const { status, stderr, error } = run(args)
-    if (status !== 0) return { absentSubmodules: [], failure: error?.message ?? stderr.trim().split('\n')[0] ?? '' }
-  }
-  const absentSubmodules: Submodule[] = []
-  for (const submodule of parseSubmodules(run(['ls-files', '--stage', '-z']).stdout)) {
-    const submoduleRepository = join(repository, submodule.path)
-    const submoduleTarget = join(target, submodule.path)
-    const isInitialized = existsSync(join(submoduleRepository, '.git'))
-    const nested = isInitialized
-      ? checkOutTree(submoduleRepository, submodule.commit, submoduleTarget, indexFile)
-      : undefined
-    if (nested === undefined || nested.failure !== undefined)
-      absentSubmodules.push({ ...submodule, path: submoduleTarget })
-    else absentSubmodules.push(...nested.absentSubmodules)
-  }
-  return { absentSubmodules }
 }
 
 /**

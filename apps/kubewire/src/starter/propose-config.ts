@@ -1,0 +1,108 @@
+// Proposes a kubewire.yaml for `kubewire init`, and describes what an existing one lacks. That file lists environments,
+// such as staging and production. Each has sources: the charts, kustomizations and manifests that are deployed
+// together.
+
+import type { Input } from '@kubewire/analysis'
+import { titledListLines } from '@kubewire/analysis/internal'
+import {
+  type Environment,
+  environmentsOf,
+  loadEnvironment,
+  type ProjectSettings,
+  pathOfSource,
+  proposeEnvironments,
+  type RepositoryConfig,
+  repositoryRoot,
+  requireRenderedEnvironment,
+} from '@kubewire/manifests/internal'
+import { InputError } from '../exit-code.ts'
+import type { Output } from '../output/output.ts'
+import { adviceOnVariables, allowSnippetsConfigMapData, needsSnippetsAllowed } from './advice.ts'
+import type { RenderedEnvironment } from './plan-tests.ts'
+
+/** Renders the sources of an environment into Kubernetes objects. */
+export type RenderEnvironment = (environment: Environment) => Input
+
+/** Returns a function that renders an environment. Environments that differ only in name are rendered once. */
+export function createCachedRenderer(output: Output): RenderEnvironment {
+  const inputs = new Map<string, Input>()
+  return (environment) => {
+    const { name: _name, config, ...declared } = environment
+    const key = JSON.stringify([declared, config.settings.exclude])
+    output.showProgress?.(`rendering ${declared.sources.map(pathOfSource).join(', ')}`, true)
+    const input = inputs.get(key) ?? loadEnvironment(environment)
+    inputs.set(key, input)
+    return input
+  }
+}
+
+/**
+ * Proposes a configuration for the directory. An environment whose Ingresses use snippet annotations also gets the
+ * controller settings that allow them.
+ */
+export function proposeConfig(directory: string, render: RenderEnvironment): RepositoryConfig {
+  const configOf = (environments: ProjectSettings['environments']): RepositoryConfig => ({
+    directory,
+    root: repositoryRoot(directory),
+    settings: { environments, lint: { failOn: 'error' } },
+  })
+  const entries = environmentsOf(configOf(proposeEnvironments(directory, render))).map((environment) => {
+    const { name, sources } = environment
+    const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
+    return [name, { sources, ...(needsSettings && { controller: { config: allowSnippetsConfigMapData } }) }] as const
+  })
+  return configOf(Object.fromEntries(entries))
+}
+
+function lacksSnippetSettings({ environment, input }: RenderedEnvironment): boolean {
+  return input !== undefined && needsSnippetsAllowed(environment, input)
+}
+
+/**
+ * Describes what the existing kubewire.yaml lacks compared with a new proposal: undeclared sources, and settings that
+ * snippets need.
+ */
+export function describeConfigGaps(
+  declaredEnvironments: readonly RenderedEnvironment[],
+  proposal: RepositoryConfig,
+  render: RenderEnvironment,
+): readonly string[] {
+  const nameOf = (source: Environment['sources'][number]): string =>
+    [pathOfSource(source), ...(source.values ?? [])].join(' with ')
+  const sources = new Set(declaredEnvironments.flatMap(({ environment }) => environment.sources.map(nameOf)))
+  const undeclared = environmentsOf(proposal)
+    .filter((environment) => tryRendering(environment, render).input !== undefined)
+    .flatMap((environment) => environment.sources.map(nameOf))
+    .filter((name) => !sources.has(name))
+  return [
+    ...titledListLines('sources that are in no environment', undeclared),
+    ...declaredEnvironments
+      .filter(lacksSnippetSettings)
+      .map(
+        ({ environment: { name } }) =>
+          `${name} uses snippets, and needs controller: {config: ${JSON.stringify(allowSnippetsConfigMapData)}}`,
+      ),
+  ]
+}
+
+/**
+ * Renders an environment, and returns it with `lines` to show to the user. If rendering fails with an `InputError`, the
+ * result has no `input`, and `lines` gives the error.
+ */
+export function tryRendering(
+  environment: Environment,
+  render: RenderEnvironment,
+): RenderedEnvironment & { readonly lines: readonly string[] } {
+  try {
+    // `requireRenderedEnvironment` throws if the result is incomplete, such as when a chart could not be rendered.
+    const input = requireRenderedEnvironment(environment, render(environment))
+    const { objects, skipped = [] } = input
+    // A file that is not a manifest had nothing to render, so it is not counted.
+    const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
+    const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
+    return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }
+  } catch (error) {
+    if (error instanceof InputError) return { environment, lines: [`needs an edit: ${error.message}`] }
+    throw error
+  }
+}
