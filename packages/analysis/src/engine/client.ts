@@ -4,7 +4,7 @@
 import { type Cidr, contains, parseCidrSloppy, parseIp, quoteFound } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { memoizeByIdentity } from '../input/completeness.ts'
-import { isPrivateIp } from './explain-context.ts'
+import { isPrivateIp } from './peers.ts'
 
 /** A client outside the cluster. */
 export interface Client {

@@ -1,23 +1,24 @@
 // Evaluates NetworkPolicy between any workload and any Service port, for commands such as `kubewire diff` that need all
 // pairs. It uses the same endpoints and policy decisions as `kubewire explain`, but does not simulate DNS or
 // kube-proxy. A `FlowEnd` is one end of a connection, such as a Pod or an IP address.
+
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { allMatch, type FlowEnd, typicalDnsPod } from '../policy/network-policy.ts'
-import { type ExplainContext, peerOf } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
+import { peerOf } from './peers.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from './service-endpoints.ts'
 
-/**
- * A destination of connections: a Service port, the cluster DNS or the internet. `destinationName` names the Service or other
- * destination in reports. `isExposed` is true for a NodePort or LoadBalancer Service.
- */
+/** A destination of connections: a Service port, the cluster DNS or the internet. */
 export interface Callee {
+  /** The name in reports, such as `Service shop/web`. */
   readonly destinationName: string
   /** The protocol and port, for example `TCP 80`. */
   readonly protocolAndPort: string
   readonly protocol: string
   /** One endpoint for each workload behind the destination. */
   readonly endpoints: readonly { readonly peer: FlowEnd; readonly port: number }[]
+  /** True for a NodePort or LoadBalancer Service. */
   readonly isExposed?: boolean
   readonly service?: Service
 }

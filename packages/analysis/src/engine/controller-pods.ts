@@ -13,7 +13,7 @@ function isTrafficPod({ ref, labels }: KnownPod): boolean {
   return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
 }
 
-/** Returns the ingress-nginx and ingress-ts Pods of any class. `memoizeByIdentity` caches the result for each list of Pods. */
+/** Returns the ingress-nginx and ingress-ts Pods of any class. The result is cached for each list of Pods. */
 const nginxPods = memoizeByIdentity((pods: readonly KnownPod[]) =>
   pods
     .filter(isTrafficPod)
@@ -27,7 +27,7 @@ const nginxPods = memoizeByIdentity((pods: readonly KnownPod[]) =>
 /**
  * Returns the controller Pods for an Ingress class.
  *
- * @param name - The name of the Ingress class.
+ * @param className - The name of the Ingress class.
  * @param isNginx - If true, finds ingress-nginx and ingress-ts by their class flags. Otherwise finds Traefik, HAProxy,
  * Kong or APISIX by their labels.
  */
@@ -46,7 +46,7 @@ export function findControllerPods(
     commandArgsOf(pod)
       .find((arg) => arg.startsWith(prefix))
       ?.slice(prefix.length)
-  // The fallbacks are ingress-nginx's defaults for these flags. An empty `name` (no class) is treated as `nginx`.
+  // The fallbacks are ingress-nginx's defaults for these flags. An empty `className` (no class) is treated as `nginx`.
   return nginxPods(pods.all).filter(
     (pod) =>
       (flagValue(pod, '--ingress-class=') ?? 'nginx') === (className || 'nginx') ||

@@ -1,7 +1,7 @@
 // Handles conflicting Ingresses or routes that have no `creationTimestamp`, as in manifest files. The oldest object
 // wins a conflict, but it is not known which will be created first. So `kubewire explain` simulates the request for
 // several creation orders. Each simulation returns hops, the steps of the connection, each with a verdict such as
-// `reaches`, `fails` or `unknownHop`.
+// `reaches`, `fails` or `unknown`.
 import { otherCreationOrders, undatedContenders } from '../input/creation-orders.ts'
 import { printObjectRef } from '../input/environments.ts'
 import type { ExplainContext } from './explain-context.ts'
@@ -9,11 +9,11 @@ import { combineAlternatives, type Hop, unknownHop, verdictOf } from './hop.ts'
 
 /**
  * Calls `followRequest`, which simulates the request, for the input as given and for copies with other creation orders.
- * Returns the hops of one of these runs, with the verdict `unknownHop` if a failure depends on the order. Every run adds
+ * Returns the hops of one of these runs, with the verdict `unknown` if a failure depends on the order. Every run adds
  * the backends that it reaches to `context.reachedBackends`.
  *
- * @param compared - With `verdict`, orders that all succeed but reach different backends only add a note. With
- * `verdict-and-backends`, they make the verdict `unknownHop`.
+ * @param comparison - With `verdict`, orders that all succeed but reach different backends only add a note. With
+ * `verdict-and-backends`, they make the verdict `unknown`.
  */
 export function followInEachCreationOrder(
   context: ExplainContext,
@@ -33,7 +33,7 @@ export function followInEachCreationOrder(
   const distinctBackendSets = new Set([backendsSince(start)])
   const hopsOfOtherOrders = orders.map((input) => {
     const index = context.reachedBackends.length
-    // The other orders get their own `notes` and `unverifiedNotes` (assumptions), so that theirs stay out of the report.
+    // The other orders get their own `notes` and `unverifiedNotes`, so that theirs stay out of the report.
     const otherHops = followRequest({
       ...context,
       input,

@@ -1,20 +1,23 @@
 // The top level of the `explain` engine. It follows the connection that a `Question` describes, producing one hop for
 // each step (DNS, Service, NetworkPolicy and so on), and summarizes the hops as a `Diagnosis`. Each hop has a verdict:
-// `reaches`, `fails`, `partly` (only some connections fail) or `unknownHop`.
+// `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
+
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadableInput } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
 import { followInEachCreationOrder } from './creation-orders.ts'
-import { resolveServiceName } from './destination.ts'
-import { type ExplainContext, isExternalClient } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { type Diagnosis, decidingHop, type Hop, type HopWithCandidateFixes, unknownHop, verdictOf } from './hop.ts'
 import { runPlan } from './hops.ts'
 import { simulateDnsLookup } from './look-up.ts'
+import { resolveServiceName } from './named-service-step.ts'
+import { isExternalClient } from './peers.ts'
 import { nextStep, type PendingStep, type StepPlan, splitTraffic } from './plan.ts'
 import { buildWebRequest } from './proxy-service.ts'
 import { followPublishedHost } from './publications.ts'
 import { bestByVerdict, findPublishedPaths } from './published-paths.ts'
-import { parseConnectionTarget, type Question, resolveClients } from './read-question.ts'
+import { parseConnectionTarget, type Question } from './read-question.ts'
+import { resolveClients } from './resolve-clients.ts'
 
 /**
  * Follows a connection and returns its hops. If the client is a workload with several distinct Pods, each is followed
@@ -43,7 +46,7 @@ export async function followConnection(
   const [first] = clients
   if (first === undefined) return []
   // The oldest of conflicting Ingresses wins, but the input may lack creation times, so try each creation order. If the
-  // orders reach different backends, the verdict is `unknownHop`. Only the first run reports its steps to `onStep`.
+  // orders reach different backends, the verdict is `unknown`. Only the first run reports its steps to `onStep`.
   const hops = followInEachCreationOrder(
     context,
     buildWebRequest(first, target).host,
@@ -66,7 +69,7 @@ export async function followConnection(
 }
 
 /**
- * Weakens the verdict to `unknownHop` where input that could not be read or rendered may contain the deciding policy or
+ * Weakens the verdict to `unknown` where input that could not be read or rendered may contain the deciding policy or
  * Service.
  */
 export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: readonly Hop[]): readonly Hop[] {
@@ -94,15 +97,14 @@ export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: r
     fix: 'correct it, or leave it out with --exclude',
   })
   // With this code, a kustomize overlay failed to render and only its base was read. The overlay may fix a failure in
-  // that base, so failures become `unknownHop` too.
+  // that base, so failures become `unknown` too.
   if (problem.code === 'CLI_NOT_RENDERED') return asUnknown(unreadInputHop)
   return verdictOf(hops) === 'reaches' ? [...hops, unreadInputHop] : hops
 }
 
 /**
- * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes. In the
- * context, `reachedBackends` lists the backends that were reached, and `unobserved` the assumptions that `--probe` could
- * check.
+ * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes. The
+ * `unobserved` field lists the assumptions that `--probe` could check.
  *
  * @param description - A description of the connection, which starts the summary line.
  */
@@ -111,7 +113,7 @@ export function buildDiagnosis(
   description: string,
   path: readonly HopWithCandidateFixes[],
 ): Diagnosis {
-  // Drop the candidate fixes (`candidateFixes`), which are internal, and add the file position of each cause.
+  // Drop the candidate fixes, which are internal, and add the file position of each cause.
   const hops = path.map(({ candidateFixes: _, ...hop }): Hop => {
     const { cause } = hop
     const position = cause?.object && input.positionOf?.(printRef(cause.object), cause.field)

@@ -1,7 +1,7 @@
 // Finds out why a name does not resolve, for the DNS step of `explain` (dns-hop.ts). The cause is in the Service, in
 // the Pod's DNS settings or in the Corefile.
 //
-// A *hop* is one reported result. `failingHop` builds one for a certain failure, and `unknownHop` for a possible one. `zone` is
+// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. `zone` is
 // the cluster domain with its final dot: `cluster.local.`.
 
 import { type Explanation, keyOf, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
@@ -9,10 +9,11 @@ import { corefileOf } from '../input/cluster-dns.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { similarServices } from '../input/similar-services.ts'
 import { withField } from './edit.ts'
-import { type ExplainContext, isPrivateIp, missingObjectHop } from './explain-context.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { failingHop, type Hop, unknownHop } from './hop.ts'
 import { isIngressOrRouteHost } from './intended-service.ts'
 import { explainNoReadyEndpoint } from './no-backend.ts'
+import { isPrivateIp } from './peers.ts'
 
 export const corednsConfigMap = { kind: 'ConfigMap', namespace: 'kube-system', name: 'coredns' }
 
@@ -67,8 +68,8 @@ export function k8sGatewayNoAddressHop({ input }: ExplainContext, name: string):
 }
 
 /**
- * Explains why the name of a Service, or of one of its Pods, has no address. `queriedNames` are the queries that the search
- * list produced.
+ * Explains why the name of a Service, or of one of its Pods, has no address. `queriedNames` are the queries that the
+ * search list produced.
  */
 export function explainMissingRecord(
   context: ExplainContext,

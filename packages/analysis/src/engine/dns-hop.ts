@@ -1,9 +1,8 @@
 // The DNS step of `explain`. It checks that the client's query reaches the DNS Pods (dns-query-path.ts), and interprets
 // the simulated lookup from look-up.ts. If the name does not resolve, dns-failures.ts finds the cause.
 //
-// A *hop* is one reported result, and a `StepPlan` lists hops and the steps still to run. In a plan, `nextStep` names a step to
-// run, `splitTraffic` divides the connections among branches, and `continueAfter` runs a plan and passes its hops to a callback.
-// `passingHop`, `failingHop` and `unknownHop` build a hop. `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
+// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
+// `clusterZone` is the cluster domain with its final dot: `cluster.local.`.
 
 import { type Ip, type ObjectRef, parseIp, printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -17,10 +16,11 @@ import {
   wrongClusterDomainHop,
 } from './dns-failures.ts'
 import { planDnsQueryPath } from './dns-query-path.ts'
-import { type ExplainContext, isExternalClient, isNodePeer, missingObjectHop } from './explain-context.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import { guessIntendedService, isIngressOrRouteHost } from './intended-service.ts'
 import { explainNoReadyEndpoint } from './no-backend.ts'
+import { isExternalClient, isNodePeer } from './peers.ts'
 import { continueAfter, nextStep, type StepInputs, type StepPlan, splitTraffic } from './plan.ts'
 
 /**
@@ -73,8 +73,8 @@ function addressInHostsFile(context: ExplainContext, pod: KnownPod | undefined, 
 type LookupPlan = readonly [hop: Hop, ...rest: StepPlan]
 
 /**
- * Turns the result of the lookup into a hop and the next step. `intendedServiceRef` is the Service that the name appears to refer
- * to.
+ * Turns the result of the lookup into a hop and the next step. `intendedServiceRef` is the Service that the name
+ * appears to refer to.
  */
 function interpretLookup(
   context: ExplainContext,
@@ -122,7 +122,6 @@ function unresolvedPlan(
 /** Handles a name that does not look like that of a Service. */
 function nonServiceNamePlan(context: ExplainContext, step: StepInputs['name']): LookupPlan {
   const { host: name } = step.target
-  // `unresolvedCname` is the target of a CNAME that the cluster DNS did not resolve to an address.
   const { steps, unresolvedCname, isForwarded, clusterZone } = step.lookup
   const wrongDomainHop = unresolvedCname === undefined ? wrongClusterDomainHop(context, name, clusterZone) : undefined
   if (wrongDomainHop) return [wrongDomainHop]

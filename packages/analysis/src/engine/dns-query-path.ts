@@ -1,16 +1,16 @@
 // Checks that a Pod's DNS query reaches the DNS Pods, for the DNS step of `explain` (dns-hop.ts). A NetworkPolicy or a
 // kube-dns Service without endpoints can prevent that.
 //
-// A *hop* is one reported result. In a `StepPlan`, `nextStep` names a step to run, and `continueAfter` runs steps and passes their hops
-// to a callback.
+// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import type { Service } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
 import { policyRulesOf, typicalDnsPod } from '../policy/network-policy.ts'
 import { labelsMatchingNoPod } from './dns-failures.ts'
-import { type ExplainContext, peerOf } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { decidingHop, type Hop, type HopWithCandidateFixes } from './hop.ts'
+import { peerOf } from './peers.ts'
 import { continueAfter, nextStep, type StepPlan } from './plan.ts'
 
 /** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */

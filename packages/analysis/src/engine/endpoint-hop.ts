@@ -1,24 +1,27 @@
 // The `endpoint` step of `explain`, which handles the Pod or address that receives a connection. If it is an ingress
 // controller, the path continues. Otherwise the step checks whether anything is likely to listen on the port.
 //
-// A hop is one check along the connection's path. `passingHop` and `unknownHop` build a hop with that verdict. Their first
-// argument is its stage: `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
+// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. Its stage is
+// `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
+
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, probablyLacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
 import { runsSameProgram, splitSelectedPodsByPort } from '../input/stray-pods.ts'
 import { type Flow, policyRulesOf } from '../policy/network-policy.ts'
 import { withField } from './edit.ts'
-import { type ExplainContext, findPortByNumber, noteAssumption, printPeer } from './explain-context.ts'
+import { type ExplainContext, noteAssumption } from './explain-context.ts'
 import { type Hop, type HopProblem, passingHop, unknownHop } from './hop.ts'
-import { describeUnreadyPod } from './no-backend.ts'
+import { printPeer } from './peers.ts'
 import type { ServiceCall, StepInputs, StepPlan } from './plan.ts'
+import { describeUnreadyPod } from './pod-state.ts'
 import { planBeyondEndpoint } from './proxy-service.ts'
+import { findPortByNumber } from './service-addresses.ts'
 
 /**
  * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Returns hops or the steps to follow next,
- * and records a known final destination in `context.reachedBackends`. `call` is the connection to a Service that led here, if
- * there was one.
+ * and records a known final destination in `context.reachedBackends`. `call` is the connection to a Service that led
+ * here, if there was one.
  */
 export function runEndpointStep(context: ExplainContext, { flow, call }: StepInputs['endpoint']): StepPlan {
   const { to, port, protocol } = flow
@@ -46,7 +49,7 @@ export function runEndpointStep(context: ExplainContext, { flow, call }: StepInp
     : [passingHop('backend', `the ready endpoint ${joinHostPort(to.ip?.text ?? '', port)}`)]
 }
 
-/** Returns an `unknownHop` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
+/** Returns an `unknown` hop if a NetworkPolicy may select an endpoint whose Pod is not in the input. */
 function unseenPodPolicyHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
   const policy = context.policies.all.find(
@@ -98,7 +101,7 @@ function checkPodListens(context: ExplainContext, pod: KnownPod, flow: Flow, cal
 }
 
 /**
- * Compares the connection's port with the ports that the Pod declares. The verdict is `unknownHop` if the Pod seems to
+ * Compares the connection's port with the ports that the Pod declares. The verdict is `unknown` if the Pod seems to
  * lack the port, or the Service seems to select the Pod by mistake.
  */
 function checkDeclaredPort(
@@ -109,8 +112,8 @@ function checkDeclaredPort(
 ): Hop {
   const name = printRef(pod.ref)
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
-  // `probablyLacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. It is
-  // false for a Pod that declares no port.
+  // `probablyLacksPort` is true only if the Pod declares other application ports and its spec does not mention this
+  // one. It is false for a Pod that declares no port.
   if (selectorProblem === undefined && !probablyLacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       noteAssumption(

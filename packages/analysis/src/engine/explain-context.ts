@@ -1,33 +1,27 @@
-// Defines `ExplainContext`, the context that every step of `explain` receives, and helpers that look up addresses, Pods
-// and Services in it. `explain` follows one connection through a cluster's objects, which come from manifest files or
+// Defines `ExplainContext`, the context that every step of `explain` receives, and two helpers that report what the
+// input does not show. `explain` follows one connection through a cluster's objects, which come from manifest files or
 // from a live cluster (`input.isCluster`). With `--probe`, it also makes the real connection.
 
-import {
-  type ClusterSnapshot,
-  contains,
-  type Ip,
-  type ObjectRef,
-  printRef,
-  type Service,
-  type ServicePort,
-  sortedObjects,
-} from '@kubewire/kube-model'
+import { type ClusterSnapshot, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Corefile } from '../input/cluster-dns.ts'
 import { completenessAdvice, hasAllOfKind } from '../input/completeness.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { type KnownPod, type PodIndex, podIndex } from '../input/pod-index.ts'
+import { type PodIndex, podIndex } from '../input/pod-index.ts'
 import type { ProxySettings } from '../input/proxy-input.ts'
 import { withAssumedSecrets } from '../input/referenced-secrets.ts'
-import { type FlowEnd, privateNetworks } from '../policy/network-policy.ts'
 import { buildPolicyIndex, type PolicyIndex } from '../policy/policy-index.ts'
 import { type Arrival, failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
+
+export { isExternalClient, isNodePeer, peerAt, peerOf, printPeer } from './peers.ts' // MOVED
+
+export { externalAddresses, externalDnsHostnames, findPortByNumber, servicesWithAddress } from './service-addresses.ts' // MOVED
 
 /** Options of `explain`. */
 export interface ExplainOptions {
   /**
    * Treats the files as the whole cluster, so that a missing object causes a failure. By default, a missing object
-   * gives the verdict `unknownHop`.
+   * gives the verdict `unknown`.
    */
   readonly isComplete?: boolean
   /** The flags of the ingress-nginx or ingress-ts controller. Defaults to the flags of its workload in the input. */
@@ -43,7 +37,6 @@ export interface ExplainOptions {
 
 /**
  * The context for explaining one connection: the input, its indexes, and the notes and backends that the steps collect.
- * `hasAll(kind, namespace)` reports whether the input has all such objects, so that a missing one does not exist.
  */
 export interface ExplainContext {
   readonly input: Input
@@ -61,6 +54,7 @@ export interface ExplainContext {
   readonly isOnPrivateNetwork?: boolean
   /** The backends that the connection has reached so far. */
   readonly reachedBackends: Arrival[]
+  /** Reports whether the input has all such objects, so that a missing one does not exist. */
   inputHasAll(kind: string, namespace?: string): boolean
 }
 
@@ -101,10 +95,10 @@ export function noteAssumption(
 }
 
 /**
- * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `failingHop` if the object
- * is known not to exist, and `unknownHop` otherwise.
+ * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
+ * is known not to exist, and `unknown` otherwise.
  *
- * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `failingHop`.
+ * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `fails`.
  * @param hint - text to append to the description, such as a similar name
  */
 export function missingObjectHop(
@@ -129,94 +123,4 @@ export function missingObjectHop(
     object: ref,
     fix: completenessAdvice(context.input, ref.kind, ref.namespace),
   })
-}
-
-/** Reports whether an address is in a private range, and so could belong to the cluster. */
-export function isPrivateIp(ip: Ip): boolean {
-  return privateNetworks.some((network) => contains(network, ip))
-}
-
-/** Reports whether a client has the address of a Node. A node has kube-proxy's rules, so it can reach cluster IPs. */
-export function isNodePeer({ snapshot }: ExplainContext, peer: FlowEnd): boolean {
-  const text = peer.kind === 'address' ? peer.ip?.text : undefined
-  return (
-    text !== undefined &&
-    [...snapshot.nodes].some(({ status }) => status?.addresses?.some(({ address }) => address === text))
-  )
-}
-
-/**
- * Reports whether a client is certainly outside the cluster. A public address is not enough, because nodes and Pod
- * ranges can have public addresses.
- */
-export function isExternalClient(context: ExplainContext, peer: FlowEnd): boolean {
-  if (peer.kind !== 'address') return false
-  const { ip } = peer
-  // An address peer without an IP stands for any address outside the cluster.
-  if (ip === undefined) return true
-  const { podNetworks } = context.policies.environment
-  return !isPrivateIp(ip) && !isNodePeer(context, peer) && !podNetworks.some((network) => contains(network, ip))
-}
-
-/**
- * Returns the owner of an address: a known Pod, a possible Pod that is not in the input (`unseen`), or a plain address.
- */
-export function peerAt(context: ExplainContext, ip: Ip): FlowEnd {
-  const pod = context.pods.findByAddress(ip.text)
-  if (pod !== undefined) return { kind: 'pod', pod, ip }
-  const mayBePod =
-    !isNodePeer(context, { kind: 'address', ip }) &&
-    !context.inputHasAll('Pod') &&
-    context.policies.environment.podNetworks.some((network) => contains(network, ip))
-  return mayBePod ? { kind: 'unseen', name: `the owner of ${ip.text}`, ip } : { kind: 'address', ip }
-}
-
-/** Wraps a Pod as one end of a connection, using its first address. */
-export function peerOf(pod: KnownPod): FlowEnd {
-  return { kind: 'pod', pod, ip: pod.addresses[0] }
-}
-
-/** Names one end of a connection for a message. */
-export function printPeer(peer: FlowEnd): string {
-  if (peer.kind === 'pod') return printRef(peer.pod.ref)
-  return peer.kind === 'unseen' ? peer.name : (peer.ip?.text ?? 'an address outside the cluster')
-}
-
-/**
- * Returns a Service's load balancer addresses and external IPs. Uses `spec.loadBalancerIP` if the status has no
- * address.
- */
-export function externalAddresses({ spec = {}, status }: Service): readonly string[] {
-  const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) =>
-    [ip ?? [], hostname ?? []].flat(),
-  )
-  return [
-    ...balancers,
-    ...(spec.externalIPs ?? []),
-    ...(spec.loadBalancerIP && balancers.length === 0 ? [spec.loadBalancerIP] : []),
-  ]
-}
-
-/**
- * Returns the Service port with this number and protocol. A Service may list the same number once for each protocol.
- */
-export function findPortByNumber({ spec }: Service, port: number, protocol: string): ServicePort | undefined {
-  return spec?.ports?.find((one) => one.port === port && (one.protocol ?? 'TCP') === protocol)
-}
-
-/** Returns the Services whose cluster IP, external IP or load balancer has this address or host name. */
-export function servicesWithAddress({ snapshot }: ExplainContext, address: string): readonly Service[] {
-  return sortedObjects(snapshot.services).filter((service) =>
-    [service.spec?.clusterIP, ...(service.spec?.clusterIPs ?? []), ...externalAddresses(service)].includes(address),
-  )
-}
-
-/** Returns the host names in an object's external-dns annotation. Both external-dns and k8s_gateway publish them. */
-export function externalDnsHostnames(annotations: { readonly [key: string]: string } = {}): readonly string[] {
-  const listed =
-    annotations['external-dns.kubernetes.io/hostname'] ?? annotations['external-dns.alpha.kubernetes.io/hostname']
-  return String(listed ?? '')
-    .split(/[\s,]+/)
-    .filter(Boolean)
-    .map((name) => name.replace(/\.$/, ''))
 }

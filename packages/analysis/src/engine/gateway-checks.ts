@@ -1,15 +1,11 @@
-// The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
-// ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
-// `unknownHop`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
+// The checks that `explain` makes on a Gateway's listeners, route attachment and vendor policies. Each check returns
+// *hops* (reported results) with the verdict `fails` or `unknown`, and nothing if it passes. The `'route'` argument of
+// a hop names the stage of the connection to which the hop belongs.
 //
-// ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have a `nginxModel`. A Gateway's
-// parameters are the ConfigMap in its `spec.infrastructure.parametersRef`. The `'route'` argument of a hop names the
-// stage of the connection to which the hop belongs.
+// ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have an `nginxModel`.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
-  type Condition,
-  type GatewayRoute,
   type GatewaySnapshot,
   parentKey,
   type ResolvedGateway,
@@ -17,15 +13,14 @@ import {
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
-import { allowsWholeIpFamily, inferGatewayAccess } from '../input/access.ts'
 import { attachedPolicies, routeOrGatewayManifest } from '../input/attached-policies.ts'
 import { completenessAdvice } from '../input/completeness.ts'
 import { isSpecMandatedReason, placeholderTlsSecretName } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
-import { rangesContain } from './client.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
-import { failingHop, type Hop, type HopProblem, unknownHop } from './hop.ts'
-import { controllerSettingRef, type WebRequest } from './web-request.ts'
+import { checkGatewayStatus } from './gateway-status.ts'
+import { failingHop, type Hop, unknownHop } from './hop.ts'
+import type { WebRequest } from './web-request.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
 export interface ParentGateway {
@@ -103,153 +98,9 @@ export function checkListener(
   return checkGatewayStatus(context, gateway.ref, listener)
 }
 
-/** Returns a hop if the Gateway's status says that it, or the listener, is not accepted or not programmed. */
-function checkGatewayStatus(
-  { snapshot }: ExplainContext,
-  gateway: ObjectRef,
-  { ref, object }: ResolvedListener,
-): readonly Hop[] {
-  type Status = { readonly conditions?: readonly Condition[] }
-  const { status } = ((snapshot as GatewaySnapshot).gateways?.get(gateway.name, gateway.namespace) ?? {}) as {
-    readonly status?: Status & { readonly listeners?: readonly (Status & { readonly name: string })[] }
-  }
-  const fix = "see the controller's logs"
-  const listenerFailure = status?.listeners
-    ?.find(({ name }) => name === object.name)
-    ?.conditions?.find((one) => one.type === 'Programmed' && one.status === 'False')
-  if (listenerFailure !== undefined) {
-    const what = `the controller has not programmed listener ${object.name}: ${listenerFailure.message}`
-    return [failingHop('route', { what, object: ref, field: 'status.listeners', fix })]
-  }
-  const unmetConditions = (status?.conditions ?? []).filter(
-    (one) => /^(?:Accepted|Programmed)$/.test(one.type) && one.status !== 'True',
-  )
-  const reportedCondition = unmetConditions.find((one) => one.status === 'False') ?? unmetConditions[0]
-  if (reportedCondition === undefined) return []
-  const { type, reason, message } = reportedCondition
-  const what = `${printRef(gateway)} has ${type}=${reportedCondition.status} (${reason}): ${message}`
-  // `ListenersNotValid` may concern other listeners, so this one may still work.
-  const isCertain = reportedCondition.status === 'False' && reason !== 'ListenersNotValid'
-  return [(isCertain ? failingHop : unknownHop)('route', { what, object: gateway, field: 'status.conditions', fix })]
-}
-
 /**
- * Returns a hop for each list of source ranges that denies the client, or might deny it. The lists come from the
- * Gateway's load balancer, the Gateway's parameters and the ConfigMap of ingress-ts.
- *
- * @param hasService - True if the Gateway has a Service. The Service step of `explain` has then already checked the
- * load balancer's ranges.
- */
-export function checkSourceRanges(
-  { snapshot }: ExplainContext,
-  { gateway, nginxModel }: ParentGateway,
-  { clientIp, path }: WebRequest,
-  hasService: boolean,
-): readonly Hop[] {
-  const gatewayObject = (snapshot as GatewaySnapshot).gateways?.get(gateway.ref.name, gateway.ref.namespace)
-  const [namespace = '', name = ''] = (nginxModel?.options.configMap ?? '').split('/')
-  const settings = snapshot.configMaps.get(name, namespace)?.data ?? {}
-  const access = gatewayObject && inferGatewayAccess(snapshot, gatewayObject)
-  // The Gateway's parameters apply only if ingress-ts serves it.
-  const simulatedAccess = nginxModel && access
-  // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
-  const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
-  // A list in the Gateway's parameters replaces the ConfigMap key of the same name.
-  const nginxList = (
-    key: string,
-    gatewayRanges: readonly string[] = [],
-  ): Omit<RangeList, 'isDenylist' | 'isDenialCertain'> => {
-    if (gatewayRanges.length > 0)
-      return { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
-    const ranges = (settings[key] ?? '').split(/[\s,]+/).filter(Boolean)
-    return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
-  }
-  const balancerRanges = access && !hasService ? access.loadBalancerRanges : []
-  const lists: readonly RangeList[] = [
-    {
-      object: gateway.ref,
-      field: 'spec.infrastructure',
-      ranges: balancerRanges,
-      isDenylist: false,
-      isDenialCertain: true,
-    },
-    {
-      ...nginxList('whitelist-source-range', simulatedAccess?.nginxAllowlist),
-      isDenylist: false,
-      isDenialCertain: !mayBeExempt,
-    },
-    {
-      ...nginxList('denylist-source-range', simulatedAccess?.nginxDenylist),
-      isDenylist: true,
-      isDenialCertain: !mayBeExempt,
-    },
-    { ...nginxList('block-cidrs'), isDenylist: true, isDenialCertain: !mayBeExempt },
-  ]
-  return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
-}
-
-/** An allowlist or denylist of source ranges, with the object and field that configure it. */
-interface RangeList extends Pick<HopProblem, 'object' | 'field'> {
-  readonly ranges: readonly string[]
-  readonly isDenylist: boolean
-  /** False if a client that the list denies may still be admitted. */
-  readonly isDenialCertain: boolean
-}
-
-/** Returns a hop if the list denies the client or might, and undefined if it admits the client. */
-function rangeListHop(
-  { ranges, isDenylist, isDenialCertain, ...origin }: RangeList,
-  clientIp: WebRequest['clientIp'],
-): Hop | undefined {
-  if (ranges.length === 0 || (!isDenylist && allowsWholeIpFamily(ranges, clientIp))) return undefined
-  const rule = isDenylist ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
-  if (clientIp === undefined)
-    return unknownHop('route', {
-      ...origin,
-      ranges,
-      what: `${rule}, and the client's address is not known`,
-      fix: 'pass it with --from ADDRESS',
-    })
-  const isInRanges = rangesContain(ranges, clientIp.text)
-  const isAllowed = isDenylist ? !isInRanges : isInRanges
-  if (isAllowed) return undefined
-  const problem = {
-    ...origin,
-    ranges,
-    what: `${rule}, and the client is ${clientIp.text}`,
-    fix: "allow the client's range",
-  }
-  return isDenialCertain ? failingHop('route', problem) : unknownHop('route', problem)
-}
-
-/**
- * If ingress-ts serves the Gateway, returns an `unknownHop` hop for each authentication setting in the Gateway's
- * parameters, and for `global-auth-url`.
- */
-export function unevaluatedAuthHops(
-  { snapshot }: ExplainContext,
-  { gateway, nginxModel }: ParentGateway,
-): readonly Hop[] {
-  if (nginxModel === undefined) return []
-  const unevaluatedHop = (setting: string, origin: Pick<HopProblem, 'object' | 'field'>): Hop =>
-    unknownHop('route', {
-      what: `not evaluated: ${setting}, which decides whether the request passes`,
-      ...origin,
-      fix: 'try the request with credentials',
-    })
-  return [
-    ...inferGatewayAccess(snapshot, gateway.object).authParameterKeys.map((key) =>
-      unevaluatedHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
-    ),
-    ...(nginxModel.settings['global-auth-url']
-      ? [unevaluatedHop('global-auth-url', controllerSettingRef(nginxModel, 'global-auth-url'))]
-      : []),
-  ]
-}
-
-/**
- * Returns the hop for a connection that matches no listener. `listenerProtocol` is the listener protocol that the connection
- * needs, such as `HTTPS`.
+ * Returns the hop for a connection that matches no listener. `listenerProtocol` is the listener protocol that the
+ * connection needs, such as `HTTPS`.
  */
 export function noListenerHop(
   context: ExplainContext,
@@ -317,40 +168,9 @@ export function checkRouteAttachment(
   return isCertain ? failingHop('route', problem) : unknownHop('route', problem)
 }
 
-/** Returns a failing hop if the route's status says that the Gateway's controller has not accepted it. */
-export function checkRouteStatus(route: GatewayRoute | undefined, gateway: ObjectRef): readonly Hop[] {
-  const { status } = (route ?? {}) as {
-    readonly status?: {
-      readonly parents?: readonly {
-        readonly parentRef?: { readonly name?: string; readonly namespace?: string }
-        readonly conditions?: readonly Condition[]
-      }[]
-    }
-  }
-  const acceptedConditions = (status?.parents ?? [])
-    .filter(
-      ({ parentRef }) =>
-        parentRef?.name === gateway.name && (parentRef.namespace ?? route?.metadata?.namespace) === gateway.namespace,
-    )
-    .flatMap(({ conditions = [] }) => conditions.filter(({ type }) => type === 'Accepted'))
-  const [first] = acceptedConditions
-  if (route === undefined || first === undefined) return []
-  // A route may refer to several listeners of the Gateway. It is rejected only if none of them accepts it.
-  const isRejected = acceptedConditions.every((condition) => condition.status === 'False')
-  if (!isRejected) return []
-  return [
-    failingHop('route', {
-      what: `the controller has not accepted the route: ${first.message}`,
-      object: refOf(route),
-      field: 'status.parents',
-      fix: 'correct what the message names',
-    }),
-  ]
-}
-
 /**
  * Checks the vendor-specific policies attached to `targets`, which are not evaluated. A policy that looks like access
- * control yields an `unknownHop` hop. Other policies and vendor annotations only add a note.
+ * control yields an `unknown` hop. Other policies and vendor annotations only add a note.
  */
 export function checkVendorPolicies(context: ExplainContext, targets: readonly ObjectRef[]): readonly Hop[] {
   const annotations = targets.flatMap((ref) => vendorAnnotations(routeOrGatewayManifest(context.snapshot, ref)))

@@ -1,46 +1,35 @@
-// Finds the Gateways that could take a connection in `explain`, ranks them by how closely they match the host, and
-// picks the listener. Gateways of ingress-ts's classes are simulated; all others are evaluated by the Gateway API
-// specification. ingress-ts is Kubewire's controller.
+// Finds the Gateways that could take a connection in `explain`, with their Pods and addresses, and passes the
+// connection to their routes. Gateways of ingress-ts, Kubewire's controller, are simulated; all others are evaluated by
+// the Gateway API specification.
 //
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
-// listens. A request's `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A hop is one step of the path
-// that `explain` reports. A Gateway `isMissingFromInput` if routes refer to it but the input does not contain it.
+// listens. A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
-  anyHostname,
-  coveringHostnames,
   type Gateway,
   type GatewayResolution,
   type GatewaySnapshot,
   parentKey,
-  type ResolvedListener,
   type ResolvedRoute,
 } from '@kubewire/kube-model/gateway'
-import { isStreamListener, isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
+import { isStreamRouteKind } from '@kubewire/kube-model/internal/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { inferGatewayAccess } from '../input/access.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { gatewayNameLabels, gatewayOfService } from './controller-pods.ts'
-import { type ExplainContext, externalDnsHostnames } from './explain-context.ts'
-import { checkSourceRanges, noListenerHop, type ParentGateway } from './gateway-checks.ts'
+import type { ExplainContext } from './explain-context.ts'
+import { checkSourceRanges } from './gateway-access.ts'
+import { noListenerHop, type ParentGateway } from './gateway-checks.ts'
+import { matchListener, routesForHost } from './gateway-listeners.ts'
 import { continueUnlessFailed } from './hop.ts'
+import { rankGatewayForHost } from './host-rank.ts'
 import { throughHttpRoutes } from './http-route-hop.ts'
 import type { EntryPoint, RouteResult } from './plan.ts'
+import { externalDnsHostnames } from './service-addresses.ts'
 import { throughStreamRoutes } from './stream-route-hop.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
-
-// Ranks say how closely an Ingress class or Gateway matches a host. The lowest rank wins.
-export const exactHostRank = 0
-const wildcardRank = 1
-/** The rank of a listener for the exact host that has no route for it. */
-const listenerOnlyRank = 1.5
-export const anyHostRank = 2
-/** Added to the rank of a route whose kind does not fit the port, such as a TLSRoute for an HTTPS listener. */
-const wrongKindPenalty = 1.5
-/** The rank of a Gateway that does not serve the host. It gets only connections that are sent to its own address. */
-export const unmatchedRank = 4
 
 // Selects ingress-ts Pods that run under the ingress-nginx chart, with only the image replaced.
 const nginxChartPodSelector = {
@@ -58,8 +47,8 @@ export function buildGatewayEntryPoints(
   nginxModel: Model,
   request: WebRequest,
 ): readonly EntryPoint[] {
-  // `ingressTsResolution` has the Gateways that ingress-ts serves. `otherGateways` has the rest, including those that routes refer
-  // to but the input lacks.
+  // `otherGateways` has the Gateways that ingress-ts does not serve, including those that routes refer to but the input
+  // lacks.
   const ingressTsResolution = nginxModel.gateway?.resolution
   const otherGateways = resolveOtherGateways(context.snapshot, ingressTsResolution)
   const services = groupBy([...context.snapshot.services], (service) => {
@@ -68,7 +57,7 @@ export function buildGatewayEntryPoints(
   })
   const gateways = [
     ...gatewaysWithRoutes(ingressTsResolution).map((one) => ({ ...one, nginxModel })),
-    // Only a Gateway that ingress-ts serves has an nginx model. Below, `model === undefined` tests for that.
+    // Only a Gateway that ingress-ts serves has an nginx model. Below, `nginxModel === undefined` tests for that.
     ...gatewaysWithRoutes(otherGateways.resolution).map((one) => ({ ...one, nginxModel: undefined })),
   ]
   return gateways.map((one) => {
@@ -115,7 +104,6 @@ function buildEntryPoint(
     pods: findGatewayPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
-    // `loadBalancerScope` says whether the Gateway's load balancer is internal.
     loadBalancerScope: {
       ...inferGatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }),
       object: gateway.ref,
@@ -206,119 +194,4 @@ function throughListener(
   // Without a URL, the listener determines the scheme.
   const scheme = lacksUrl && listener ? listenerScheme : request.scheme
   return throughHttpRoutes(context, { ...parent, routes }, from, { ...request, scheme })
-}
-
-/** What a Gateway does on the port of a connection. */
-interface ListenerMatch {
-  readonly trafficKind: EntryPoint['trafficKind']
-  /** The listener whose hostname matches most specifically. */
-  readonly listener: ResolvedListener | undefined
-}
-
-/** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
-function matchListener({ gateway, isMissingFromInput }: ParentGateway, request: WebRequest): ListenerMatch {
-  const { host, port, protocol: transport } = request
-  // For `a.b.c`, the covering hostnames are `a.b.c`, `*.b.c`, `*.c` and `*`, in this order.
-  const hostnames = coveringHostnames(host)
-  const listenerProtocols = transport === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [transport]
-  const usable = gateway.listeners.filter(({ object }) => listenerProtocols.includes(object.protocol))
-  if (isMissingFromInput) return inferListenerMatch(usable, hostnames, request)
-  const onPort = usable.filter(({ object }) => object.port === port)
-  if (onPort.length === 0) return { listener: undefined, trafficKind: undefined }
-  const listener = mostSpecificListener(onPort, hostnames, transport)
-  const isStream = listener ? isStreamListener(listener.object) : onPort.every(({ object }) => isStreamListener(object))
-  return { listener, trafficKind: isStream ? 'streams' : 'requests' }
-}
-
-/** For a Gateway that is not in the input, infers the use of the port from the routes of its placeholder listeners. */
-function inferListenerMatch(
-  listeners: readonly ResolvedListener[],
-  hostnames: readonly string[],
-  request: WebRequest,
-): ListenerMatch {
-  const { port, scheme, lacksUrl } = request
-  const takesStream = (one: ResolvedListener): boolean => {
-    if (one.object.protocol === 'TLS') return hasRouteForHostnames(one, hostnames) && (lacksUrl || scheme === 'https')
-    if (!isStreamListener(one.object)) return false
-    return one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port))
-  }
-  const listener = listeners.find(takesStream)
-  if (listener) return { listener, trafficKind: 'streams' }
-  return { listener: undefined, trafficKind: isHttp(request) ? 'requests' : undefined }
-}
-
-/** Returns the listener whose hostname matches best. On a tie, prefers one with a route that names the host. */
-function mostSpecificListener(
-  listeners: readonly ResolvedListener[],
-  hostnames: readonly string[],
-  transport: string,
-): ResolvedListener | undefined {
-  // A TCP or UDP listener matches any host.
-  const hostnameOf = ({ object, hostname }: ResolvedListener): string =>
-    object.protocol === transport ? anyHostname : hostname
-  for (const name of hostnames) {
-    const tied = listeners.filter((one) => hostnameOf(one) === name)
-    if (tied.length > 0) return tied.find((one) => hasRouteForHostnames(one, hostnames)) ?? tied[0]
-  }
-  return undefined
-}
-
-/** Reports whether one of the listener's routes lists one of these hostnames, other than `*`. */
-function hasRouteForHostnames({ routes }: ResolvedListener, hostnames: readonly string[]): boolean {
-  return routes.some((route) => route.hostnames.some((name) => name !== anyHostname && hostnames.includes(name)))
-}
-
-/**
- * Returns the routes of these kinds whose hostnames match the host. A route without hostnames counts only if a listener
- * matches the host.
- */
-function routesForHost(
-  { gateway, routes }: ParentGateway,
-  host: string,
-  kinds: readonly string[],
-): readonly ResolvedRoute[] {
-  const names = coveringHostnames(host)
-  const hasListener = gateway.listeners.some(({ hostname }) => names.includes(hostname))
-  return routes.filter(
-    ({ ref, hostnames }) =>
-      kinds.includes(ref.kind) &&
-      hostnames.some((one) => names.includes(one)) &&
-      (hasListener || !hostnames.includes(anyHostname)),
-  )
-}
-
-/** Returns the lowest rank that one of the Gateway's routes or listeners has for the host. */
-function rankGatewayForHost(
-  parent: ParentGateway,
-  { trafficKind, listener }: ListenerMatch,
-  request: WebRequest,
-): number {
-  if (trafficKind === undefined && !isHttp(request)) return unmatchedRank
-  const { host, protocol: transport } = request
-  const matchingHostnames = coveringHostnames(host)
-  const listenerHostnames = parent.gateway.listeners
-    .map(({ hostname }) => hostname)
-    .filter((one) => matchingHostnames.includes(one))
-  const rankOfHostname = (hostname: string): number => {
-    if (hostname === host) return exactHostRank
-    return hostname === anyHostname ? anyHostRank : wildcardRank
-  }
-  // The best rank among the routes of these kinds, or `Infinity` if none matches the host.
-  const rankBy = (...kinds: string[]): number => {
-    const routeHostnames = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
-      hostnames.filter((one) => matchingHostnames.includes(one)),
-    )
-    // A route without hostnames inherits those of the listeners.
-    const effectiveHostnames = routeHostnames.includes(anyHostname)
-      ? [...routeHostnames, ...listenerHostnames]
-      : routeHostnames
-    return Math.min(...effectiveHostnames.map(rankOfHostname))
-  }
-  const httpRank = rankBy('HTTPRoute', 'GRPCRoute')
-  const tlsRank = rankBy('TLSRoute')
-  const listenerRank = listenerHostnames.includes(host) ? listenerOnlyRank : unmatchedRank
-  // A TCP or UDP listener accepts any name that resolves to the Gateway.
-  if (listener?.object.protocol === transport) return Math.min(httpRank, tlsRank, listenerRank, anyHostRank)
-  if (trafficKind === 'streams') return Math.min(tlsRank, httpRank + wrongKindPenalty, listenerRank)
-  return Math.min(httpRank, tlsRank + wrongKindPenalty, listenerRank)
 }

@@ -25,8 +25,8 @@ export function describeServerNameMismatch(
 /**
  * Adds a note if the URL's host differs from the Host header. The simulation uses the Host header as the TLS server
  * name, but most clients use the URL's host. The request's `serverName` is the URL's host, and is set only if it
- * differs from the Host header (`host`). `clientFacingPort` is the port that the client connects to, if the controller's
- * Service maps it to another `port`.
+ * differs from the Host header (`host`). `clientFacingPort` is the port that the client connects to, if the
+ * controller's Service maps it to another `port`.
  */
 export function noteServerNameMismatch(
   { notes }: ExplainContext,
@@ -39,7 +39,7 @@ export function noteServerNameMismatch(
 
 /**
  * Returns a failure if the Ingress's TLS Secret for the host does not exist. That is known only if the input has all
- * Secrets of the namespace, which `inputHasAll` reports. Only the names of Secrets are read.
+ * Secrets of the namespace. Only the names of Secrets are read.
  */
 export function checkTlsSecretExists(
   { snapshot, inputHasAll }: ExplainContext,

@@ -6,7 +6,7 @@ import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
 import type { CandidateFix } from './edit.ts'
 
 /**
- * Whether a connection arrives. `partly` means that some connections arrive and others do not. `unknownHop` means that the
+ * Whether a connection arrives. `partly` means that some connections arrive and others do not. `unknown` means that the
  * input is not enough to decide.
  */
 export type Verdict = 'reaches' | 'fails' | 'partly' | 'unknown'
@@ -36,9 +36,9 @@ export interface Hop {
   /** The DNS queries, rules or nginx directives that led to the verdict. */
   readonly steps?: readonly Explanation[]
   readonly cause?: Cause
-  /** What to change or, if the verdict is `unknownHop`, how to find out. */
+  /** What to change or, if the verdict is `unknown`, how to find out. */
   readonly fix?: string
-  /** True if the verdict is `unknownHop` but some endpoints, backends or clients certainly fail. */
+  /** True if the verdict is `unknown` but some endpoints, backends or clients certainly fail. */
   readonly failsForSome?: boolean
   /** True if this hop requires a password, a session or a client certificate. */
   readonly needsLogin?: boolean
@@ -69,10 +69,10 @@ export interface Diagnosis {
   readonly summary: string
   /** Absent if the verdict is `reaches`. */
   readonly cause?: Cause
-  /** What to change or, if the verdict is `unknownHop`, how to find out. */
+  /** What to change or, if the verdict is `unknown`, how to find out. */
   readonly fix?: string
   readonly hops: readonly Hop[]
-  /** Every backend that may receive the connection. Empty if the verdict is `failingHop`. */
+  /** Every backend that may receive the connection. Empty if the verdict is `fails`. */
   readonly backends?: readonly Arrival[]
   /** If the verdict is `reaches`, what could still fail on this path, the most likely first. */
   readonly assumptions?: readonly Assumption[]
@@ -132,7 +132,7 @@ export function unknownHop(stage: Hop['stage'], problem: HopProblem): Hop {
 }
 
 /**
- * Returns the hop that determines a path's verdict: the first that is `failingHop`, else `unknownHop`, else `partly`. Returns
+ * Returns the hop that determines a path's verdict: the first that is `fails`, else `unknown`, else `partly`. Returns
  * undefined if every hop passes.
  */
 export function decidingHop(hops: readonly Hop[]): Hop | undefined {
@@ -140,7 +140,7 @@ export function decidingHop(hops: readonly Hop[]): Hop | undefined {
   return firstWith('fails') ?? firstWith('unknown') ?? firstWith('partly')
 }
 
-/** Returns the `failingHop` and `partly` hops other than the deciding one, such as a second policy that denies access. */
+/** Returns the `fails` and `partly` hops other than the deciding one, such as a second policy that denies access. */
 export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
   const deciding = decidingHop(hops)
   return hops.filter((hop) => hop !== deciding && (hop.verdict === 'fails' || hop.verdict === 'partly'))
@@ -153,7 +153,7 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
 
 /**
  * Returns the Services to which the request is sent, as `svc/NAMESPACE/NAME`. Includes Services that are not in the
- * input. The list is empty if the verdict is `failingHop`.
+ * input. The list is empty if the verdict is `fails`.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
   // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
@@ -174,8 +174,8 @@ export function continueUnlessFailed<T>(hops: readonly Hop[], rest: () => readon
 
 /**
  * Combines paths that each carry a share of the connections, such as one for each endpoint. Returns the worst path, in
- * the order `failingHop`, `partly`, `unknownHop`, `reaches`. If only some paths fail, the failing hops of the result become
- * `partly`, or `unknownHop` if every path that does not fail is `unknownHop`.
+ * the order `fails`, `partly`, `unknown`, `reaches`. If only some paths fail, the failing hops of the result become
+ * `partly`, or `unknown` if every path that does not fail is `unknown`.
  *
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */
@@ -199,7 +199,7 @@ export function combineTrafficShares(paths: readonly (readonly Hop[])[], noun: s
 
 /**
  * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
- * first failing path, or else the first that is not `reaches`, with its `failingHop` and `partly` hops changed to `unknownHop`.
+ * first failing path, or else the first that is not `reaches`, with its `fails` and `partly` hops changed to `unknown`.
  * For those hops, `what` says what is not known, and `fix` says how to find out.
  */
 export function combineAlternatives(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {

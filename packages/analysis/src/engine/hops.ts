@@ -1,15 +1,18 @@
 // The main loop of `explain`, which simulates a connection through the cluster to show whether and why it works.
 // A *step* is a function that simulates one part of the path, such as DNS or kube-proxy. A *hop* is a result that is
-// reported to the user, with a verdict such as `fails`. Each step returns a `StepPlan`: the hops that it produced, and the
-// steps to run next. Despite their names, the imported `…Hop` functions are steps. See docs/adding-a-hop.md.
+// reported to the user, with a verdict such as `fails`. Each step returns a `StepPlan`: the hops that it produced, and
+// the steps to run next. See docs/adding-a-hop.md.
+
 import { backendHop } from './backend-hop.ts'
-import { runAddressStep, runNamedServiceStep, runPublicNameStep } from './destination.ts'
+import { runAddressStep } from './destination.ts'
 import { runDnsStep } from './dns-hop.ts'
 import { runEndpointStep } from './endpoint-hop.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { Hop } from './hop.ts'
+import { runNamedServiceStep } from './named-service-step.ts'
 import type { PendingStep, StepInputs, StepPlan } from './plan.ts'
 import { runPolicyStep } from './policy-hop.ts'
+import { runPublicNameStep } from './public-name-step.ts'
 import { runServiceStep } from './service-hop.ts'
 import { runEntryPointStep, runRouteStep } from './web-hops.ts'
 
@@ -49,9 +52,9 @@ export function runPlan(context: ExplainContext, plan: StepPlan, onStep?: (step:
   const path: Hop[] = []
   const pending = [...plan]
   for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
-    // A plan item is a finished hop, a step to run (its `stepName` field is a key of `stepHandlers`), or a fork. A fork has
-    // branches, such as one for each endpoint, and its `join` combines their hops into the rest of the plan. After a
-    // failure, finished hops are still reported, but the loop stops at the next step or fork.
+    // A plan item is a finished hop, a step to run, or a fork. A fork has branches, such as one for each endpoint, and
+    // its `join` combines their hops into the rest of the plan. After a failure, finished hops are still reported, but
+    // the loop stops at the next step or fork.
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('stepName' in item) {

@@ -1,9 +1,9 @@
-// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`. The result is a
-// list of hops. A hop is one reported step of the connection; `passingHop`, `failingHop` and `unknownHop` build one with that
-// verdict.
+// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`. A *hop* is one
+// reported result on the path of a connection, with a verdict such as `fails` or `unknown`.
 //
-// `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway, `parent.nginxModel`
-// describes the nginx configuration, and the request is simulated against it. For other controllers it is undefined.
+// `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway,
+// `parent.nginxModel` describes the nginx configuration, and the request is simulated against it. For other controllers
+// it is undefined.
 
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -20,15 +20,15 @@ import type { FlowEnd } from '../policy/network-policy.ts'
 import { externalAuthRequirements, extractAccessControls } from './auth-requirements.ts'
 import { accessControlHops, addSnatWarning, authHops, prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
+import { unevaluatedAuthHops } from './gateway-access.ts'
 import {
   checkListener,
   checkRouteAttachment,
-  checkRouteStatus,
   checkVendorPolicies,
   noListenerHop,
   type ParentGateway,
-  unevaluatedAuthHops,
 } from './gateway-checks.ts'
+import { checkRouteStatus } from './gateway-status.ts'
 import { combineTrafficShares, continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import { chooseRule } from './http-route-match.ts'
 import type { RouteResult } from './plan.ts'
@@ -60,14 +60,8 @@ export function throughHttpRoutes(
   // The hops of the access checks, such as authentication: empty if the client is admitted, and undefined if the checks
   // cannot be evaluated. In that case, any filter or authentication that may deny the client is reported as unknown.
   const accessChecks = isChoiceUncertain ? undefined : accessCheckHops(context, parent, request, origin, declaredRule)
-  const unevaluatedFeatures = [
-    ...(isChoiceUncertain ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...(accessChecks === undefined ? unevaluatedFilters(declaredRule) : []),
-  ]
-  const fix = "see the implementation's documentation, or try the request"
-  const unknownHops = unevaluatedFeatures.map((what) =>
-    unknownHop('route', { what: `not evaluated: ${what}`, ...origin, fix }),
-  )
+  const isAccessEvaluated = accessChecks !== undefined
+  const unknownHops = unevaluatedRuleHops(declaredRule, origin, { isChoiceUncertain, isAccessEvaluated })
   const checks = [
     ...listenerProblems,
     ...checkRouteStatus(declaredRoute, gateway.ref),
@@ -106,7 +100,7 @@ export function throughHttpRoutes(
 
 /**
  * Returns the listener on the request's port with the most specific matching hostname, if any. If the Gateway is not in
- * the input (`isMissingFromInput`), its listeners are only inferred, so all of them are returned.
+ * the input, its listeners are only inferred, so all of them are returned.
  */
 function listenersFor(
   { gateway, isMissingFromInput }: ParentGateway,
@@ -203,6 +197,23 @@ function buildRedirectUrl(redirect: RequestRedirect, rule: ResolvedRule, request
   const requestPort = request.clientFacingPort ?? request.port
   const { port = redirect.scheme === undefined ? requestPort : defaultPort } = redirect
   return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${applyPathModifier(rule, request, redirect.path)}`
+}
+
+/** Returns an `unknown` hop for each feature of the matched rule that may decide the result but is not evaluated. */
+function unevaluatedRuleHops(
+  declaredRule: RouteRule,
+  origin: { readonly object: ObjectRef; readonly field: string },
+  {
+    isChoiceUncertain,
+    isAccessEvaluated,
+  }: { readonly isChoiceUncertain: boolean; readonly isAccessEvaluated: boolean },
+): readonly Hop[] {
+  const unevaluatedFeatures = [
+    ...(isChoiceUncertain ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
+    ...(isAccessEvaluated ? [] : unevaluatedFilters(declaredRule)),
+  ]
+  const fix = "see the implementation's documentation, or try the request"
+  return unevaluatedFeatures.map((what) => unknownHop('route', { what: `not evaluated: ${what}`, ...origin, fix }))
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */

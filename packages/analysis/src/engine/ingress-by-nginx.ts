@@ -2,39 +2,36 @@
 // covers ingress-nginx and ingress-ts, Kubewire's reimplementation of it. For other controllers, see
 // ingress-by-spec.ts.
 //
-// A *hop* is one reported step of the connection, built by `passingHop`, `failingHop` or `unknownHop`. A controller's `translation`
-// is the result of converting its Ingresses: the `Model` of its nginx configuration (`value`), the `problems` found,
-// and which Ingresses were `accepted` or `refused`.
+// A *hop* is one reported result on the path of a connection, with a verdict such as `fails` or `unknown`. A
+// controller's `translation` is the result of converting its Ingresses: the `Model` of its nginx configuration
+// (`value`) and the `problems` found.
 
-import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { type Decision, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { memoizeByIdentity } from '../input/completeness.ts'
+import { type Explanation, type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
+import { type Backend, defaultBackendName, type Model } from '@kubewire/nginx-gen'
+import { type Decision, type RequestBranch, simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../input/find-controller.ts'
-import { translateInput } from '../input/ingress-input.ts'
 import { explainHttpOutcome } from '../layers/http-request.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { prepareSimulation } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { checkTlsSecretExists } from './handshake.ts'
-import { decidingHop, failingHop, type Hop, passingHop, unknownHop, verdictOf } from './hop.ts'
+import { type Hop, passingHop, unknownHop, verdictOf } from './hop.ts'
 import {
   type IngressPathRule,
   listIngressPathRules,
   nginxAnnotationPrefix,
-  noMatchingPathHop,
   planIngressBackend,
   rankHostMatch,
 } from './ingress-rules.ts'
-import { checkNginxAccess, configProblemHop } from './nginx-access.ts'
-import type { RouteResult } from './plan.ts'
-import { nextStep, type StepPlan, splitTraffic } from './plan.ts'
+import { checkNginxAccess } from './nginx-access.ts'
+import { hostOwnershipHop, noServedPathHop, rejectedIngressHop } from './nginx-no-rule.ts'
+import { nextStep, type RouteResult, type StepPlan, splitTraffic } from './plan.ts'
 import { buildIngressBackendRequest, readResponseLimits } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Simulates the request. The result's `hops` starts with the hops at the controller. If nginx forwards the request,
- * it ends with a `splitTraffic`, which tells the caller to continue separately to each backend.
+ * Simulates the request. The result's `plan` starts with the hops at the controller. If nginx forwards the request, the
+ * plan then continues separately to each backend.
  *
  * @param ingresses - The Ingresses of this class that match the host.
  * @param closestIngress - The Ingress with the closest host match. It is reported if the selected nginx location
@@ -53,7 +50,7 @@ export function routeByNginx(
   const [simulatedModel, { port: _, ...simulatedRequest }] = prepareSimulation(model, request)
   const branch = simulateIngressesOnly(simulatedModel, simulatedRequest, problems)
   const { trace, decision } = branch
-  // `targets` are the backends that the matched location leads to, each with its probability.
+  // `ruleBackends` are the backends that the matched location leads to, each with its probability.
   const { ruleBackends, location } = decision
   // The nginx directives that the request passes, which `explain -v` prints under the hop.
   const steps = explainHttpOutcome(simulatedRequest, trace, model).steps ?? []
@@ -82,6 +79,32 @@ export function routeByNginx(
     const firstHop = access[0] ?? unknownHop('route', { what: 'the location has no backend', object, fix })
     return { plan: [{ ...firstHop, steps }, ...access.slice(1)] }
   }
+  return forwardToBackends(context, { model, branch, ingress, steps, access }, ingresses, from, request)
+}
+
+/** A simulated request that nginx may forward to a backend. */
+interface ForwardedRequest {
+  readonly model: Model
+  /** The result of the simulation. */
+  readonly branch: RequestBranch
+  /** The Ingress that is reported for the matched location. */
+  readonly ingress: Ingress
+  /** The nginx directives that the request passes. */
+  readonly steps: readonly Explanation[]
+  /** The hops of the access checks, none of which fails. */
+  readonly access: readonly Hop[]
+}
+
+/** Reports the matched path and its Services, and continues to each backend. */
+function forwardToBackends(
+  context: ExplainContext,
+  { model, branch: { trace, decision }, ingress, steps, access }: ForwardedRequest,
+  ingresses: readonly Ingress[],
+  from: FlowEnd,
+  request: WebRequest,
+): RouteResult {
+  const { ruleBackends, location } = decision
+  const object = refOf(ingress)
   const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
   if (request.scheme === 'https' && !isPassthrough) noteMissingCertificate(context, ingress, request.host)
   const weightedTargets = ruleBackends.map((target) => ({
@@ -180,80 +203,6 @@ function planTargetBackend(
       reference: { owner, field, service: service ?? owner, port: (servicePort ?? ports[0])?.port },
     }),
   ]
-}
-
-/**
- * If the controller rejects one of the host's Ingresses, returns a hop that says so. A hop with the verdict `unknownHop`
- * is preferred: the controller's real settings may accept that Ingress, which may then serve the path.
- */
-function rejectedIngressHop(
-  context: ExplainContext,
-  { translation }: InferredController,
-  ingresses: readonly Ingress[],
-): Hop | undefined {
-  const names = new Set(ingresses.map((one) => printRef(refOf(one))))
-  const hops = translation.refused
-    .map(printRef)
-    .filter((name) => names.has(name))
-    .flatMap((name) => {
-      const rejections = translation.problems.filter(
-        ({ object, effect }) => effect === 'rejects' && printRef(object) === name,
-      )
-      const what = `the controller rejects ${name}`
-      return decidingHop(rejections.map((problem) => configProblemHop(context, translation.value, problem, what))) ?? []
-    })
-  return hops.find(({ verdict }) => verdict === 'unknown') ?? hops[0]
-}
-
-/** Returns the 404 hop, which lists the paths of the `server` that gets the request. */
-function noServedPathHop(
-  { translation }: InferredController,
-  ingresses: readonly Ingress[],
-  closestIngress: Ingress,
-  request: WebRequest,
-): Hop {
-  const accepted = new Set(translation.accepted.map(printRef))
-  const served = ingresses.filter((one) => accepted.has(printRef(refOf(one))))
-  // nginx selects one `server` by host, and does not fall back to the paths of a less specific one.
-  const rank = (rule: IngressPathRule): number => rankHostMatch(rule.host, request.host) ?? Number.POSITIVE_INFINITY
-  const rules = listIngressPathRules(served).filter(({ pathType }) => pathType !== 'default')
-  const best = rules.reduce((min, rule) => Math.min(min, rank(rule)), Number.POSITIVE_INFINITY)
-  const serverRules = rules.filter((rule) => rank(rule) === best)
-  return noMatchingPathHop(
-    served.includes(closestIngress) ? closestIngress : (served[0] ?? closestIngress),
-    serverRules,
-    request,
-  )
-}
-
-/** Returns the model as it would be without `--host-ownership`, the flag that reserves a host for one namespace. */
-const modelWithoutHostOwnership = memoizeByIdentity(
-  ({ snapshot, options }: InferredController): Model =>
-    translateInput(snapshot, { ...options, hostOwnership: false }).value,
-)
-
-/**
- * Returns a failing hop if an Ingress would serve the request, but `--host-ownership` gives the host to another
- * namespace.
- */
-function hostOwnershipHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
-  const ownershipProblems = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
-  if (!controller.options.hostOwnership || ownershipProblems.length === 0) return undefined
-  // nginx's `$ingress_name` and `$namespace` identify the Ingress that would serve the request without the flag.
-  const { variables } = simulateIngressesOnly(modelWithoutHostOwnership(controller), request).trace
-  const problem = ownershipProblems.find(
-    ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],
-  )
-  return (
-    problem &&
-    failingHop('route', {
-      what: `${printRef(problem.object)} has the path, but the host belongs to another namespace`,
-      object: problem.object,
-      field: problem.path,
-      message: problem.message,
-      fix: 'ask the owner to share the host, or use another',
-    })
-  )
 }
 
 /** Returns the nginx upstream name for the backend of a rule: `NAMESPACE-SERVICE-PORT`. */

@@ -1,6 +1,6 @@
 // Routes a request to an Ingress whose controller is not simulated, using only what the Ingress specification
-// guarantees. Used by `explain` and `diff`. `listIngressPathRules` lists an Ingress's paths, and its default backend with the
-// `pathType` `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
+// guarantees. Used by `explain` and `diff`. An Ingress's default backend counts as a rule with the `pathType`
+// `default`. `rankHostMatch` is 0 for an exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { isAccessControlKey, vendorAnnotations } from '../input/vendor-objects.ts'
@@ -18,8 +18,8 @@ import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Follows the request to the backend of the matching rule. The result is a list of hops, the steps that `explain`
- * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknownHop` hops.
+ * Follows the request to the backend of the matching rule. The returned plan has the *hops*, the steps that `explain`
+ * prints. Implementation-specific paths, and annotations that may affect routing or access, yield `unknown` hops.
  *
  * @param closestIngress - the Ingress whose host matches the request best. It is reported if no path matches.
  */

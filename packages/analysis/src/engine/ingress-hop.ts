@@ -8,23 +8,25 @@ import { listHostClaims, matchesHost } from '@kubewire/nginx-gen/internal'
 import { inferIngressScope } from '../input/access.ts'
 import { memoizeByIdentity } from '../input/completeness.ts'
 import { type InferredController, inferMainController, otherNginxClasses } from '../input/find-controller.ts'
-import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/pod-index.ts'
 import { vendorAnnotations } from '../input/vendor-objects.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
 import { findControllerPods } from './controller-pods.ts'
-import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
-import { failingHop, type Hop, unknownHop } from './hop.ts'
+import { anyHostRank, exactHostRank, wildcardRank } from './host-rank.ts'
 import { routeByNginx } from './ingress-by-nginx.ts'
 import { routeByIngressSpec } from './ingress-by-spec.ts'
+import { checkIngressHasController } from './ingress-class-checks.ts'
 import { nginxAnnotationPrefix } from './ingress-rules.ts'
 import { withVersionSnippetDefaults } from './older-nginx.ts'
-import type { EntryPoint } from './plan.ts'
+import type { EntryPoint, RouteResult } from './plan.ts'
+import type { WebRequest } from './web-request.ts'
 
 /**
  * Returns an `EntryPoint` (a candidate to receive the request) for each class that has an Ingress for the host.
  *
- * @param main - The nginx controller that the options or the input describe. Other classes may have controllers of
- * their own.
+ * @param mainController - The nginx controller that the options or the input describe. Other classes may have
+ * controllers of their own.
  */
 export function buildIngressEntryPoints(
   context: ExplainContext,
@@ -43,6 +45,7 @@ export function buildIngressEntryPoints(
     const closestIngress = closest[0] ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
     const mostPublic = closest.find((one) => !inferIngressScope(one).isInternal) ?? closestIngress
+    const ingressClass = { className, ingresses, closestIngress, controller, mainController, pods }
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
       hasOtherController: className !== '' && controller !== mainController,
@@ -55,23 +58,37 @@ export function buildIngressEntryPoints(
       addresses: ingresses.flatMap(({ status }) =>
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
-      route: (from, request) => {
-        const noControllerHops = checkIngressHasController(context, className, closestIngress, mainController, pods)
-        if (noControllerHops[0]?.verdict === 'fails') return { plan: noControllerHops }
-        const result = controller
-          ? routeByNginx(
-              context,
-              withVersionSnippetDefaults(context, controller, pods),
-              ingresses,
-              closestIngress,
-              from,
-              request,
-            )
-          : routeByIngressSpec(context, ingresses, closestIngress, from, request)
-        return { ...result, plan: [...noControllerHops, ...result.plan] }
-      },
+      route: (from, request) => routeThroughClass(context, ingressClass, from, request),
     }
   })
+}
+
+/** An Ingress class, with its controller and its Ingresses for one host. */
+interface ClassForHost {
+  readonly className: string
+  readonly ingresses: readonly Ingress[]
+  /** The Ingress that matches the host best. */
+  readonly closestIngress: Ingress
+  /** The simulated controller, or undefined if the class belongs to another product. */
+  readonly controller: InferredController | undefined
+  readonly mainController: InferredController
+  readonly pods: readonly KnownPod[]
+}
+
+/** Checks that the class has a controller, and routes the request by simulating nginx or by the specification. */
+function routeThroughClass(
+  context: ExplainContext,
+  { className, ingresses, closestIngress, controller, mainController, pods }: ClassForHost,
+  from: FlowEnd,
+  request: WebRequest,
+): RouteResult {
+  const noControllerHops = checkIngressHasController(context, className, closestIngress, mainController, pods)
+  if (noControllerHops[0]?.verdict === 'fails') return { plan: noControllerHops }
+  const versionedController = controller && withVersionSnippetDefaults(context, controller, pods)
+  const result = versionedController
+    ? routeByNginx(context, versionedController, ingresses, closestIngress, from, request)
+    : routeByIngressSpec(context, ingresses, closestIngress, from, request)
+  return { ...result, plan: [...noControllerHops, ...result.plan] }
 }
 
 /** Returns the Ingresses that match the host, in the order of `sortedObjects`. */
@@ -85,7 +102,9 @@ function ingressesForHost({ snapshot }: ExplainContext, host: string): readonly 
 /** The key in `ingressesByHost` for wildcards, regular expressions and rules without a host. */
 const patternKey = Symbol('pattern')
 
-/** Indexes Ingresses by exact host name. `listHostClaims` lists an Ingress's host names, each with how it is matched. */
+/**
+ * Indexes Ingresses by exact host name. `listHostClaims` lists an Ingress's host names, each with how it is matched.
+ */
 const ingressesByHost = memoizeByIdentity((ingresses: ExplainContext['snapshot']['ingresses']) =>
   groupBy(
     sortedObjects(ingresses).flatMap((ingress, order) =>
@@ -96,16 +115,16 @@ const ingressesByHost = memoizeByIdentity((ingresses: ExplainContext['snapshot']
 )
 
 /**
- * Ranks how closely an Ingress matches the host: 0 for an exact name, 1 for a wildcard or regex, 2 for a rule without a
- * host, and undefined for no match. Hosts that appear only under `spec.tls` do not count.
+ * Ranks how closely an Ingress matches the host, or returns undefined for no match. A regex ranks like a wildcard.
+ * Hosts that appear only under `spec.tls` do not count.
  */
 function rankIngressForHost(ingress: Ingress, host: string): number | undefined {
   const ranks = listHostClaims(ingress)
     .filter((claim) => claim.source !== 'tls' && matchesHost(claim, host))
     .map(({ match }) => {
-      if (match === 'exact') return 0
+      if (match === 'exact') return exactHostRank
       // `unclaimed` is the match type of a rule without a host.
-      return match === 'unclaimed' ? 2 : 1
+      return match === 'unclaimed' ? anyHostRank : wildcardRank
     })
   return ranks.length === 0 ? undefined : Math.min(...ranks)
 }
@@ -130,107 +149,4 @@ function findNginxController(
   return className === '' && isAnnotated
     ? inferMainController(context.input, { ...context.options.ingress, watchWithoutClass: true })
     : undefined
-}
-
-/** Returns at most one reason why no controller may serve the Ingress: its class, or else its status. */
-function checkIngressHasController(
-  context: ExplainContext,
-  className: string,
-  ingress: Ingress,
-  mainController: InferredController,
-  pods: readonly KnownPod[],
-): readonly Hop[] {
-  return [
-    ...checkIngressClass(context, className, ingress, mainController),
-    ...checkIngressStatus(context, className, ingress, pods),
-  ].slice(0, 1)
-}
-
-/**
- * Returns a hop if the Ingress has no class or names a missing IngressClass, and nothing shows that a controller serves
- * it. If the input may lack IngressClasses, only adds a note.
- */
-function checkIngressClass(
-  context: ExplainContext,
-  className: string,
-  ingress: Ingress,
-  mainController: InferredController,
-): readonly Hop[] {
-  const classes = context.input.objects
-    .filter(({ kind }) => kind === 'IngressClass')
-    .map(({ metadata }) => metadata?.name)
-  // The Ingress is served if its status has an address, or if the main controller selects it.
-  const hasController =
-    ingress.status?.loadBalancer?.ingress?.length || !mainController.ignoredIngresses.includes(ingress)
-  // A class in the legacy annotation needs no IngressClass object.
-  const hasLegacyClass = ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
-  if (hasController || hasLegacyClass || classes.includes(className)) return []
-  const filesHaveNoClass = classes.length === 0 && !context.input.isCluster
-  if (filesHaveNoClass || !context.inputHasAll('IngressClass')) {
-    context.notes.add(
-      className === ''
-        ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`
-        : `a controller for class ${className} is assumed`,
-    )
-    return []
-  }
-  const problem = {
-    object: refOf(ingress),
-    field: 'spec.ingressClassName',
-    fix: classes.length > 0 ? `use the class ${classes.join(' or ')}` : 'install an ingress controller',
-    candidateFixes: classes.map((one) => ({
-      instruction: `use the class ${one}`,
-      changedObject: withField(ingress, 'spec.ingressClassName', one),
-    })),
-  }
-  if (className !== '')
-    return [
-      failingHop('route', {
-        ...problem,
-        what: `IngressClass ${className} does not exist, so no controller serves the Ingress`,
-      }),
-    ]
-  // The Ingress has no class. By default, ingress-nginx ignores such an Ingress, but other controllers may serve it.
-  const hasNoOtherController = [...context.snapshot.ingressClasses].every(
-    ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
-  )
-  // The failure is certain if there is no IngressClass, or if all belong to ingress-nginx and its Pods are known.
-  const isNginx = true
-  const isIgnored =
-    hasNoOtherController && (classes.length === 0 || findControllerPods(context, 'nginx', isNginx).length > 0)
-  return [
-    (isIgnored ? failingHop : unknownHop)('route', {
-      ...problem,
-      what: 'the Ingress has no class, and only some controllers serve such Ingresses',
-    }),
-  ]
-}
-
-/** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
-function checkIngressStatus(
-  context: ExplainContext,
-  className: string,
-  ingress: Ingress,
-  pods: readonly KnownPod[],
-): readonly Hop[] {
-  const hasController = pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length
-  if (hasController || !context.input.isCluster) return []
-  const mentionsClass = (pod: KnownPod): boolean =>
-    [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(className))
-  const isInputComplete = context.inputHasAll('Pod') && context.inputHasAll('IngressClass')
-  // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
-  const mayHaveController = (): boolean =>
-    context.snapshot.ingressClasses.get(className) !== undefined ||
-    className.startsWith('gce') ||
-    context.pods.all.some(mentionsClass)
-  const isCertain = isInputComplete && !mayHaveController()
-  const object = refOf(ingress)
-  return [
-    (isCertain ? failingHop : unknownHop)('route', {
-      what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
-      object,
-      field: 'status.loadBalancer',
-      fix: "check the class and the controller's logs, or install a controller",
-    }),
-  ]
 }

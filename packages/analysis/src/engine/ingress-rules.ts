@@ -1,7 +1,8 @@
 // Helpers for matching requests against Ingress rules, for the commands `kubewire explain` and `kubewire diff`.
 //
 // `explain` follows a connection step by step, for example from the client to the ingress controller, to a Service and
-// to a Pod. A `Hop` is the reported result of one step. A `StepPlan` is a list of hops and of steps that are still to run.
+// to a Pod. A `Hop` is the reported result of one step. A `StepPlan` is a list of hops and of steps that are still to
+// run.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { FlowEnd } from '../policy/network-policy.ts'
@@ -54,7 +55,7 @@ function defaultBackendRules(ingress: Ingress): readonly IngressPathRule[] {
 
 /**
  * Returns the next step of `explain`, from the controller to a rule's Service. For a backend that is not a Service,
- * returns a hop with the verdict `unknownHop` instead.
+ * returns a hop with the verdict `unknown` instead.
  *
  * @param from - the ingress controller, which opens the connection to the backend
  * @param servicePort - overrides the rule's port. ingress-nginx lets a rule's port match the Service's `targetPort`

@@ -1,6 +1,7 @@
 // Simulates a client's DNS lookup for `kubewire explain`, which traces a connection through the cluster. It expands the
 // name with the Pod's search list, and sends the queries to an in-process DNS server that runs the Corefile.
 // This is the only asynchronous part of the trace, so it runs before the other steps.
+
 import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import {
   type ClusterSnapshot,
@@ -16,7 +17,8 @@ import { corefileOf, createClusterDns, plainDnsListener } from '../input/cluster
 import { buildPodResolverConfig, usesClusterDns } from '../layers/pod-resolver.ts'
 import { expandSearchList } from '../layers/search-list.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
-import { type ExplainContext, isExternalClient, isNodePeer } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
+import { isExternalClient, isNodePeer } from './peers.ts'
 
 /** The result of a simulated lookup in the cluster DNS. */
 export interface SimulatedLookup extends SearchResult {

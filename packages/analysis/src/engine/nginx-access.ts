@@ -1,21 +1,30 @@
 // Reports what stops a request in nginx before it is proxied to an Ingress backend: source ranges, authentication,
 // invalid configuration, or a response from nginx itself. The results are hops (steps of the connection) for `explain`.
-// `failingHop` and `unknownHop` build a hop with that verdict. Their first argument, `route`, is the stage of the connection.
+// They belong to the stage `route`, at which the controller handles the request.
 
-import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
+import { type Ingress, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
 import type { Decision, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { extractAccessControls } from './auth-requirements.ts'
 import { authServiceHop } from './auth-service-hop.ts'
-import { accessControlHops, addSnatWarning, type FieldLocator } from './client-hops.ts'
-import { type ExplainContext, missingObjectHop } from './explain-context.ts'
+import { accessControlHops, addSnatWarning } from './client-hops.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { decidingHop, failingHop, type Hop, unknownHop } from './hop.ts'
-import { nginxAnnotationPrefix } from './ingress-rules.ts'
-import { controllerSettingRef, type WebRequest } from './web-request.ts'
+import { configProblemHop, credentialKinds, fieldLocatorFor } from './nginx-config-causes.ts'
+import type { WebRequest } from './web-request.ts'
 
 /**
  * Returns the hops at which nginx denies the request or might. Empty if the request continues or is redirected.
  * `branch` is the result of simulating the request: its `decision` has what nginx does (`kind`) and why (`by`).
+ *
+ * The first of these that applies determines the result:
+ *
+ * 1. Invalid configuration denies the request.
+ * 2. SSL passthrough bypasses all checks.
+ * 3. A regular expression that cannot be evaluated leaves the location unknown.
+ * 4. The auth service or its sign-in page has a problem.
+ * 5. The client's address or credentials are denied, or might be.
+ * 6. The rest of nginx's decision, such as a response from nginx itself.
  */
 export function checkNginxAccess(
   context: ExplainContext,
@@ -90,86 +99,3 @@ function decisionHops(model: Model, ingress: Ingress, decision: Decision): reado
     }
   }
 }
-
-/** The access control that requires each kind of credentials. */
-const credentialKinds = {
-  password: 'basic authentication',
-  subrequest: 'external authentication',
-  certificate: 'client certificate',
-} as const
-
-/**
- * For each access control, the annotations that configure it (`annotationNames`) and the ConfigMap keys that apply without them
- * (`configMapKeys`). The first one that is set is reported.
- */
-const accessControlFields = {
-  'basic authentication': { annotationNames: ['auth-secret'], configMapKeys: [] },
-  'external authentication': { annotationNames: ['auth-url'], configMapKeys: ['global-auth-url'] },
-  'client certificate': { annotationNames: ['auth-tls-secret'], configMapKeys: [] },
-  'allow list': {
-    annotationNames: ['allowlist-source-range', 'whitelist-source-range'],
-    configMapKeys: ['whitelist-source-range'],
-  },
-  'deny list': { annotationNames: ['denylist-source-range'], configMapKeys: ['denylist-source-range', 'block-cidrs'] },
-} as const
-
-/**
- * Returns the hop for a configuration problem that denies requests or rejects an Ingress. The verdict is `unknownHop` if
- * objects that are not in the input could resolve the problem, and `failingHop` otherwise.
- */
-export function configProblemHop(context: ExplainContext, model: Model, problem: Problem, what: string): Hop {
-  const { object, path: field, message } = problem
-  if (problem.missing !== undefined)
-    return missingObjectHop(context, 'route', problem.missing, {
-      object,
-      field,
-      fix: `create the ${problem.missing.kind}`,
-    })
-  const areSettingsUnknown = model.options.configMap === undefined && !context.inputHasAll('ConfigMap')
-  if (problem.needsSetting !== undefined && areSettingsUnknown)
-    return unknownHop('route', {
-      what: `${what} under its default settings (${printRequiredSettings(problem)}; see controller.config of kubewire.yaml)`,
-      object,
-      field,
-      message,
-      fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
-    })
-  // Manifest files often contain placeholders for credentials or for the URL of the auth service. An invalid value is
-  // therefore a certain failure only if the input is known to have all Secrets of the namespace (`inputHasAll`).
-  const isAuthField = Object.values(credentialKinds).some(
-    (kind) => field === annotationField(accessControlFields[kind].annotationNames[0]),
-  )
-  const mayBePlaceholder =
-    isAuthField && problem.effect === 'denies' && !context.inputHasAll('Secret', object.namespace)
-  return (mayBePlaceholder ? unknownHop : failingHop)('route', {
-    what,
-    object,
-    field,
-    message,
-    fix: 'correct the field',
-  })
-}
-
-/**
- * Returns the names of the ConfigMap settings that would allow the rejected annotation. A snippet needs both
- * `allow-snippet-annotations` and a risk level, but `needsSetting` names only one setting.
- */
-function printRequiredSettings({ path, needsSetting }: Problem): string {
-  return `${path.endsWith('-snippet"]') ? 'allow-snippet-annotations and ' : ''}${needsSetting}`
-}
-
-/**
- * Returns a function that finds the annotation or, failing that, the ConfigMap key that configures an access control.
- */
-function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
-  return (protection) => {
-    const name = accessControlFields[protection].annotationNames.find(
-      (one) => ingress.metadata?.annotations?.[nginxAnnotationPrefix + one] !== undefined,
-    )
-    if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }
-    const key = accessControlFields[protection].configMapKeys.find((one) => String(model.settings[one] ?? '') !== '')
-    return key === undefined ? { object: refOf(ingress) } : controllerSettingRef(model, key)
-  }
-}
-
-const annotationField = (name: string): string => `metadata.annotations["${nginxAnnotationPrefix}${name}"]`

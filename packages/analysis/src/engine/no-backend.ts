@@ -1,19 +1,22 @@
 // Explains why a Service port has no ready endpoint: a wrong selector, a workload without Pods, a Pod that is not
 // ready, or a mismatched port name. Used by `explain` and `--probe`.
 
-import { type KubeObject, type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
+import { type ObjectRef, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { completenessAdvice } from '../input/completeness.ts'
 import { declaredPorts, type KnownPod, whyNoNamedPort } from '../input/pod-index.ts'
 import { findSelectorNearMatch, printLabels } from '../input/selector-miss.ts'
 import { endpointSlicesOf, readyEndpoints } from '../input/slices-of.ts'
-import { withField } from './edit.ts'
+import { type CandidateFix, withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { failingHop, type Hop, unknownHop } from './hop.ts'
+import { describeUnreadyPod } from './pod-state.ts'
+
+export { describeUnreadyPod } from './pod-state.ts' // MOVED
 
 /**
- * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknownHop`
+ * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`
  * instead if the cause depends on Pods or EndpointSlices that the input may lack. The input is either manifest files or
- * a live cluster (`isCluster`), and `context.inputHasAll` tells whether it has all objects of a kind in a namespace.
+ * a live cluster (`isCluster`).
  */
 export function explainNoReadyEndpoint(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
@@ -51,7 +54,7 @@ interface UnservedPort {
   readonly portField: string
 }
 
-/** Returns an `unknownHop` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
+/** Returns an `unknown` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
 function unknownEndpointsHop({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
   return unknownHop('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
@@ -184,17 +187,6 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
   const nearMatch = findSelectorNearMatch(context.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${nearMatch ? `; ${nearMatch.description}` : ''}`
   const correctedSelector = nearMatch?.correctedSelector
-  // An empty corrected selector would match every Pod, so suggest labelling the workload instead.
-  const isUnlabelled = correctedSelector !== undefined && Object.keys(correctedSelector).length === 0
-  const candidateFixes =
-    correctedSelector === undefined || isUnlabelled
-      ? []
-      : [
-          {
-            instruction: `select ${printLabels(correctedSelector)}`,
-            changedObject: withField(service, 'spec.selector', correctedSelector),
-          },
-        ]
   // A near match in the same namespace without a corrected selector means that the differing label is probably set at
   // run time, such as a database's `role`.
   const isSetAtRunTime =
@@ -212,9 +204,7 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
     })
   // The failure is certain if the input has all Pods, or if the near match is clearly the intended workload.
   if (context.inputHasAll('Pod', namespace) || (nearMatch?.isSelectorWrong && !selectsWorkload)) {
-    let fix = 'correct the selector, or deploy the Pods'
-    if (nearMatch && isUnlabelled) fix = `label ${printRef(nearMatch.pod.ref)} with ${printLabels(selector)}`
-    else if (isSetAtRunTime) fix = 'check what sets that label at run time'
+    const { fix, candidateFixes } = selectorFix(service, nearMatch, isSetAtRunTime)
     return failingHop('backend', { what, object, field: 'spec.selector', message, fix, candidateFixes })
   }
   // The Pods cannot be read, but the cluster's EndpointSlices show that there is no ready endpoint.
@@ -228,44 +218,27 @@ function explainSelector(unservedPort: UnservedPort, selectsWorkload: boolean): 
   return unknownEndpointsHop(unservedPort, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }
 
+/** Chooses the fix for a selector that matches no Pod. `nearMatch` is the workload that comes closest to matching. */
+function selectorFix(
+  service: Service,
+  nearMatch: ReturnType<typeof findSelectorNearMatch>,
+  isSetAtRunTime: boolean,
+): { readonly fix: string; readonly candidateFixes: readonly CandidateFix[] } {
+  if (isSetAtRunTime) return { fix: 'check what sets that label at run time', candidateFixes: [] }
+  const fix = 'correct the selector, or deploy the Pods'
+  if (nearMatch?.correctedSelector === undefined) return { fix, candidateFixes: [] }
+  const { pod, correctedSelector } = nearMatch
+  // An empty corrected selector would match every Pod, so suggest labelling the workload instead.
+  if (Object.keys(correctedSelector).length === 0) {
+    const { selector = {} } = service.spec ?? {}
+    return { fix: `label ${printRef(pod.ref)} with ${printLabels(selector)}`, candidateFixes: [] }
+  }
+  const instruction = `select ${printLabels(correctedSelector)}`
+  const changedObject = withField(service, 'spec.selector', correctedSelector)
+  return { fix, candidateFixes: [{ instruction, changedObject }] }
+}
+
 /** Returns the kubectl arguments that name a Pod or workload, such as `deployment tea -n shop`. */
 function kubectlTarget({ ref }: KnownPod): string {
   return `${ref.kind.toLowerCase()} ${ref.name} -n ${ref.namespace}`
-}
-
-interface PodStatus {
-  readonly phase?: string
-  readonly conditions?: readonly {
-    readonly type?: string
-    readonly status?: string
-    readonly reason?: string
-    readonly message?: string
-  }[]
-  readonly initContainerStatuses?: PodStatus['containerStatuses']
-  readonly containerStatuses?: readonly {
-    readonly name?: string
-    readonly ready?: boolean
-    readonly state?: {
-      readonly running?: object
-      readonly waiting?: { readonly reason?: string }
-      readonly terminated?: { readonly reason?: string }
-    }
-  }[]
-}
-
-/** Describes why a Pod is not ready, in terms similar to kubectl's. */
-export function describeUnreadyPod(pod: KubeObject): string {
-  if (pod.metadata?.deletionTimestamp !== undefined) return 'it is terminating'
-  const {
-    phase = 'Pending',
-    conditions = [],
-    initContainerStatuses = [],
-    containerStatuses = [],
-  } = (pod as { status?: PodStatus }).status ?? {}
-  const { name, state } = [...initContainerStatuses, ...containerStatuses].find(({ ready }) => ready !== true) ?? {}
-  const reason = state?.waiting?.reason ?? state?.terminated?.reason
-  if (reason !== undefined) return `container ${name} is in ${reason}`
-  if (state?.running !== undefined) return `container ${name} is running, but its readiness probe does not pass`
-  const failed = conditions.find(({ status }) => status === 'False')
-  return [`its phase is ${phase}`, failed?.reason, failed?.message].filter(Boolean).join(': ')
 }

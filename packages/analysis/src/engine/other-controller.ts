@@ -7,11 +7,11 @@ import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { buildDiagnosis } from './diagnosis.ts'
+import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'
 import { createExplainContext } from './explain-context.ts'
-import { anyHostRank } from './gateway-hop.ts'
 import type { Diagnosis } from './hop.ts'
 import { runPlan } from './hops.ts'
-import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './web-hops.ts'
+import { anyHostRank } from './host-rank.ts'
 
 /**
  * Explains a request whose host is served only by a class or Gateway outside `model`, or by a TLS, TCP or UDP route.

@@ -1,6 +1,6 @@
 // `kubewire explain` follows a connection in steps, such as the DNS lookup, the Service and the NetworkPolicy check.
 // This file defines what the steps take and return. Steps never call each other. Each returns a `StepPlan`, which lists
-// finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `follow` in hops.ts runs it.
+// finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `runPlan` in hops.ts runs it.
 // A `Flow` is one connection, and a `FlowEnd` is one of its ends.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
@@ -20,14 +20,16 @@ export interface StepInputs {
   readonly name: { readonly from: FlowEnd; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
   /** Finds the Ingress class, Gateway or Service that publishes a name which the cluster DNS does not answer. */
   readonly publicName: { readonly from: FlowEnd; readonly target: ConnectionTarget; readonly name: string }
-  /** Finds what an IP address belongs to. `resolvedServiceRef` is the Service whose DNS name resolved to the address. */
+  /**
+   * Finds what an IP address belongs to. `resolvedServiceRef` is the Service whose DNS name resolved to the address.
+   */
   readonly address: {
     readonly from: FlowEnd
     readonly target: ConnectionTarget
     readonly ip: Ip
     readonly resolvedServiceRef?: ObjectRef | undefined
   }
-  /** The client connects to an ingress controller or Gateway. `entryPoint` is the Ingress class or Gateway. */
+  /** The client connects to an ingress controller or Gateway. */
   readonly entryPoint: { readonly from: FlowEnd; readonly entryPoint: EntryPoint; readonly request: WebRequest }
   /** Applies kube-proxy's rules, and finds the endpoints. */
   readonly service: ServiceCall
@@ -86,7 +88,7 @@ export type EndpointRole =
 
 /**
  * An Ingress class or Gateway that could receive a request. The "main controller" below is the ingress controller that
- * `findController` infers from the input, by default that of class `nginx`.
+ * `inferMainController` infers from the input, by default that of class `nginx`.
  */
 export interface EntryPoint {
   /** A description for messages, such as `the controller of class nginx`. */
@@ -146,7 +148,6 @@ export interface BackendRequest {
 
 /** A step that is still to be run, with its input. */
 export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
-  /** The name of the step, not a finished `Hop`. */
   readonly stepName: Name
   readonly stepInput: StepInputs[Name]
 }
@@ -159,10 +160,10 @@ export interface Fork {
   join(paths: readonly (readonly Hop[])[]): StepPlan
 }
 
-/** The items of a path, in order. After a failing hop, `follow` runs no further step or fork. */
+/** The items of a path, in order. After a failing hop, `runPlan` runs no further step or fork. */
 export type StepPlan = readonly (Hop | PendingStep | Fork)[]
 
-/** Creates the plan item that runs the step `stepName` with the input `stepInput`. */
+/** Creates a plan item that schedules a step. The step does not run until `runPlan` reaches it. */
 export function nextStep<Name extends keyof StepInputs>(stepName: Name, stepInput: StepInputs[Name]): PendingStep {
   return { stepName, stepInput }
 }
@@ -192,7 +193,7 @@ export function continueAfter(plan: StepPlan, then: (hops: readonly Hop[]) => St
  * Returns the plan that checks the client's egress policies and the destination's ingress policies, and then the
  * destination itself.
  *
- * @param seenAs - The source that the ingress policies see, if SNAT replaces the client's address.
+ * @param snatSource - The source that the ingress policies see, if SNAT replaces the client's address.
  */
 export function planEndpointArrival(flow: Flow, call?: ServiceCall, snatSource?: FlowEnd): StepPlan {
   const { from, to } = flow

@@ -4,8 +4,9 @@ import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, FlowEnd, NetworkPolicy, PolicyPeer } from '../policy/network-policy.ts'
 import { type CandidateFix, printFlowYaml, withField } from './edit.ts'
-import { type ExplainContext, printPeer } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
+import { printPeer } from './peers.ts'
 
 /**
  * Returns a fix that allows this connection's peer and port. If the denying `policy` selects only the workload at its

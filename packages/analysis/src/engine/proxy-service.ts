@@ -1,24 +1,25 @@
 // `kubewire explain` follows a connection step by step. If a Service's endpoints are an ingress controller or a
 // Gateway, this file continues through its routing rules, instead of stopping at the controller's Pods.
 //
-// A `StepPlan` lists finished results (hops) and steps still to run. `nextStep` creates a step, and `nextRouteStep` creates the step
-// that applies the routing rules.
+// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 //
-// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `hostMatchRank` says how closely it matches
-// the host (0 is best). Its `trafficKind` says whether the port serves HTTP `requests` or TLS, TCP or UDP `streams`,
-// and is `undefined` if the port has no listener.
+// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `hostMatchRank` says how closely it
+// matches the host (0 is best). Its `trafficKind` says whether the port serves HTTP `requests` or TLS, TCP or UDP
+// `streams`, and is `undefined` if the port has no listener.
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
-import { type ExplainContext, findPortByNumber, peerOf } from './explain-context.ts'
-import { anyHostRank, unmatchedRank } from './gateway-hop.ts'
+import { buildEntryPoints, nextRouteStep, throughBestEntryPoints } from './entry-points.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { failingHop, type Hop, passingHop, verdictOf } from './hop.ts'
-import type { EndpointRole, EntryPoint, ServiceCall } from './plan.ts'
-import { continueAfter, nextStep, type StepPlan } from './plan.ts'
+import { anyHostRank, unmatchedRank } from './host-rank.ts'
+import { peerOf } from './peers.ts'
+import { continueAfter, type EndpointRole, type EntryPoint, nextStep, type ServiceCall, type StepPlan } from './plan.ts'
 import type { ConnectionTarget } from './read-question.ts'
-import { buildEntryPoints, nextRouteStep, throughBestEntryPoints, unservedHostHop } from './web-hops.ts'
+import { findPortByNumber } from './service-addresses.ts'
+import { unservedHostHop } from './unserved-host.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
@@ -51,7 +52,7 @@ export function planServiceCall(context: ExplainContext, target: ConnectionTarge
   // A `svc/NAME` destination has no host name, unless a Host header gives one.
   const hasHost = !target.isServiceReference || target.hostHeader !== undefined
   // A Service that was created for a Gateway is known to lead there. For any other, only its endpoints can show whether
-  // they are a controller, so the request travels along as the call's `purpose` (see `planBeyondEndpoint`).
+  // they are a controller, so the request travels along as the call's `endpointRole` (see `planBeyondEndpoint`).
   const entryPoint =
     gatewayOfService(service) &&
     selectableEntryPoints(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
@@ -65,8 +66,7 @@ export function planServiceCall(context: ExplainContext, target: ConnectionTarge
   ]
   if (findPortByNumber(service, port, protocol)) return plan
   // The Gateway's Service lacks the port. That Service gets its ports from the Gateway's listeners, so if routing
-  // through the Gateway fails too, report that failure instead of the missing port. `continueAfter` runs the routing step, and
-  // then continues with the plan that its callback returns.
+  // through the Gateway fails too, report that failure instead of the missing port.
   return [
     continueAfter([nextRouteStep(entryPoint, entryPoint.pods[0], request)], (hops) =>
       verdictOf(hops) === 'fails' ? hops : plan,
@@ -78,16 +78,16 @@ export function planServiceCall(context: ExplainContext, target: ConnectionTarge
 export function planBeyondEndpoint(
   context: ExplainContext,
   pod: KnownPod | undefined,
-  purpose: EndpointRole | undefined,
+  endpointRole: EndpointRole | undefined,
 ): StepPlan | undefined {
   // For a DNS query, reaching the DNS Pod is enough, so the plan is empty.
-  if (purpose?.kind === 'dns') return []
-  if (purpose?.kind === 'entryPoint') return [nextRouteStep(purpose.entryPoint, pod, purpose.request)]
+  if (endpointRole?.kind === 'dns') return []
+  if (endpointRole?.kind === 'entryPoint') return [nextRouteStep(endpointRole.entryPoint, pod, endpointRole.request)]
   const isAtController = pod !== undefined && isController(pod)
-  if (purpose === undefined || !isAtController) return undefined
+  if (endpointRole === undefined || !isAtController) return undefined
   return (
-    throughStreamConfigMap(context, pod, purpose.request) ??
-    throughController(context, pod, purpose.request, purpose.hasHost)
+    throughStreamConfigMap(context, pod, endpointRole.request) ??
+    throughController(context, pod, endpointRole.request, endpointRole.hasHost)
   )
 }
 
@@ -110,6 +110,24 @@ function throughController(
 ): StepPlan | undefined {
   const entryPoints = selectableEntryPoints(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
+  const { viaThisService, gatewaysWithOwnService } = partitionByService(entryPoints, isWebPort)
+  // The entry points whose controller is known to be this Pod are preferred. Any of the others may be served by it too.
+  const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
+  if (ofThisPod.length === 0 && !isWebPort) return undefined
+  if (viaThisService.length > 0)
+    return [
+      throughBestEntryPoints(ofThisPod.length > 0 ? ofThisPod : viaThisService, (entryPoint) =>
+        nextRouteStep(entryPoint, pod, request),
+      ),
+    ]
+  return [notServedHereHop(context, request, gatewaysWithOwnService)]
+}
+
+/** Divides the entry points that may take a request by the Service through which they are reachable. */
+function partitionByService(
+  entryPoints: readonly EntryPoint[],
+  isWebPort: boolean,
+): { readonly viaThisService: readonly EntryPoint[]; readonly gatewaysWithOwnService: readonly EntryPoint[] } {
   // Keep the entry points that match the host. Unless this is a web request on port 80 or 443, they must also have a
   // listener on the port.
   const candidates = entryPoints.filter(
@@ -121,16 +139,7 @@ function throughController(
     ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
   )
   const viaThisService = candidates.filter((one) => !gatewaysWithOwnService.includes(one))
-  // The entry points whose controller is known to be this Pod are preferred. Any of the others may be served by it too.
-  const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
-  if (ofThisPod.length === 0 && !isWebPort) return undefined
-  if (viaThisService.length > 0)
-    return [
-      throughBestEntryPoints(ofThisPod.length > 0 ? ofThisPod : viaThisService, (entryPoint) =>
-        nextRouteStep(entryPoint, pod, request),
-      ),
-    ]
-  return [notServedHereHop(context, request, gatewaysWithOwnService)]
+  return { viaThisService, gatewaysWithOwnService }
 }
 
 /** Reports a host that the controller does not serve at this address, though one of the `gateways` may at its own. */

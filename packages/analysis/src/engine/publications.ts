@@ -23,8 +23,7 @@ import { nextStep } from './plan.ts'
 import { parseConnectionTarget, type Question } from './read-question.ts'
 
 /**
- * One way in which a Service is exposed: a backend of an Ingress or route rule, with a sample request (`question`) for
- * that rule.
+ * One way in which a Service is exposed: a backend of an Ingress or route rule, with a sample request for that rule.
  */
 export interface Publication {
   readonly owner: ObjectRef
@@ -38,7 +37,9 @@ export interface Publication {
   readonly isSecondaryScheme?: boolean
 }
 
-/** The steps of a connection, each with a verdict (`hops`), and the backends that may receive it (`reachedBackends`). */
+/**
+ * The steps of a connection, each with a verdict (`hops`), and the backends that may receive it (`reachedBackends`).
+ */
 export interface FollowedPath {
   readonly hops: readonly Hop[]
   readonly reachedBackends: readonly Arrival[]

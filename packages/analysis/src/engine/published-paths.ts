@@ -1,6 +1,6 @@
 // Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
-// isolation checks. Each path is tested with a sample request (`question`), and counts as closed only if its failure
-// would apply to every request.
+// isolation checks. Each path is tested with a sample request, and counts as closed only if its failure would apply to
+// every request.
 import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { inferControllers } from '../input/find-controller.ts'
 import { vendorRoutesIn } from '../input/vendor-objects.ts'
@@ -16,14 +16,14 @@ export interface NetworkPath extends FollowedPath {
   readonly name: string
 }
 
-/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknownHop`, `fails`. */
+/** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
 export function bestByVerdict<T extends FollowedPath>(paths: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
     .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
 }
 
-/** Creates a path with the verdict `unknownHop`, for a route that is not evaluated. */
+/** Creates a path with the verdict `unknown`, for a route that is not evaluated. */
 export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
   return {
     name: object ? printRef(object) : 'another way',
@@ -33,12 +33,11 @@ export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
 }
 
 /**
- * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknownHop` path for anything
+ * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknown` path for anything
  * else that may send traffic to the Service. Returns no paths if the Service has no such port.
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
- * @param send - Simulates a rule's sample request. Returns its hops (steps), and in `reachedBackends` the backends that may
- * receive it.
+ * @param simulateRequest - Simulates a rule's sample request. Returns its hops, and the backends that may receive it.
  */
 export function findPublishedPaths(
   context: ExplainContext,
@@ -58,7 +57,7 @@ export function findPublishedPaths(
 }
 
 /**
- * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknownHop` path, because another
+ * Keeps the result of the sample request if it is conclusive. Otherwise returns an `unknown` path, because another
  * request might reach the Service.
  */
 function conclusivePath(
@@ -92,7 +91,7 @@ function conclusivePath(
   )
 }
 
-/** Returns an `unknownHop` path for everything besides a rule that may send traffic to the Service. */
+/** Returns an `unknown` path for everything besides a rule that may send traffic to the Service. */
 function pathsOutsideRules(
   { input, options }: ExplainContext,
   service: Service,

@@ -1,8 +1,6 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 //
-// A `Hop` is one reported result, built by `failingHop` or `unknownHop`. A `StepPlan` lists hops and the steps still to run. In a
-// plan, `nextStep` names a step, `splitTraffic` divides the connections among branches, and `continueAfter` runs a plan and passes its
-// hops to a callback.
+// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
@@ -25,9 +23,7 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
   )
 }
 
-/**
- * Returns a plan that follows every backend of these rules that has a positive weight, and combines the results.
- */
+/** Returns a plan that follows every backend of these rules that has a positive weight, and combines the results. */
 export function planRouteBackends(
   context: ExplainContext,
   parent: ParentGateway,
@@ -36,7 +32,7 @@ export function planRouteBackends(
   rules: readonly ResolvedRule[],
 ): StepPlan {
   const branches = rules.flatMap(({ index, targets }) =>
-    // `backendRefsWithWeight` keeps the backendRefs with a positive weight. `targets` has their resolved forms, in the same order.
+    // `targets` has the resolved forms of the backendRefs with a positive weight, in the same order.
     backendRefsWithWeight(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
       planBackendRef(context, parent, from, {
         origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
@@ -74,7 +70,8 @@ function planBackendRef(
 ): StepPlan {
   const route = origin.object
   const { kind = 'Service', name, namespace = route.namespace ?? '', port } = reference
-  // `nginxModel` is set only if Kubewire's own controller serves the Gateway. Another controller may support further kinds.
+  // `nginxModel` is set only if Kubewire's own controller serves the Gateway. Another controller may support further
+  // kinds.
   if (kind !== 'Service' && nginxModel === undefined)
     return [
       unknownHop('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),

@@ -77,14 +77,7 @@ function createModelPathLister({ snapshot, translation: { value: model } }: Infe
     const rules = listIngressPathRules([ingress])
     const ownLocations = byIngress.get(printRef(refOf(ingress, 'Ingress'))) ?? []
     const isCanary = ownLocations.length === 0 && ingressFeatures(ingress, snapshot, model)['canary'] !== undefined
-    const locationsWithRule = isCanary
-      ? rules.flatMap((rule) =>
-          (byCanary.get(upstreamNameOf(rule)) ?? []).map((pathLocation) => ({ ...pathLocation, rule })),
-        )
-      : ownLocations.map((pathLocation) => ({
-          ...pathLocation,
-          rule: rules.find((rule) => isRuleOf(rule, pathLocation.host, pathLocation.route)),
-        }))
+    const locationsWithRule = isCanary ? canaryLocations(rules, byCanary) : withRules(ownLocations, rules)
     const paths = locationsWithRule.flatMap(({ host, aliases, route, field, rule }) =>
       [host, ...aliases].map((name) => ({
         ingress,
@@ -98,6 +91,35 @@ function createModelPathLister({ snapshot, translation: { value: model } }: Infe
     // Remove duplicates, because a Prefix path has two nginx locations.
     return [...new Map(paths.map((one) => [`${one.field} ${one.host}${one.path}`, one])).values()]
   }
+}
+
+/** An nginx location, with the host names of its server. */
+interface PathLocation {
+  readonly host: string
+  readonly aliases: readonly string[]
+  readonly route: Route
+  readonly field: string
+}
+
+/** A location, with the Ingress rule that leads requests there, if it was found. */
+interface LocationWithRule extends PathLocation {
+  readonly rule: IngressPathRule | undefined
+}
+
+/** Pairs each rule of a canary Ingress with the locations that send a share of their requests to its upstream. */
+function canaryLocations(
+  rules: readonly IngressPathRule[],
+  byCanary: ReadonlyMap<string | undefined, readonly PathLocation[]>,
+): readonly LocationWithRule[] {
+  return rules.flatMap((rule) => (byCanary.get(upstreamNameOf(rule)) ?? []).map((location) => ({ ...location, rule })))
+}
+
+/** Pairs each location of an ordinary Ingress with the rule that it was generated from. */
+function withRules(locations: readonly PathLocation[], rules: readonly IngressPathRule[]): readonly LocationWithRule[] {
+  return locations.map((location) => ({
+    ...location,
+    rule: rules.find((rule) => isRuleOf(rule, location.host, location.route)),
+  }))
 }
 
 /**

@@ -12,7 +12,8 @@ import {
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
 import { endpointSlicesOf, usableEndpoints } from '../input/slices-of.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
-import { type ExplainContext, peerAt } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
+import { peerAt } from './peers.ts'
 
 /** An endpoint that receives connections to a Service port. */
 export interface ServiceEndpoint {

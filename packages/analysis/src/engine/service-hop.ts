@@ -1,21 +1,22 @@
 // The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
-// to each endpoint. A hop is the result of one step, which passes, fails or is `unknownHop`. A `StepPlan` lists hops and the
-// steps still to run. In a plan, `splitTraffic` divides the connections among branches, and `forkAlternatives` follows every alternative
-// when the input does not show which one applies.
+// to each endpoint. A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the
+// steps to run next.
 //
 // `call` is the connection to the Service. Its `via` says how the client addresses the Service: by `clusterIP`,
 // `loadBalancer` or `nodePort`, or by connecting directly to its `endpoints`, as an ingress controller does.
-import { printRef, refOf, type Service } from '@kubewire/kube-model'
+
+import { type EndpointSlice, printRef, refOf, type Service, type ServicePort } from '@kubewire/kube-model'
 import { hasInternalLoadBalancer, isInternalName } from '../input/access.ts'
 import { findProbeBlockingReadiness } from '../input/never-ready.ts'
 import { endpointSlicesOf } from '../input/slices-of.ts'
 import { meshRouteFor } from '../input/vendor-objects.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
-import { type ExplainContext, externalAddresses, findPortByNumber, isExternalClient } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
 import { failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import { explainNoReadyEndpoint } from './no-backend.ts'
-import type { ServiceCall } from './plan.ts'
-import { forkAlternatives, planEndpointArrival, type StepPlan, splitTraffic } from './plan.ts'
+import { isExternalClient } from './peers.ts'
+import { forkAlternatives, planEndpointArrival, type ServiceCall, type StepPlan, splitTraffic } from './plan.ts'
+import { externalAddresses, findPortByNumber } from './service-addresses.ts'
 import {
   findServiceEndpoints,
   knownOrInferredSlices,
@@ -24,14 +25,11 @@ import {
 } from './service-endpoints.ts'
 import { pickSnatNodeIp, simulateServiceRules } from './service-rules.ts'
 
-/**
- * Follows a connection from a Service to its endpoints. Headless Services, and clients that connect to endpoints
- * directly, skip kube-proxy.
- */
+/** Checks that the client can reach the Service port and that it has ready endpoints, and then continues to them. */
 export function runServiceStep(context: ExplainContext, call: ServiceCall): StepPlan {
   const { service, via, from } = call
   const object = refOf(service, 'Service')
-  const { clusterIP, type, externalName } = service.spec ?? {}
+  const { type, externalName } = service.spec ?? {}
   if (type === 'ExternalName')
     return [
       unknownHop('backend', {
@@ -74,6 +72,30 @@ export function runServiceStep(context: ExplainContext, call: ServiceCall): Step
         fix: 'name a port of that container, or give its number',
       }),
     ]
+  return forwardToEndpoints(context, call, { port, slices, endpoints }, earlierHops)
+}
+
+/** A Service port that has at least one endpoint. */
+interface ServedPort {
+  readonly port: ServicePort
+  readonly slices: readonly EndpointSlice[]
+  readonly endpoints: readonly ServiceEndpoint[]
+}
+
+/**
+ * Continues to each endpoint that may get the connection. kube-proxy is skipped for a headless Service, a client that
+ * connects to the endpoints directly, and a Service that another proxy handles.
+ *
+ * @param earlierHops - The results of the load balancer and service mesh checks.
+ */
+function forwardToEndpoints(
+  context: ExplainContext,
+  call: ServiceCall,
+  { port, slices, endpoints }: ServedPort,
+  earlierHops: readonly Hop[],
+): StepPlan {
+  const { service, via, from } = call
+  const object = refOf(service, 'Service')
   // `snatSource` is the source that the endpoint's policies see after SNAT.
   const toEachEndpoint = (reachedEndpoints: readonly ServiceEndpoint[], snatSource?: FlowEnd): StepPlan => [
     splitTraffic(
@@ -83,7 +105,7 @@ export function runServiceStep(context: ExplainContext, call: ServiceCall): Step
       'endpoints',
     ),
   ]
-  if (via === 'endpoints' || clusterIP === 'None')
+  if (via === 'endpoints' || service.spec?.clusterIP === 'None')
     return [
       ...earlierHops,
       passingHop('service', `${printRef(object)} port ${port.port} has ${printServiceEndpoints(endpoints)}`, [object]),
@@ -148,7 +170,7 @@ function checkLoadBalancer(
   ]
 }
 
-/** Returns an `unknownHop` hop if a service mesh may route the client's requests elsewhere. */
+/** Returns an `unknown` hop if a service mesh may route the client's requests elsewhere. */
 function meshHops({ input }: ExplainContext, { service, from, via }: ServiceCall): readonly Hop[] {
   const route = from.kind === 'pod' && via === 'clusterIP' ? meshRouteFor(input.objects, service) : undefined
   if (route === undefined) return []

@@ -28,10 +28,13 @@ import { printServiceEndpoints, type ServiceEndpoint } from './service-endpoints
 /** The maximum number of nodes whose rules are simulated for one connection. */
 const maxNodes = 20
 
+/** The last part of each placeholder address, such as the 99 of `192.0.2.99` or `2001:db8::99`. */
+const placeholderHosts = { client: 99, unrelatedPod: 253, destination: 254 } as const
+
 /**
  * Simulates the packet on the node where it enters or, if a load balancer may choose among several, on up to `maxNodes`
- * of them. `hop` is the step that `explain` reports. `reachedEndpoints` lists the endpoints that get the packet. If there are
- * none, `hop` says why, and `reachedEndpoints` falls back to all `endpoints`.
+ * of them. `hop` is the step that `explain` reports. If no endpoint gets the packet, `hop` says why, and
+ * `reachedEndpoints` falls back to all `endpoints`.
  */
 export function simulateServiceRules(
   context: ExplainContext,
@@ -43,19 +46,8 @@ export function simulateServiceRules(
   const { service, from, via } = call
   const { spec = {} } = service
   const policyField = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
-  const entryNode = entryNodeOf(context, call)
-  // An external load balancer chooses the node, so assume one that has an endpoint.
-  const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
-  const node = isNodeChosenByBalancer ? endpoints[0]?.nodeName : entryNode
-  // A Local traffic policy is simulated if the caller names the node, or if both the packet's node and the nodes of all
-  // endpoints are known.
-  const isNodeKnown =
-    call.node !== undefined || (node !== undefined && endpoints.every(({ nodeName }) => nodeName !== undefined))
+  const { node, isNodeKnown, furtherNodes } = chooseNodes(context, call, endpoints, spec[policyField] === 'Local')
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
-  // With the Local policy, the load balancer's health checks select every node that has an endpoint.
-  const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && spec[policyField] === 'Local'
-  const endpointNodes = [...new Set(endpoints.map(({ nodeName }) => nodeName))]
-  const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
   const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, slices, name))]
   const steps = explainPacket(trace).steps ?? []
   const dnatPackets = traces
@@ -73,6 +65,37 @@ export function simulateServiceRules(
     (spec[policyField] === 'Local' ? localPolicyHop(simulation, policyField, { node, isNodeKnown }) : undefined) ??
     forwardingHop(simulation, port, trace)
   return { hop, reachedEndpoints: reachedEndpoints.length > 0 ? reachedEndpoints : endpoints, isSnat }
+}
+
+/** The nodes whose rules are simulated. */
+interface NodeChoice {
+  readonly node: string | undefined
+  /** True if enough is known about the nodes to simulate a Local traffic policy. */
+  readonly isNodeKnown: boolean
+  /** The other nodes to which a load balancer may send the packet. */
+  readonly furtherNodes: readonly (string | undefined)[]
+}
+
+function chooseNodes(
+  context: ExplainContext,
+  call: ServiceCall,
+  endpoints: readonly ServiceEndpoint[],
+  isPolicyLocal: boolean,
+): NodeChoice {
+  const { from, via } = call
+  const entryNode = entryNodeOf(context, call)
+  // An external load balancer chooses the node, so assume one that has an endpoint.
+  const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
+  const node = isNodeChosenByBalancer ? endpoints[0]?.nodeName : entryNode
+  // A Local traffic policy is simulated if the caller names the node, or if both the packet's node and the nodes of all
+  // endpoints are known.
+  const isNodeKnown =
+    call.node !== undefined || (node !== undefined && endpoints.every(({ nodeName }) => nodeName !== undefined))
+  // With the Local policy, the load balancer's health checks select every node that has an endpoint.
+  const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && isPolicyLocal
+  const endpointNodes = [...new Set(endpoints.map(({ nodeName }) => nodeName))]
+  const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
+  return { node, isNodeKnown, furtherNodes }
 }
 
 /** Returns the name of the node that the packet reaches first, if it is known. */
@@ -194,9 +217,10 @@ function traceService(
   const clusterIp = parseIp(service.spec?.clusterIP ?? '')
   const family = call.ip?.family ?? clusterIp?.family ?? 4
   const documentationIp = (host: number): Ip => parseIp(family === 4 ? `192.0.2.${host}` : `2001:db8::${host}`) as Ip
-  const destination = call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? documentationIp(254)
+  const destination =
+    call.ip ?? (via === 'clusterIP' ? clusterIp : undefined) ?? documentationIp(placeholderHosts.destination)
   const podIp = from.kind === 'pod' ? from.pod.addresses.find((ip) => ip.family === family) : undefined
-  const source = podIp ?? (from.ip?.family === family ? from.ip : documentationIp(99))
+  const source = podIp ?? (from.ip?.family === family ? from.ip : documentationIp(placeholderHosts.client))
   const isSourceAssumed = from.kind === 'pod' && from.pod.isAddressAssumed
   const isSourceKnown = from.ip !== undefined && !isSourceAssumed
   // Disable the settings that cannot be simulated: Local policies on an unknown node, and source ranges for an unknown
@@ -210,7 +234,9 @@ function traceService(
   const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
   // kube-proxy recognizes Pod traffic by the cluster CIDR. Use a single address as that CIDR: an unrelated one if the
   // client is given as a plain address, and otherwise the client's own.
-  const clusterCidrs = [`${(from.kind === 'address' ? documentationIp(253) : source).text}/${familyBits(family)}`]
+  const clusterCidrs = [
+    `${(from.kind === 'address' ? documentationIp(placeholderHosts.unrelatedPod) : source).text}/${familyBits(family)}`,
+  ]
   const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
   const isNodePort = via === 'nodePort'
   const packet = {

@@ -1,6 +1,5 @@
 // Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`. Called from
-// gateway-hop.ts. The result is a `StepPlan`: hops (the reported steps, built by `passingHop`, `failingHop` or `unknownHop`) and the
-// steps still to run. `continueUnlessFailed` continues unless a hop has failed, and `forkAlternatives` follows alternatives.
+// gateway-hop.ts. The result is a `StepPlan`: the reported results (*hops*), and the steps still to run.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -11,11 +10,11 @@ import type { ExplainContext } from './explain-context.ts'
 import {
   checkListener,
   checkRouteAttachment,
-  checkRouteStatus,
   checkVendorPolicies,
   noListenerHop,
   type ParentGateway,
 } from './gateway-checks.ts'
+import { checkRouteStatus } from './gateway-status.ts'
 import { continueUnlessFailed, failingHop, type Hop, passingHop, unknownHop } from './hop.ts'
 import { forkAlternatives, type StepPlan } from './plan.ts'
 import { planRouteBackends, printBackendRefs } from './route-backends.ts'
@@ -90,7 +89,7 @@ function throughRoute(
 ): StepPlan {
   const object = parent.gateway.ref
   const backends = printBackendRefs(route.object.spec?.rules?.flatMap(({ backendRefs = [] }) => backendRefs))
-  // `isMissingFromInput` means that the Gateway is not in the input, so its real listeners are not known.
+  // The real listeners of a Gateway that is not in the input are not known.
   const parentName = parent.isMissingFromInput
     ? printRef(object)
     : `listener ${listener.object.name} of ${printRef(object)}`
@@ -106,7 +105,7 @@ function throughRoute(
 
 /**
  * Explains why the listener has no route for the connection. If a route was meant for it but did not attach, reports
- * that route. Otherwise the result is a failure only if the input has all routes of the kind (`inputHasAll`).
+ * that route. Otherwise the result is a failure only if the input has all routes of the kind.
  */
 function noRouteHop(
   context: ExplainContext,

@@ -6,7 +6,8 @@ import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Credential } from './client.ts'
 import { findControllerServices } from './controller-pods.ts'
-import { type ExplainContext, findPortByNumber } from './explain-context.ts'
+import type { ExplainContext } from './explain-context.ts'
+import { findPortByNumber } from './service-addresses.ts'
 
 /** A connection, with the HTTP request that it carries or may carry. `host` does not include a port. */
 export interface WebRequest extends SimulatedRequest {
@@ -60,9 +61,7 @@ export interface BackendReference {
   readonly protocol?: string
 }
 
-/**
- * Returns a Service that selects the controller's `pods` and exposes `port`, preferring one of type LoadBalancer.
- */
+/** Returns a Service that selects the controller's `pods` and exposes `port`, preferring one of type LoadBalancer. */
 export function findFrontingService(
   context: ExplainContext,
   pods: readonly KnownPod[],

@@ -1,10 +1,12 @@
 // Lists the assumptions behind a `reaches` verdict of `explain`, each with a command that checks it. The verdict only
 // means that the configuration allows the connection: manifests cannot show, for example, that a process listens on the
 // port.
+
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import type { Arrival, Assumption, Diagnosis } from '../engine/hop.ts'
-import { parseConnectionTarget, type Question, resolveClients } from '../engine/read-question.ts'
+import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import { resolveClients } from '../engine/resolve-clients.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { quoteShellArg } from '../report/escape.ts'
 
@@ -24,7 +26,7 @@ export function listAssumptions(
   // `request` is set if the destination is a URL, and `isServiceReference` if it is `svc/NAME`.
   const { request, host, ip, port, isServiceReference, protocol = 'TCP' } = parseConnectionTarget(question)
   const clients = resolveClients(context, question)
-  // If `resolveClients` cannot find the client's Pods, it returns an error report, recognized by its `stage` property.
+  // If `resolveClients` cannot find the client's Pods, it returns a hop, recognized by its `stage` property.
   const client = 'stage' in clients ? undefined : clients[0]
   const commandOnClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? printKubectlExec(client.pod.ref, ...args) : printShellCommand(...args)

@@ -3,20 +3,25 @@
 // The command line uses them to write a repository's first tests.
 //
 // `explain` simulates one request and returns a `Diagnosis`: a verdict, and the steps of the connection (`hops`). A hop
-// that filters by client address lists its source `ranges`. A client is `admittedClient` if its request is routed to a
+// that filters by client address lists its source `ranges`. A client is *admitted* if its request is routed to a
 // Service.
 
 import { printRef } from '@kubewire/kube-model'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
-import { boundaryAddresses, sampleAddressesForCidrs, uniqueByJsonKey } from '../diff/samples/clients.ts'
-import { sampleInternetAddress, samplePrivateAddresses } from '../engine/client.ts'
+import { uniqueByJsonKey } from '../diff/samples/clients.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
-import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
+import { decidingHop, routedServices } from '../engine/hop.ts'
 import { listPublications } from '../engine/publications.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
-import { explainVerdict } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
+import {
+  type ClientResult,
+  createExplainFrom,
+  explainAtRangeBoundaries,
+  explainFromSampleClients,
+  isDenied,
+} from './sample-clients.ts'
 
 /** The assertions for a scenario file, and the URLs that they do not cover. */
 export interface CurrentAssertions {
@@ -31,43 +36,18 @@ export interface CurrentAssertions {
   readonly uncoveredUrlNotes: string[]
 }
 
-/** The result of one request from one client. */
-interface ClientResult {
-  /** The client's address, or `''` for an unspecified client outside the cluster. */
-  readonly from: string
-  readonly credentials: 'all' | 'none'
-  readonly diagnosis: Diagnosis
-}
-
-/** Runs `explain` for one URL from each client address. By default, the clients have all credentials. */
-type ExplainFrom = (
-  clients: readonly string[],
-  credentials?: ClientResult['credentials'],
-) => Promise<readonly ClientResult[]>
-/** The source ranges that apply to a request, with one list for each hop that filters by address. */
-type RangeLists = readonly (readonly string[])[]
-
-const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict === 'fails'
-
 /** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function generateCurrentAssertions(input: Input, options: ExplainOptions): Promise<CurrentAssertions> {
   const assertions: CurrentAssertions = { connections: [], requireLogin: [], uncoveredUrlNotes: [] }
-  // A publication is an Ingress or route rule (of `owner`) with a sample request for it (`question`). An Ingress rule
-  // is listed for both HTTP and HTTPS. `isSecondaryScheme` marks the second entry, which is skipped.
+  // A publication is an Ingress or route rule (of `owner`) with a sample request for it. An Ingress rule is listed for
+  // both HTTP and HTTPS. `isSecondaryScheme` marks the second entry, which is skipped.
   const publications = listPublications(input).filter(({ isSecondaryScheme }) => !isSecondaryScheme)
   const boundaryTestedKeys = new Set<string>()
   for (const { sampleRequest, owner } of uniqueByJsonKey(publications, (one) => one.sampleRequest)) {
     const { request } = parseConnectionTarget(sampleRequest)
     // A destination that is not a URL has no HTTP request.
     if (request === undefined) continue
-    const explainFrom: ExplainFrom = (clients, credentials = 'all') =>
-      Promise.all(
-        clients.map(async (from) => ({
-          from,
-          credentials,
-          diagnosis: await explainVerdict(input, { ...sampleRequest, from, credentials: [credentials] }, options),
-        })),
-      )
+    const explainFrom = createExplainFrom(input, sampleRequest, options)
     const { clientResults, rangeLists } = await explainFromSampleClients(explainFrom)
     const admittedClient = clientResults.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
     const expectations = clientExpectations(clientResults, admittedClient)
@@ -102,7 +82,7 @@ function requestFields({ to, method, headers = [] }: Question, request: Simulate
 }
 
 /**
- * Returns a client that needs authentication for the URL, preferably the `admittedClient` one, which gets past the source
+ * Returns a client that needs authentication for the URL, preferably the admitted one, which gets past the source
  * ranges. Failing that, returns a gap if no client is admitted or the need for authentication is unknown.
  */
 function checkAuthentication(
@@ -128,7 +108,7 @@ interface Expectation extends ClientResult {
   readonly expect: { readonly backend: string } | { readonly verdict: 'fails' }
 }
 
-/** Expects the backends that the `admittedClient` client reaches, and a failure for the clients that are denied. */
+/** Expects the backends that the admitted client reaches, and a failure for the clients that are denied. */
 function clientExpectations(
   clientResults: readonly ClientResult[],
   admittedClient: ClientResult | undefined,
@@ -155,44 +135,3 @@ function boundaryExpectation(clientResult: ClientResult): readonly Expectation[]
 }
 
 const expectFailure = (clientResult: ClientResult): Expectation => ({ ...clientResult, expect: { verdict: 'fails' } })
-
-/**
- * Chooses the clients for a URL, and returns their results. It starts with an external client, and adds private
- * addresses if that client fails. If these requests meet source ranges, it returns results for other clients instead:
- * sample addresses inside and outside the ranges (`sampleAddressesForCidrs`).
- */
-async function explainFromSampleClients(
-  explainFrom: ExplainFrom,
-): Promise<{ readonly clientResults: readonly ClientResult[]; readonly rangeLists: RangeLists }> {
-  // The client `''` is an unspecified one outside the cluster.
-  const outside = await explainFrom([''])
-  const initialResults =
-    outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(samplePrivateAddresses))] : outside
-  const rangeLists = initialResults.flatMap(({ diagnosis }) =>
-    diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])),
-  )
-  if (rangeLists.length === 0) return { clientResults: initialResults, rangeLists }
-  // If a request from the internet never reaches the routing stage, the load balancer is taken to be internal. Then
-  // only a private address can show that a source range denies a client.
-  const [fromInternet] = await explainFrom([sampleInternetAddress])
-  const isInternal = fromInternet?.diagnosis.hops.every(({ stage }) => stage !== 'route')
-  return {
-    clientResults: await explainFrom(
-      sampleAddressesForCidrs(isInternal ? [...rangeLists, samplePrivateAddresses] : rangeLists),
-    ),
-    rangeLists,
-  }
-}
-
-/**
- * Explains the request from the addresses at the edges of the source ranges. With nginx's `satisfy any`, credentials
- * admit every address, so if none is denied the requests are repeated without credentials.
- */
-async function explainAtRangeBoundaries(
-  explainFrom: ExplainFrom,
-  rangeLists: RangeLists,
-): Promise<readonly ClientResult[]> {
-  const addresses = boundaryAddresses(rangeLists.flat())
-  const clientResults = await explainFrom(addresses)
-  return clientResults.some(isDenied) ? clientResults : explainFrom(addresses, 'none')
-}

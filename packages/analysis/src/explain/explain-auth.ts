@@ -8,7 +8,8 @@ import { createExplainContext, type ExplainOptions } from '../engine/explain-con
 import { type Diagnosis, type Hop, unknownHop, verdictOf } from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
 import { nextStep, splitTraffic } from '../engine/plan.ts'
-import { parseConnectionTarget, type Question, resolveClients } from '../engine/read-question.ts'
+import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import { resolveClients } from '../engine/resolve-clients.ts'
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -38,13 +39,13 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
       'client Pods',
     ),
   ]
-  // The result becomes `unknownHop` if it depends on input that could not be read, or on the creation order of competing
+  // The result becomes `unknown` if it depends on input that could not be read, or on the creation order of competing
   // objects that have no creation timestamp.
   const path = accountForUnreadInput(
     context.input,
     followInEachCreationOrder(context, target.host, 'verdict', (orderContext) => runPlan(orderContext, plan)),
   )
-  // The result is also `unknownHop` if the files define a routing object on the path more than once, for example for
+  // The result is also `unknown` if the files define a routing object on the path more than once, for example for
   // staging and for production, because the definitions may differ in their authentication.
   const multiplyDefined = path
     .filter(({ stage }) => stage === 'route')
@@ -68,7 +69,7 @@ function inferAuthRequirement(hops: readonly Hop[]): AuthCheckResult['authentica
   const atController = hops.filter(({ stage }) => stage === 'route')
   if (atController.some(({ verdict, needsLogin }) => verdict === 'fails' && needsLogin)) return 'required'
   if (verdictOf(hops) === 'reaches') return 'absent'
-  // An `unknownHop` verdict that is due only to source ranges does not affect whether authentication is required.
+  // An `unknown` verdict that is due only to source ranges does not affect whether authentication is required.
   const isDecided = ({ verdict, ranges, needsLogin }: Hop): boolean =>
     verdict !== 'unknown' || (ranges !== undefined && !needsLogin)
   return atController.length > 0 && atController.every(isDecided) ? 'absent' : 'unknown'

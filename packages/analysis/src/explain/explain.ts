@@ -3,22 +3,15 @@
 // file runs the steps for each environment (a directory, such as an overlay, with its own version of the objects), and
 // adds fixes, lint notes and assumptions.
 
-import { type KubeObject, printRef } from '@kubewire/kube-model'
 import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import { combineAlternatives, type Diagnosis, type Hop } from '../engine/hop.ts'
 import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { ArgumentError } from '../errors.ts'
-import {
-  buildEnvironmentInput,
-  directoriesDefining,
-  duplicateObjectRefs,
-  printObjectRef,
-} from '../input/environments.ts'
-import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { listAssumptions } from './assumptions.ts'
 import { collectLintNotes } from './lint-notes.ts'
+import { splitIntoEnvironments } from './split-environments.ts'
 import { withVerifiedFixes } from './try-fixes.ts'
 
 /**
@@ -78,8 +71,7 @@ async function followInEachEnvironment(
   for (const input of splitIntoEnvironments(context, firstHops, hostHeader ?? host)) {
     const environmentContext = {
       ...createExplainContext(input, options, question),
-      // These are shared, so that the notes of all environments end up in one diagnosis. `unverifiedNotes` has the notes
-      // about assumptions that `--probe` can check.
+      // These are shared, so that the notes of all environments end up in one diagnosis.
       notes: context.notes,
       unverifiedNotes: context.unverifiedNotes,
     }
@@ -102,49 +94,9 @@ async function followInEachEnvironment(
   // If the environments agree, `combineAlternatives` returns the same array that one of them produced, so `===` finds
   // that environment. Otherwise the combined hops belong to none, and have no fix to verify.
   const decidingContext = environmentRuns.find((one) => one.hops === hops)?.context ?? context
-  // `reachedBackends` lists the backends that the connection reached.
   return {
     context: { ...context, reachedBackends: environmentRuns.flatMap((one) => one.context.reachedBackends) },
     decidingContext,
     hops,
   }
-}
-
-const maxEnvironments = 20
-
-/**
- * Returns the inputs of up to `maxEnvironments` environments if several directories define an object on the path or for
- * the host. Otherwise returns an empty list.
- */
-function splitIntoEnvironments({ input, notes }: ExplainContext, hops: readonly Hop[], host: string): readonly Input[] {
-  const repeated = duplicateObjectRefs(input)
-  if (repeated.size === 0) return []
-  const namesHost = (object: KubeObject): boolean =>
-    /^Ingress$|Route$/.test(object.kind ?? '') && JSON.stringify(object).includes(`"${host}"`)
-  const names = [
-    ...hops.flatMap(({ objects }) => objects.map(printRef)),
-    ...input.objects.filter(namesHost).map(printObjectRef),
-  ]
-  const relevantRepeatedNames = new Set(names.filter((name) => repeated.has(name)))
-  if (relevantRepeatedNames.size === 0) return []
-  notes.add(
-    `defined more than once: ${[...relevantRepeatedNames].join(', ')}; within one directory, the last definition is used`,
-  )
-  // Each directory is an `Input` of its own, with only the objects that it defines.
-  const definingDirectories = directoriesDefining(input, relevantRepeatedNames)
-  if (definingDirectories.length < 2) return []
-  // Prefers the directories whose Ingresses or routes name the host. If there are none, takes all, but only one for
-  // each target cluster.
-  const onePerCluster = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
-  const directoriesWithHost = definingDirectories.filter(({ objects }) => objects.some(namesHost))
-  const chosen = (directoriesWithHost.length > 0 ? directoriesWithHost : onePerCluster).slice(0, maxEnvironments)
-  notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
-  // Each environment omits the other directories that define the same objects. It keeps unrelated directories, because
-  // an Ingress, for example, may be in a directory of its own.
-  const conflictingDirectories = (one: Input): readonly Input[] =>
-    directoriesDefining(
-      input,
-      new Set(one.objects.map(printObjectRef).filter((name) => relevantRepeatedNames.has(name))),
-    )
-  return chosen.map((one) => buildEnvironmentInput(input, one, conflictingDirectories(one)))
 }

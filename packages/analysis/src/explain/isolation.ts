@@ -2,40 +2,34 @@
 // it tries every port, address and route, and does not require DNS.
 //
 // Each of these is a `NetworkPath`, whose `hops` are the steps of the connection, each with a verdict. From most to
-// least open, the verdicts are `reaches`, `partly`, `unknown` and `failingHop`. A `FlowEnd` is one end of a connection: a Pod,
-// an address, or a Pod that is not in the input (`unseen`).
+// least open, the verdicts are `reaches`, `partly`, `unknown` and `fails`. A `FlowEnd` is one end of a connection: a
+// Pod, an address, or a Pod that is not in the input (`unseen`).
 
-import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
-import { resolveServiceName } from '../engine/destination.ts'
+import { keyOf, parseIp, quoteFound, type Service } from '@kubewire/kube-model'
 import { buildDiagnosis } from '../engine/diagnosis.ts'
-import {
-  createExplainContext,
-  type ExplainContext,
-  type ExplainOptions,
-  isExternalClient,
-  peerOf,
-  printPeer,
-} from '../engine/explain-context.ts'
+import { buildEntryPoints, nextRouteStep } from '../engine/entry-points.ts'
+import { createExplainContext, type ExplainContext, type ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop, failingHop, passingHop, verdictOf } from '../engine/hop.ts'
 import { runPlan } from '../engine/hops.ts'
-import { nextStep, type StepPlan } from '../engine/plan.ts'
+import { isExternalClient, peerOf, printPeer } from '../engine/peers.ts'
+import { type EntryPoint, nextStep, type StepPlan } from '../engine/plan.ts'
 import { buildWebRequest } from '../engine/proxy-service.ts'
 import { type FollowedPath, followPublishedHost } from '../engine/publications.ts'
 import { bestByVerdict, findPublishedPaths, type NetworkPath, unknownPath } from '../engine/published-paths.ts'
-import { parseConnectionTarget, type Question, resolveClients } from '../engine/read-question.ts'
-import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service-endpoints.ts'
-import { buildEntryPoints, nextRouteStep } from '../engine/web-hops.ts'
+import { parseConnectionTarget, type Question } from '../engine/read-question.ts'
+import type { WebRequest } from '../engine/web-request.ts'
 import { ArgumentError } from '../errors.ts'
 import { duplicateObjectRefs } from '../input/environments.ts'
 import { describeHostPorts } from '../input/host-ports.ts'
 import { mayHideObjects } from '../input/input.ts'
-import { declaredPorts } from '../input/pod-index.ts'
+import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { type Source, toInput } from '../input/to-input.ts'
 import { type Direction, type FlowEnd, policyRulesOf } from '../policy/network-policy.ts'
+import { resolveDestination, resolvePeers } from './isolation-ends.ts'
 
 /**
  * Returns the diagnosis of the most open network path from a client to `svc/NAMESPACE/NAME` or a workload. The verdict
- * `failingHop` means that there is no path.
+ * `fails` means that there is no path.
  *
  * @throws ArgumentError when either end is malformed or not in the input
  */
@@ -71,61 +65,9 @@ export function explainAnyPath(
   ])
 }
 
-function resolvePeers(context: ExplainContext, name: string): readonly FlowEnd[] {
-  // `resolveClients` resolves the name in `from` and ignores `to`, so it can resolve a destination workload as well. Lift
-  // its limit on the number of Pods, because any of them may have an open path.
-  const maxPods = Number.POSITIVE_INFINITY
-  const peers = resolveClients(context, { from: name, to: '' }, maxPods)
-  // If `resolveClients` cannot find the Pods, it returns a hop (a reported step of the connection), recognized by `stage`.
-  if ('stage' in peers) throw new ArgumentError(peers.what)
-  return peers
-}
-
-/** Resolves `to` into Pods or addresses, and finds every Service that leads to one of them. */
-function resolveDestination(
-  context: ExplainContext,
-  client: FlowEnd,
-  to: string,
-): { readonly endpoints: readonly FlowEnd[]; readonly services: readonly Service[] } {
-  const [, name] = /^(?:svc|services?)\/(.*)$/.exec(to) ?? []
-  const service = name === undefined ? undefined : resolveServiceName(context, client, name, 'default').service
-  if (name !== undefined && service === undefined) throw new ArgumentError(`Service ${name} is not in the input`)
-  if (service?.spec?.type === 'ExternalName')
-    throw new ArgumentError(`Service ${name} is only a name for ${service.spec.externalName}; name what it stands for`)
-  const endpoints = service ? peersBehind(context, service) : resolvePeers(context, to)
-  const names = new Set(endpoints.map(printPeer))
-  const all = [...context.snapshot.services]
-  const selectingServices = all.filter(
-    (one) => one === service || peersBehind(context, one).some((endpoint) => names.has(printPeer(endpoint))),
-  )
-  // ExternalName Services that point to one of these Services lead there too.
-  const aliases = all.filter(({ spec }) =>
-    selectingServices.some(({ metadata }) =>
-      `${spec?.externalName}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`),
-    ),
-  )
-  return { endpoints, services: [...selectingServices, ...aliases] }
-}
-
 /**
- * Returns the Pods or addresses behind a Service. Pods that are not ready are included, because they may become ready.
- */
-function peersBehind(context: ExplainContext, service: Service): readonly FlowEnd[] {
-  const { selector = {}, ports = [] } = service.spec ?? {}
-  const selected =
-    Object.keys(selector).length === 0 ? [] : context.pods.select(refOf(service).namespace, { matchLabels: selector })
-  const endpoints =
-    selected.length > 0
-      ? selected.map(peerOf)
-      : ports
-          .flatMap((port) => findServiceEndpoints(context, knownOrInferredSlices(context, service), port))
-          .map(({ peer }) => peer)
-  return endpoints.length > 0 ? endpoints : [{ kind: 'unseen', name: `the Pods of Service ${keyOf(service)}` }]
-}
-
-/**
- * Runs a plan, which lists finished hops and the steps still to simulate (written `next(STEP, INPUT)`). Returns the
- * resulting hops, and the backends that this path alone reaches (`reachedBackends`).
+ * Runs a plan, which lists finished hops and the steps still to simulate. Returns the
+ * resulting hops, and the backends that this path alone reaches.
  */
 function followPlan(context: ExplainContext, plan: StepPlan): FollowedPath {
   const pathContext: ExplainContext = { ...context, reachedBackends: [] }
@@ -201,8 +143,8 @@ function servicePaths(context: ExplainContext, from: FlowEnd, service: Service):
       ...followPlan(context, [nextStep('service', { from, service, port, protocol, ...address })]),
     })),
   )
-  // Any client can send a request to the host of an Ingress or route (`followPublishedHost`). A client inside the cluster
-  // can also send it directly to the controller's Pods. The port `''` selects all of the Service's ports.
+  // Any client can send a request to the host of an Ingress or route (`followPublishedHost`). A client inside the
+  // cluster can also send it directly to the controller's Pods. The port `''` selects all of the Service's ports.
   const senders = isExternalClient(context, from) ? [followPublishedHost] : [followPublishedHost, throughControllerPods]
   const published = senders.flatMap((send) =>
     findPublishedPaths(context, service, '', (question) => send(context, from, question)),
@@ -227,14 +169,25 @@ function throughControllerPods(context: ExplainContext, from: FlowEnd, question:
   const rank = Math.min(...entryPoints.map((one) => one.hostMatchRank))
   const paths = entryPoints
     .filter((one) => one.hostMatchRank === rank)
-    .flatMap((entryPoint) =>
-      (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
-        const controller: FlowEnd = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
-        const hops = bestByVerdict(portPaths(context, from, controller, bothDirections))?.hops ?? []
-        return followPlan(context, [...hops, nextRouteStep(entryPoint, pod, request)])
-      }),
-    )
+    .flatMap((entryPoint) => {
+      // `undefined` represents a controller that is not in the input.
+      const pods = entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]
+      return pods.map((pod) => throughControllerPod(context, from, entryPoint, pod, request))
+    })
   return bestByVerdict(paths) ?? followPublishedHost(context, from, question)
+}
+
+/** Follows the most open path to one controller Pod, and then the routes of its Ingress class or Gateway. */
+function throughControllerPod(
+  context: ExplainContext,
+  from: FlowEnd,
+  entryPoint: EntryPoint,
+  pod: KnownPod | undefined,
+  request: WebRequest,
+): FollowedPath {
+  const controller: FlowEnd = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
+  const hops = bestByVerdict(portPaths(context, from, controller, bothDirections))?.hops ?? []
+  return followPlan(context, [...hops, nextRouteStep(entryPoint, pod, request)])
 }
 
 /**

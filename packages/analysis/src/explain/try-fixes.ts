@@ -18,7 +18,7 @@ import type { Input } from '../input/input.ts'
 import { clusterInput, toInput } from '../input/to-input.ts'
 
 /**
- * Sets the `fix` of each hop (one step of the connection) to the first of its candidate `candidateFixes` that passes
+ * Sets the `fix` of each hop (one step of the connection) to the first of its `candidateFixes` that passes
  * verification. If none does, uses the first candidate, prefixed with the reason why it failed.
  */
 export async function withVerifiedFixes(

@@ -61,7 +61,7 @@ export const allowsWholeIpFamily = (
 
 /** Which clients can reach the routes of a Gateway. An empty list imposes no restriction. */
 interface GatewayAccess extends LoadBalancerScope {
-  /** The allowed source ranges from the Gateway's annotations and parameters, other than those in `allowed`. */
+  /** The allowed source ranges from the Gateway's annotations and parameters, other than those in `nginxAllowlist`. */
   readonly loadBalancerRanges: readonly string[]
   /** The allowlist in the Gateway's own parameters, which nginx applies. `nginxDenylist` is the denylist there. */
   readonly nginxAllowlist: readonly string[]
@@ -87,7 +87,7 @@ export function inferGatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
   const classParametersRef = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
-  // Separate the Gateway's own allowlist from its other parameters, so that it is in `allowed` but not in `ranges`.
+  // Separate the Gateway's own allowlist from its other parameters, so that it stays out of `loadBalancerRanges`.
   const {
     'whitelist-source-range': whitelist,
     'allowlist-source-range': allowed = whitelist,

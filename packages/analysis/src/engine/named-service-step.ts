@@ -1,0 +1,80 @@
+// The step of `explain` for a destination that names a Service, such as `svc/shop/web:80`. It finds the Service and
+// port, and chooses the address that the client (`from`) would use.
+//
+// A step returns a `StepPlan`: its results (*hops*, each with a verdict such as `fails`), and the steps to run next.
+
+import { keyOf, type Service } from '@kubewire/kube-model'
+import { findObjectWithClosestName } from '@kubewire/kube-model/internal'
+import { ArgumentError } from '../errors.ts'
+import type { FlowEnd } from '../policy/network-policy.ts'
+import { type ExplainContext, missingObjectHop } from './explain-context.ts'
+import { isNodePeer } from './peers.ts'
+import type { ServiceCall, StepInputs, StepPlan } from './plan.ts'
+import { planServiceCall } from './proxy-service.ts'
+
+/**
+ * Handles the destination `svc/NAMESPACE/NAME:PORT`. Pods and nodes use the cluster IP; other clients use the load
+ * balancer or node port, if the Service has one.
+ */
+export function runNamedServiceStep(
+  context: ExplainContext,
+  { from, target, namespace: defaultNamespace }: StepInputs['namedService'],
+): StepPlan {
+  const { host, port, protocol } = target
+  const { name, namespace, service } = resolveServiceName(context, from, host, defaultNamespace)
+  if (service === undefined) {
+    const closest = findObjectWithClosestName([...context.snapshot.services], name, namespace)
+    return [
+      missingObjectHop(
+        context,
+        'service',
+        { kind: 'Service', namespace, name },
+        { fix: closest ? `use svc/${keyOf(closest)}` : 'create the Service, or correct the name' },
+        closest ? `; there is Service ${keyOf(closest)}` : '',
+      ),
+    ]
+  }
+  const { ports = [], type } = service.spec ?? {}
+  const servicePort = ports.find((one) => {
+    const matchesPort = port === '' || one.name === port || String(one.port) === port
+    const matchesProtocol = protocol === undefined || protocol === (one.protocol ?? 'TCP')
+    return matchesPort && matchesProtocol
+  })
+  if (servicePort === undefined && !/^\d+$/.test(port))
+    throw new ArgumentError(`Service ${keyOf(service)} has no port ${port}`)
+  const hasClusterIpAccess = from.kind !== 'address' || isNodePeer(context, from)
+  const via = hasClusterIpAccess ? 'clusterIP' : externalAddressKind(type)
+  return planServiceCall(context, target, {
+    from,
+    service,
+    port: servicePort?.port ?? Number(port),
+    protocol: protocol ?? servicePort?.protocol ?? 'TCP',
+    via,
+  })
+}
+
+function externalAddressKind(serviceType: string | undefined): ServiceCall['via'] {
+  if (serviceType === 'LoadBalancer') return 'loadBalancer'
+  return serviceType === 'NodePort' ? 'nodePort' : 'clusterIP'
+}
+
+/**
+ * Resolves `[NAMESPACE/]NAME` to a Service. Without a namespace, tries the client Pod's namespace (`defaultNamespace`
+ * for other clients), and then the only Service of that name in any namespace.
+ */
+export function resolveServiceName(
+  { snapshot }: ExplainContext,
+  from: FlowEnd,
+  text: string,
+  defaultNamespace: string,
+): { readonly name: string; readonly namespace: string; readonly service: Service | undefined } {
+  const [name = '', explicitNamespace] = text.split('/').reverse()
+  const namespace = explicitNamespace ?? (from.kind === 'pod' ? from.pod.namespace : defaultNamespace)
+  const sameName =
+    explicitNamespace === undefined ? [...snapshot.services].filter(({ metadata }) => metadata?.name === name) : []
+  return {
+    name,
+    namespace,
+    service: snapshot.services.get(name, namespace) ?? (sameName.length === 1 ? sameName[0] : undefined),
+  }
+}
