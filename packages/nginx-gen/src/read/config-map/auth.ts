@@ -28,11 +28,10 @@ export interface AuthSettings {
 }
 
 /**
- * The definition of each key: `plain(parser, default, description)`, wrapped in these markers:
- * - `accessNeutral`: changing the key cannot affect which requests are allowed.
- * - `simulatedByDiff`: it can affect that, and the command `kubewire diff` shows the effect by simulating requests.
- * - `notSimulatedByDiff`: it can affect that, but `kubewire diff` cannot show the effect.
- * - `protective`: it restricts access, so an invalid value does not fall back to the default.
+ * Each key is written as `defineSetting(parser, default, description)`. The outer wrapper says whether changing the key
+ * can affect which requests are allowed: `accessNeutral` if not, and otherwise `simulatedByDiff` or
+ * `notSimulatedByDiff`, depending on whether the command `kubewire diff` can show the effect. `protective` marks a key
+ * that restricts access, so that an invalid value does not simply fall back to the default.
  */
 export const authSettings: SettingTable<AuthSettings> = {
   'global-auth-url': simulatedByDiff(

@@ -33,11 +33,12 @@ const gzipOnDirectives = [
 ]
 
 /**
- * The definition of each key:
- * - `plain(parser, default, description)` defines a key that renders no directive itself.
- * - `needs(module, parser, default, description)` does the same for a key that needs an optional nginx module.
- * - `accessNeutral` marks a key that cannot affect access control, so the command `kubewire diff` need not compare it.
- * - `use-gzip` is written out in full, because it renders `gzipOnDirectives` in the `http` block. `fallback` is its default.
+ * Most keys are written as `defineSetting(parser, default, description)`. `defineModuleSetting` first names the nginx
+ * module that the key needs. `accessNeutral` tells the command `kubewire diff` that a key cannot affect which requests
+ * are allowed.
+ *
+ * In a definition that is written out, `value` is the parser, `fallback` the default, and `place` the nginx context for
+ * the result of `render`.
  */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
@@ -79,8 +80,8 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
 }
 
 /**
- * Renders the directives of the enabled compression methods, except those in `gzipOnDirectives`, which the definition of
- * `use-gzip` renders.
+ * Renders the directives of the enabled compression methods, except those in `gzipOnDirectives`, which the definition
+ * of `use-gzip` renders.
  */
 export function renderCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
   return [...renderGzip(settings), ...(modules.brotli ? renderBrotli(settings) : [])]

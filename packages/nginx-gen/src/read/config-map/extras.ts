@@ -59,14 +59,13 @@ const modsecurityRules: ValueParser<string> = {
 const decimal = textMatching(/^[0-9]*\.?[0-9]+$/, 'a number')
 
 /**
- * Defines each key as `plain(parser, default, description)`, or as `needs(module, parser, default, description)` if it
- * has no effect without an optional nginx module. The wrappers around a definition mean:
+ * Most keys are written as `defineSetting(parser, default, description)`. `defineModuleSetting` first names the nginx
+ * module that the key needs.
  *
- * - `accessNeutral`: a change cannot affect which requests are allowed.
- * - `simulatedByDiff`: it can, and the command `kubewire diff` shows the effect.
- * - `notSimulatedByDiff`: it can, but `kubewire diff` cannot show the effect.
- * - `protective`: the key restricts access, so if its value becomes invalid, a running controller keeps the last valid
- *   one instead of using the default.
+ * The outer wrapper says whether changing the key can affect which requests are allowed: `accessNeutral` if not, and
+ * otherwise `simulatedByDiff` or `notSimulatedByDiff`, depending on whether the command `kubewire diff` can show the
+ * effect. `protective` marks a key that restricts access, so that an invalid value does not simply fall back to the
+ * default.
  */
 export const extraSettings: SettingTable<ExtraSettings> = {
   'proxy-stream-timeout': accessNeutral(defineSetting(nginxTime, '600s', 'how long a TCP or UDP session may idle')),

@@ -36,14 +36,12 @@ export interface HeaderSettings {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. Other code applies such a key. A key
- * with `render` produces its own directives, in the nginx context `place`; `flagDirectiveSetting` does so for an on/off directive.
+ * Most keys are written as `defineSetting(parser, default, description)`. In a definition that is written out, `value`
+ * is the parser, `fallback` the default, and `place` the nginx context for the result of `render`.
  *
- * - `accessNeutral` marks a key that cannot affect which requests are allowed.
- * - `notSimulatedByDiff` marks one that can, but whose effect the request simulator of `kubewire diff` cannot show.
- * - `protective` marks one that restricts access. If it gets an invalid value, a running controller keeps the last good
- *   one instead of using the default.
- * - `lenientListSetting` drops the invalid items of a comma-separated list. `allowListSetting` does too, and is protective.
+ * `accessNeutral` marks a key that cannot affect which requests are allowed, and `notSimulatedByDiff` one that can, in
+ * a way that the command `kubewire diff` cannot show. `protective` marks a key that restricts access, so that an
+ * invalid value does not simply fall back to the default.
  */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulatedByDiff(defineSetting(namespacedName, '', 'ConfigMap of headers for every response')),

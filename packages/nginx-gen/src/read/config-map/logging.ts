@@ -38,9 +38,8 @@ const defaultHttpLogFormat = [
 ].join(' ')
 
 /**
- * The definition of each key, as `plain(parser, default, description)`. The parser `flag` reads a boolean, and
- * `textOf(regex, expected)` reads text that matches the regex. `accessNeutral` records that changing the key cannot affect
- * which requests are allowed or denied.
+ * Each key is written as `defineSetting(parser, default, description)`. `accessNeutral` tells the command `kubewire
+ * diff` that a key cannot affect which requests are allowed.
  */
 export const loggingSettings: SettingTable<LoggingSettings> = {
   'disable-access-log': accessNeutral(defineSetting(flag, false, 'logs no requests at all')),

@@ -93,18 +93,13 @@ const errorPageStatusCode: ValueParser<number> = {
 const onOffIgnoringCase = oneOf(['on', 'off'], { ignoreCase: true })
 
 /**
- * The definition of each key. These helpers give its parser, default and description:
+ * Most keys are written as `defineSetting(parser, default, description)`. `numberDirectiveSetting(directive, default,
+ * unit, description)` also renders the value as that nginx directive; the unit `''` means a bare number. Some keys then
+ * override its parser (`value`) or its `render`.
  *
- * - `plain(parser, default, description)` defines a key that other code reads.
- * - `numberAs(directive, default, unit, description)` and `textAs(directive, parser, default, description)` also render
- *   the value as that nginx directive.
- * - `lenientListSetting` is like `defineSetting` for a comma-separated list, whose valid items apply even if others are invalid.
- *
- * A wrapper sets the key's `access` field for `kubewire diff`, which reports how a change affects who is admitted:
- *
- * - `accessNeutral`: the key cannot affect access.
- * - `simulatedByDiff`: it can, and the requests that `kubewire diff` simulates show the effect.
- * - `notSimulatedByDiff`: it can, but no simulated request shows the effect.
+ * The outer wrapper says whether changing the key can affect which requests are allowed: `accessNeutral` if not, and
+ * otherwise `simulatedByDiff` or `notSimulatedByDiff`, depending on whether the command `kubewire diff` can show the
+ * effect.
  */
 export const proxySettings: SettingTable<ProxySettings> = {
   'http-redirect-code': accessNeutral(

@@ -43,12 +43,12 @@ const userAgentOrReferer: ValueParser<string> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. Every key can affect access.
+ * Most keys are written as `defineSetting(parser, default, description)`. Every key can affect access.
+ * `simulatedByDiff` or `notSimulatedByDiff` says whether the command `kubewire diff` can show the effect. `protective`
+ * marks a key that restricts access, so that an invalid value does not simply fall back to the default.
  *
- * - `simulatedByDiff`: `kubewire diff`, which previews a change by simulating requests, can show the key's effect. With
- *   `notSimulatedByDiff`, it cannot.
- * - `protective`: the key restricts access, so if its value is invalid, a running controller keeps the last good one.
- * - `denyListSetting`, `allowListSetting`: a list whose invalid items are dropped. The lists below are empty by default.
+ * `denyListSetting` and `allowListSetting` define protective lists whose invalid items are dropped. The lists below are
+ * empty by default.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulatedByDiff(

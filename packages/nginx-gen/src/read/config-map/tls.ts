@@ -55,15 +55,13 @@ const sessionCacheSize: ValueParser<string> = {
 }
 
 /**
- * The definition of each key. `plain(parser, default, description)` only parses the value, and leaves its use to other
- * modules. `flagDirectiveSetting` and `textDirectiveSetting` also render it as the named directive. In a definition that is written out, `value` is
- * the parser, `fallback` the default, and `place` the nginx context for the result of `render`.
+ * Most keys are written as `defineSetting(parser, default, description)`. The `…DirectiveSetting` helpers also render
+ * the value as the named nginx directive. In a definition that is written out, `value` is the parser, `fallback` the
+ * default, and `place` the nginx context for the result of `render`.
  *
- * A wrapper, or the field `access`, classifies each key for `kubewire diff`, which previews a change:
- *
- * - `accessNeutral`: the key cannot affect which clients are admitted.
- * - `simulatedByDiff`: it can, and `kubewire diff` shows the effect.
- * - `notSimulatedByDiff`: it can, but `kubewire diff` cannot show the effect.
+ * The outer wrapper says whether changing the key can affect which requests are allowed: `accessNeutral` if not, and
+ * otherwise `simulatedByDiff` or `notSimulatedByDiff`, depending on whether the command `kubewire diff` can show the
+ * effect.
  */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {

@@ -84,17 +84,13 @@ const sharedDict: ValueParser<SharedDict> = {
 }
 
 /**
- * The definition of each key: its parser (`value`), its default (`fallback`) and its description (`summary`). A key
- * with `render` becomes a directive in the nginx context `place`. These helpers build the definitions:
+ * Most keys are written as `defineSetting(parser, default, description)`. `numberDirectiveSetting(directive, default,
+ * unit, description)` also renders the value as that nginx directive; the unit `''` means a bare number. The directive
+ * goes into the `http` block, unless a last argument names another nginx context. In a definition that is written out,
+ * `value` is the parser, `fallback` the default, and `place` the nginx context for the result of `render`.
  *
- * - `plain(parser, default, description)` has no directive of its own. Other code reads the value, if it is used.
- * - `numberAs(directive, default, unit, description)`, `flagDirectiveSetting` and `textDirectiveSetting` render that directive, in the `http` block
- *   unless a last argument names another context.
- * - `lenientListSetting` and `allowListSetting` parse a comma-separated list, and drop its invalid items.
- *
- * `access` says whether a key can affect which requests are allowed. `accessNeutral` marks one that cannot. `notSimulatedByDiff`
- * marks one that can, but whose effect is not shown by `kubewire diff`, the command that compares two sets of
- * manifests.
+ * `accessNeutral` (or `access: 'harmless'`) marks a key that cannot affect which requests are allowed, and
+ * `notSimulatedByDiff` one that can, in a way that the command `kubewire diff` cannot show.
  */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': accessNeutral(defineSetting(flag, true, 'offers HTTP/2 over TLS')),

@@ -1,7 +1,7 @@
 // Encodes and decodes the DNS names that nginx sends to the controller. nginx asks the controller to resolve host
 // names that users choose, such as that of an `auth-url`, so that the controller can reject forbidden addresses such as
 // loopback (policy.ts). That decision also needs the port and the purpose, so the query name includes them:
-// `HOST_.PORT.USE.NAMESPACE.destination.invalid`, such as `login.example.org_.443.auth.shop.destination.invalid`.
+// `HOST_.PORT.PURPOSE.NAMESPACE.destination.invalid`, such as `login.example.org_.443.auth.shop.destination.invalid`.
 
 import { type ConfigNode, directive } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
@@ -33,9 +33,10 @@ export function encodeDestinationName(
 
 /** Parses a name that `encodeDestinationName` built. Returns `undefined` for any other name. */
 export function parseDestinationName(name: string): DestinationQuery | undefined {
-  const [, host, port, use, namespace = ''] =
+  const [, host, port, purpose, namespace = ''] =
     /^(.+)_\.(\d{1,5})\.(endpoint|mirror|auth)\.([^.]+)\.destination\.invalid$/.exec(name.toLowerCase()) ?? []
-  return host === undefined ? undefined : { host, port: Number(port), purpose: use as DestinationPurpose, namespace }
+  if (host === undefined) return undefined
+  return { host, port: Number(port), purpose: purpose as DestinationPurpose, namespace }
 }
 
 /**

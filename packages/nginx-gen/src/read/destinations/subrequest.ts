@@ -109,24 +109,30 @@ const urlCharactersPattern = '[^\\x00-\\x20\\x7f]*'
 
 /**
  * Returns `map` entries that replace the URL's host with a name under `destination.invalid`. That name encodes the
- * host, port, use and namespace for the controller, which resolves it (see query-name.ts).
+ * host, port, purpose and namespace for the controller, which resolves it. For an Ingress in the namespace `shop`:
+ *
+ * - before: `https://login.example.org/check`
+ * - after: `https://login.example.org_.443.auth.shop.destination.invalid:443/check`
  */
 function resolverUrlEntries(purpose: Subrequest['purpose']): readonly ConfigNode[] {
-  // `$1` to `$4` are the scheme, host, port and path. The `portPattern` `()` keeps that numbering if there is no port.
+  // The regex captures the scheme as `$1`, the host as `$2`, the port as `$3` and the path as `$4`.
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
     directive(
       `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlCharactersPattern}|)\\z`,
       interpolated(`$1://${encodeDestinationName('$2', port, purpose, '$namespace')}:${port}$4`),
     )
-  return [entry('http', '()', '80'), entry('https', '()', '443'), entry('https?', ':(\\d{1,5})', '$3')]
+  // Without a port, an empty group keeps the path in `$4`.
+  const noPort = '()'
+  const explicitPort = ':(\\d{1,5})'
+  return [entry('http', noPort, '80'), entry('https', noPort, '443'), entry('https?', explicitPort, '$3')]
 }
 
 /**
  * Renders checks that return 400 if a variable in a header contains a line break or NUL. nginx decodes `$uri`,
  * `$remote_user` and others, and does not escape them in a header.
  */
-function renderHeaderInjectionCheck(headers: readonly string[]): readonly ConfigNode[] {
-  const names = headers.flatMap((text) => [...text.matchAll(/\$\{?([a-z_]\w*)/gi)].map(([, name = '']) => name))
+function renderHeaderInjectionCheck(headerValues: readonly string[]): readonly ConfigNode[] {
+  const names = headerValues.flatMap((text) => [...text.matchAll(/\$\{?([a-z_]\w*)/gi)].map(([, name = '']) => name))
   return [...new Set(names)]
     .filter((name) => !singleLineVariable.test(name))
     .map((name) => block('if', [`$${name}`, '~', regex('[\\x00\\r\\n]')], [directive('return', 400)]))

@@ -5,6 +5,13 @@
 // - `routes`: `static` puts hosts and paths in nginx.conf, and `data` puts them in a routing table that Lua reads.
 // - `routeData`: whether that table also has the settings of each route, such as timeouts.
 // - `extraFamilies`: the groups of annotations that a user's plug-in (an extension) adds.
+//
+// | balancing | routes | routeData, and no extraFamilies | form            |
+// | --------- | ------ | ------------------------------- | --------------- |
+// | static    | any    | any                             | `without-lua`   |
+// | dynamic   | static | any                             | `server-blocks` |
+// | dynamic   | data   | no                              | `routed`        |
+// | dynamic   | data   | yes                             | `route-data`    |
 
 import type { ControllerOptions } from './controller-options.ts'
 
@@ -37,8 +44,7 @@ export function chooseConfigForm(
 
 /** Reports whether the configuration uses Lua, as every form except `without-lua` does. */
 export function hasLua(options: FormOptions): boolean {
-  // Either value of `routes` gives the same answer here.
-  return chooseConfigForm(options, 'static') !== 'without-lua'
+  return options.balancing !== 'static'
 }
 
 /** Reports whether a form keeps hosts and paths in the Lua routing table. */
