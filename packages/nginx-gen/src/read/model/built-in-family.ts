@@ -52,7 +52,7 @@ export interface BuiltInFamily<V> extends Family<V> {
   /**
    * Returns the protections that the value gives a rule. `kubewire diff` reports a change that removes or weakens one.
    */
-  protections(value: V, rule: ProtectionContext): Partial<Protections>
+  protections(value: V, context: ProtectionContext): Partial<Protections>
   /**
    * Returns the settings that the family's `render` method leaves out of nginx.conf in this context, because Lua
    * applies them to each request from the routing table in nginx's shared memory.

@@ -1,6 +1,6 @@
-// The Gateway API part of the model, with helpers for the names and keys in it. read/translate/gateway.ts builds it,
-// and generate/ renders it. The backends, certificates and files of Gateways are in the same `Model` lists as those of
-// Ingresses.
+// The types of the Gateway API part of the model, the data from which nginx.conf is rendered. read/translate/gateway.ts
+// builds it, and generate/ renders it. The backends, certificates and files of Gateways are in the same `Model` lists
+// as those of Ingresses.
 //
 // A Gateway either shares the IP address and nginx ports on which the controller serves Ingresses, or has its own
 // Service and ports.
@@ -8,20 +8,22 @@
 // Routes and Gateways can use ingress-nginx annotations: an ExtensionRef filter or a `parametersRef` names a ConfigMap
 // whose keys are annotation names. `features` are the parsed values, by family (group of related annotations).
 
-import type { ConfigMap, KubeObject, ObjectRef } from '@kubewire/kube-model'
-import type {
-  GatewayReference,
-  GatewayResolution,
-  ResolvedListener,
-  ResolvedRoute,
-  ServiceBackend,
-} from '@kubewire/kube-model/gateway'
-import { hashText } from '../../language/encoding/hash.ts'
+import type { KubeObject, ObjectRef } from '@kubewire/kube-model'
+import type { GatewayResolution, ResolvedListener } from '@kubewire/kube-model/gateway'
 import type { CompressionSettings } from '../config-map/compression.ts'
 import type { FeatureValues } from './location.ts'
-import { memoizeByIdentity } from './once-per-object.ts'
 import type { StreamTarget } from './stream.ts'
-import type { ConfigFile } from './tls.ts'
+
+export {
+  explicitKeysFeature,
+  extensionRefKey,
+  gatewayBackendName,
+  isSetExplicitly,
+  parseGatewayBackendName,
+  passCertificateKey,
+  routerPortKey,
+} from './gateway-keys.ts' // MOVED
+export { anchoredRouteRegexes, anchorRegex, caBundleFile, retryableStatusCodes } from './gateway-values.ts' // MOVED
 
 /** The resolved Gateway API objects, and the nginx ports that serve them. */
 export interface GatewayModel {
@@ -64,8 +66,8 @@ export interface GatewayPort {
   /** The port on which nginx listens. `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
   /**
-   * Identifies the address and port on which the listeners are served, such as `shop/web:443` for the Gateway
-   * `shop/web`. It differs from `routerPortKey`, which is the Lua router's key for the port.
+   * The name of the address and port on which the listeners are served: `shop/web:443` for port 443 of the Gateway
+   * `shop/web`, or `http` or `https` on the address of the Ingresses.
    */
   readonly socket?: string
   /** The listeners on this port that accept traffic. */
@@ -154,85 +156,3 @@ export interface GatewayPassthrough extends Omit<GatewayStream, 'localPort'> {
  * protocol header.
  */
 export const behindPassthroughAddress = '127.0.4.43'
-
-/**
- * Returns the key by which the Lua router identifies a port: its local number, or its scheme if it is shared with the
- * Ingresses.
- */
-export function routerPortKey({ localPort, scheme }: GatewayPort): string {
-  return String(localPort ?? scheme)
-}
-
-/**
- * Returns the key in `GatewayModel.features` for a list of ExtensionRef filters, or an empty string for an empty list.
- */
-export function extensionRefKey(namespace: string | undefined, references: readonly GatewayReference[]): string {
-  return references.length === 0 ? '' : `${namespace}/${references.map(({ name }) => name).join()}`
-}
-
-/**
- * A special key in a route's `FeatureValues`. Its value lists the access-related annotations that an ExtensionRef or
- * a Gateway set explicitly.
- */
-export const explicitKeysFeature = 'given-keys'
-
-/**
- * The ExtensionRef key that sends the client's certificate to the backend. It is listed under `explicitKeysFeature` only if it
- * is true.
- */
-export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
-
-/**
- * Reports whether an ExtensionRef or a Gateway explicitly set any of these access-related annotations, rather than
- * inheriting it from the main ConfigMap.
- */
-export function isSetExplicitly(features: FeatureValues, ...names: readonly string[]): boolean {
-  return (features[explicitKeysFeature] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
-}
-
-/**
- * Returns the name of a route's backend. Kubernetes names cannot contain underscores, so it is unique to the Service
- * port.
- */
-export function gatewayBackendName({ service: { metadata }, port }: ServiceBackend): string {
-  return `${metadata?.namespace}_${metadata?.name}_${port.port}`
-}
-
-/** Returns the Service of a name that `gatewayBackendName` built, or `undefined` for the backend of an Ingress. */
-export function parseGatewayBackendName(backend: string): ObjectRef | undefined {
-  const [namespace = '', name, port] = backend.split('_')
-  return name === undefined || port === undefined ? undefined : { kind: 'Service', namespace, name }
-}
-
-/** Returns a file that concatenates the `ca.crt` of these ConfigMaps. */
-export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = memoizeByIdentity(
-  (bundles: readonly ConfigMap[]) => {
-    const content = bundles.map(({ data }) => `${data?.['ca.crt']?.trim()}\n`).join('')
-    return { name: `ca-${hashText(content)}.pem`, content, isSecret: false }
-  },
-)
-
-/** Anchors a route's regex for PCRE, so that it must match the whole value. */
-export function anchorRegex(pattern: string): string {
-  // Move a leading `(?i)` (ignore case) before the anchor, once. The migration tool ingress2gateway repeats it for a
-  // host with a canary.
-  const body = pattern.replace(/^(?:\(\?i\))+/, '')
-  const flags = pattern.startsWith('(?i)') ? '(?i)' : ''
-  return `${flags}^(?:${body})$`
-}
-
-/** The status codes on which `proxy_next_upstream` can retry. */
-export const retryableStatusCodes: readonly number[] = [403, 404, 429, 500, 502, 503, 504]
-
-/** Returns the path, header and query regexes of a route's rules, anchored as nginx receives them. */
-export function anchoredRouteRegexes(rules: ResolvedRoute['rules']): readonly string[] {
-  return rules
-    .flatMap(({ matches }) => matches)
-    .flatMap(({ pathType, path, headers, queryParams }) => [
-      { type: pathType, value: path },
-      ...headers,
-      ...queryParams,
-    ])
-    .filter(({ type }) => type === 'RegularExpression')
-    .map(({ value }) => anchorRegex(value))
-}

@@ -5,27 +5,30 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
- * The fields of an HTTP session that use the same nginx variables in every location. In the full record they follow
- * three fields that depend on the location: `@` and its access rules (see `appliedAccessChecks`), the client address, and the
- * subject of the client certificate.
+ * The fields of an HTTP session's record that use the same nginx variables in every location. They follow three fields
+ * that depend on the location:
  *
- * The first field below identifies the socket. `$kubewire_filter_login` is `external` for a Gateway API route with an
- * ExternalAuth filter. Only the last three fields can contain a tab, so a `?` marks where the query string begins.
+ * 1. `@` and the access checks that the location applies, such as `basic`
+ * 2. the client address
+ * 3. the subject of the client certificate
+ *
+ * The comments below number the other fields, and show a request for `https://shop.example.org/chat/1?v=2`. Only the
+ * last three fields can contain a tab, so a `?` marks where the query string begins.
  */
 export const requestSessionFields: readonly string[] = [
-  '$realip_remote_addr $realip_remote_port $server_addr $server_port',
-  '$scheme',
-  '$host',
-  '$request_method',
-  '$ssl_client_verify',
-  '$kubewire_filter_login',
-  '$namespace',
-  '$ingress_name',
-  '$service_name',
-  '$proxy_upstream_name',
-  '$location_path',
-  '?$args',
-  '$uri',
+  '$realip_remote_addr $realip_remote_port $server_addr $server_port', // 4. the socket: 192.0.2.7 50312 192.0.2.1 443
+  '$scheme', // 5. https
+  '$host', // 6. shop.example.org
+  '$request_method', // 7. GET
+  '$ssl_client_verify', // 8. NONE
+  '$kubewire_filter_login', // 9. `external` for a Gateway API route with an ExternalAuth filter
+  '$namespace', // 10. shop
+  '$ingress_name', // 11. web
+  '$service_name', // 12. chat
+  '$proxy_upstream_name', // 13. shop-chat-80
+  '$location_path', // 14. /chat
+  '?$args', // 15. ?v=2
+  '$uri', // 16. /chat/1
 ]
 
 interface CommonSession {
