@@ -46,9 +46,9 @@ export function restrictIngress(
   if (ingress === undefined) return undefined
   const remainder = ingressWithoutRejectedHosts(ingress, rejectedClaims, context.options.annotationsPrefix)
   if (remainder === undefined) return undefined
-  // `ingressReader` parses the changed Ingress again. The original has already been checked against `annotations-risk-level`
+  // Parse the changed Ingress again. The original has already been checked against `annotations-risk-level`
   // and `annotation-value-word-blocklist`, so those checks are skipped.
-  const skipsChecks = true
-  const reparsed = ingressReader(remainder, skipsChecks)
+  const skipsRiskChecks = true
+  const reparsed = ingressReader(remainder, skipsRiskChecks)
   return reparsed.isRejected ? undefined : reparsed
 }

@@ -24,7 +24,7 @@ export function withUniqueBackendNames(ingresses: readonly ParsedIngress[]): rea
   if (collidingBackendNames.size === 0) return ingresses
   return ingresses.map((parsed) => {
     if (!parsed.backendRefs.some(({ name = '' }) => collidingBackendNames.has(name))) return parsed
-    // `extractRuleParts` reads the Ingress's rules again, and now adds the suffix to the backend names in `collidingBackendNames`.
+    // Reading the Ingress's rules again adds the suffix to the names in `collidingBackendNames`.
     const qualified = { ...parsed, collidingBackendNames }
     return { ...qualified, ...extractRuleParts(parsed.ingress, qualified) }
   })

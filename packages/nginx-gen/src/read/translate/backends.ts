@@ -1,43 +1,32 @@
-// Builds the backends (Service ports with their endpoints) that Ingresses refer to, and refreshes their endpoints. A
-// draft is a backend that is still being built. A user of a backend is an Ingress that refers to it.
+// Builds the backends (Service ports with their endpoints) that Ingresses refer to. A draft is a backend that is still
+// being built. A user of a backend is an Ingress that refers to it.
 //
 // Several Ingresses can use one backend, but only one of them supplies its settings: the load balancing, and whether it
 // is reachable only as a canary. That Ingress is the first of these that exists:
 //
-// 1. the last Ingress that names the backend in `spec.buildDefaultBackend` (a canary counts only if all users are canaries);
+// 1. the last Ingress that names the backend in `spec.defaultBackend` (a canary counts only if all users are canaries);
 // 2. if the oldest user of the backend is a canary, a non-canary Ingress that uses it on another host or path;
 // 3. the oldest user.
 //
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
-import {
-  type IngressBackend,
-  type ObjectRef,
-  type Problem,
-  refOf,
-  type Service,
-  type ServicePort,
-} from '@kubewire/kube-model'
+import { type IngressBackend, type ObjectRef, type Problem, refOf, type Service } from '@kubewire/kube-model'
 import { balancing } from '../annotations/balancing.ts'
 import { canary } from '../annotations/canary.ts'
-import type { ControllerOptions } from '../flags/controller-options.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type Backend, type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { addAuthBackends } from './auth-backends.ts'
+import { clusterIpEndpoints, firstPortEndpoints, serviceEndpoints } from './backend-endpoints.ts'
 import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
-import {
-  collectReadyEndpoints,
-  type EndpointSliceLookup,
-  findServicePort,
-  parseExternalNameTarget,
-} from './endpoints.ts'
+import type { EndpointSliceLookup } from './endpoints.ts'
 import { defaultBackendField, portText } from './rule-parts.ts'
+
+export { externalNameTargetsOf, firstPortEndpoints, withCurrentEndpoints } from './backend-endpoints.ts' // MOVED
 
 /**
  * Returns the backends by name: first `globalDefault`, for requests that match no rule, then all that `ingresses`
- * (oldest first) refer to, then the external auth services that use `auth-keepalive`. `endpointSlicesOf` looks up the
- * EndpointSlices of a Service.
+ * (oldest first) refer to, then the external auth services that use `auth-keepalive`.
  */
 export function collectBackends(
   ingresses: readonly ParsedIngress[],
@@ -58,13 +47,14 @@ export function collectBackends(
       const defaultBackendOwner = ownerByBackendName.get(name)
       let draft = drafts.get(name)
       if (draft === undefined) {
+        // These are cases 1 to 3 of the file header. `parsed` is the oldest user, because no draft exists yet.
         const settingsSource = defaultBackendOwner ?? findNonCanaryIngress(parsed, name, ingresses) ?? parsed
         const field = defaultBackendOwner === undefined ? referenceField : defaultBackendField
         draft = buildBackendDraft(name, backend, settingsSource, context, endpointSlicesOf, field, problems)
         drafts.set(name, draft)
       }
       // The first canary that uses the backend supplies its canary rules (header, cookie and weight), unless another
-      // Ingress defines the backend through `spec.buildDefaultBackend`.
+      // Ingress defines the backend through `spec.defaultBackend`.
       const isDefaultOfOther = defaultBackendOwner !== undefined && defaultBackendOwner !== parsed
       if (parsed.isCanary && !isDefaultOfOther) draft.canary ??= featureOf(parsed.features, canary)
     }
@@ -74,14 +64,14 @@ export function collectBackends(
 }
 
 /**
- * Maps each backend named in a `spec.buildDefaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
+ * Maps each backend named in a `spec.defaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
  * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
  * (controller.go createUpstreams). A canary does not take over a backend that non-canary Ingresses use.
  */
 function defaultBackendOwners(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
   const ownerByBackendName = new Map<string, ParsedIngress>()
   for (const parsed of ingresses) {
-    // `spec.buildDefaultBackend` is always the first reference of an Ingress.
+    // `spec.defaultBackend` is always the first reference of an Ingress.
     const first = parsed.backendRefs[0]
     if (first?.name === undefined || first.field !== defaultBackendField) continue
     const { name } = first
@@ -161,36 +151,6 @@ function buildBackendDraft(
   }
 }
 
-/**
- * Returns the cluster IP as the only endpoint, for the annotation `service-upstream`. Returns `undefined` if the
- * Service has no cluster IP, or if `port` is a name that it does not define.
- */
-function clusterIpEndpoints(service: Service, port: string): readonly BackendEndpoint[] | undefined {
-  const address = service.spec?.clusterIP
-  if (address === undefined || address === '' || address === 'None') return undefined
-  if (/^[0-9]+$/.test(port)) return [{ address, port: Number(port) }]
-  const number = service.spec?.ports?.find(({ name }) => name === port)?.port
-  return number === undefined ? undefined : [{ address, port: number }]
-}
-
-/** Returns the endpoints of the Service port that an Ingress backend specifies by number or name. */
-function serviceEndpoints(
-  service: Service,
-  port: string,
-  endpointSlicesOf: EndpointSliceLookup,
-  options: ControllerOptions,
-): readonly BackendEndpoint[] {
-  const servicePort =
-    service.spec?.type === 'ExternalName' ? findExternalNamePort(service, port) : findServicePort(service, port)
-  return servicePort === undefined ? [] : portEndpoints(service, servicePort, endpointSlicesOf, options)
-}
-
-/** Finds a port of an ExternalName Service. A numeric port works even if the Service does not list it. */
-function findExternalNamePort(service: Service, port: string): ServicePort | undefined {
-  const number = Number(port)
-  return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
-}
-
 /** Converts a draft to a backend of the model. */
 export function finishBackend(draft: BackendDraft): Backend {
   const { affinity, affinityMode } = draft
@@ -204,64 +164,6 @@ export function finishBackend(draft: BackendDraft): Backend {
     canary: draft.canary,
     alternatives: draft.alternatives,
   }
-}
-
-/**
- * Returns the target of a backend whose Service is an ExternalName, even if the controller forbids that destination.
- * Returns an empty list for other backends, or if ExternalName Services are disabled.
- */
-export function externalNameTargetsOf(
-  backend: Backend,
-  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
-): readonly BackendEndpoint[] {
-  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
-  if (service?.spec?.type !== 'ExternalName' || options.disableExternalName) return []
-  if (backend.endpoints.length > 0) return backend.endpoints
-  // Gateway API backends have `servicePort`, and those of Ingress rules have `port`. A default backend has neither,
-  // and uses the Service's first port.
-  const port = backend.servicePort ?? findExternalNamePort(service, backend.port) ?? service.spec.ports?.[0]
-  return port === undefined ? [] : parseExternalNameTarget(service, port)
-}
-
-/** Returns the backend with the current endpoints of its Service. */
-export function withCurrentEndpoints(
-  backend: Backend,
-  { snapshot, options }: Pick<ReadContext, 'snapshot' | 'options'>,
-  endpointSlicesOf: EndpointSliceLookup,
-): Backend {
-  const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
-  if (service === undefined) return backend
-  // The backend of a Gateway API route has an already resolved port.
-  if (backend.servicePort !== undefined)
-    return { ...backend, endpoints: portEndpoints(service, backend.servicePort, endpointSlicesOf, options) }
-  // With `service-upstream`, the only endpoint is the cluster IP, regardless of the EndpointSlices.
-  const [first] = backend.endpoints
-  if (first !== undefined && first.address === service.spec?.clusterIP) return backend
-  return { ...backend, endpoints: serviceEndpoints(service, backend.port, endpointSlicesOf, options) }
-}
-
-/** Returns the endpoints of an already resolved Service port. */
-function portEndpoints(
-  service: Service,
-  port: ServicePort,
-  endpointSlicesOf: EndpointSliceLookup,
-  options: ControllerOptions,
-): readonly BackendEndpoint[] {
-  return service.spec?.type === 'ExternalName' && options.disableExternalName
-    ? []
-    : collectReadyEndpoints(service, port, 'TCP', endpointSlicesOf, options)
-}
-
-/** Returns the endpoints of a Service's first port, or an empty list if there is no such Service or port. */
-export function firstPortEndpoints(
-  service: Service | undefined,
-  endpointSlicesOf: EndpointSliceLookup,
-  options: ControllerOptions,
-): readonly BackendEndpoint[] {
-  const port = service?.spec?.ports?.[0]
-  return service === undefined || port === undefined
-    ? []
-    : collectReadyEndpoints(service, port, 'TCP', endpointSlicesOf, options)
 }
 
 /**

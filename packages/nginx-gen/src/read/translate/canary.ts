@@ -54,7 +54,6 @@ export function attachCanaries(
 
 /** One path of a canary Ingress, or its default backend. */
 interface CanaryPath {
-  /** The name of the canary's backend. */
   readonly canaryBackendName: string
   /** The Ingress field to name in a warning. */
   readonly field: string

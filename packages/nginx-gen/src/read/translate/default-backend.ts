@@ -11,7 +11,7 @@ import { type ErrorHandling, errorHandling, substituteBackendPrefix } from '../a
 import { hasStandbyBackends } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import { type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
-import { firstPortEndpoints } from './backends.ts'
+import { firstPortEndpoints } from './backend-endpoints.ts'
 import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
 import type { EndpointSliceLookup } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'

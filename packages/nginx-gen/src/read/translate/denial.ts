@@ -120,43 +120,66 @@ function buildDenial(
   mode: DenialMode,
   hostProtection: HostProtection | undefined,
 ): Ingress {
-  const prefix = `${context.options.annotationsPrefix}/`
   const annotationValues = controllerAnnotations(ingress, context)
   // An invalid `use-regex` value counts as true, because its author may have meant that.
   const isRegexEnabled = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
   const usesRegex = isRegexEnabled || annotationValues.has('rewrite-target')
-  // The hosts, paths and `tls` entries that are malformed or look malicious are dropped, so that the denial is not
-  // rejected.
-  const isValid = (spec: NonNullable<Ingress['spec']>): boolean =>
-    findInvalidField({ spec }, context.options) === undefined
-  const rules: NonNullable<NonNullable<Ingress['spec']>['rules']>[number][] = []
-  for (const rule of ingress.spec?.rules ?? []) {
-    const { http, ...ruleWithoutPaths } = rule
-    if (!isValid({ rules: [ruleWithoutPaths] })) continue
-    const paths = (http?.paths ?? [])
-      .map((path) => deniedPath(path, mode, usesRegex))
-      .filter((path) => isValid({ rules: [{ http: { paths: [path] } }] }))
-    rules.push({ ...rule, http: { paths } })
-  }
+  const rules = deniedRules(ingress, context, mode, usesRegex)
   // `defaultBackend` is dropped, so that a denial forwards no request to it.
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
   // An Ingress may have been rejected for the number of its certificates, so the denial then has none.
-  const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValid({ tls: [entry] }))
-  // Drop the controller's annotations, because any of them may have caused the rejection. Only `use-regex` is set
-  // again, so that the paths keep their meaning.
-  const otherAnnotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(
-    ([key]) => !key.startsWith(prefix),
-  )
+  const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValidSpec({ tls: [entry] }, context))
   const denial = {
     ...ingress,
-    metadata: {
-      ...ingress.metadata,
-      annotations: { ...Object.fromEntries(otherAnnotations), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
-    },
+    metadata: { ...ingress.metadata, annotations: denialAnnotations(ingress, context, usesRegex) },
     spec: { ...spec, rules, tls: validTls },
     [denialMarker]: { hostProtection },
   }
   return denial
+}
+
+type IngressSpec = NonNullable<Ingress['spec']>
+type IngressRule = NonNullable<IngressSpec['rules']>[number]
+
+/**
+ * Reports whether a part of a spec is neither malformed nor looks malicious. Other parts are dropped, so that the
+ * denial is not rejected too.
+ */
+function isValidSpec(spec: IngressSpec, { options }: DenialContext): boolean {
+  return findInvalidField({ spec }, options) === undefined
+}
+
+/** Returns the rules of a denial: the valid hosts of the rejected Ingress, each with its valid paths. */
+function deniedRules(
+  ingress: Ingress,
+  context: DenialContext,
+  mode: DenialMode,
+  usesRegex: boolean,
+): readonly IngressRule[] {
+  const rules: IngressRule[] = []
+  for (const rule of ingress.spec?.rules ?? []) {
+    const { http, ...ruleWithoutPaths } = rule
+    if (!isValidSpec({ rules: [ruleWithoutPaths] }, context)) continue
+    const paths = (http?.paths ?? [])
+      .map((path) => deniedPath(path, mode, usesRegex))
+      .filter((path) => isValidSpec({ rules: [{ http: { paths: [path] } }] }, context))
+    rules.push({ ...rule, http: { paths } })
+  }
+  return rules
+}
+
+/**
+ * Returns the annotations of a denial. The controller's annotations are dropped, because any of them may have caused
+ * the rejection. Only `use-regex` is set again, so that the paths keep their meaning.
+ */
+function denialAnnotations(
+  { metadata }: Ingress,
+  { options }: DenialContext,
+  usesRegex: boolean,
+): Record<string, string> {
+  const prefix = `${options.annotationsPrefix}/`
+  const otherAnnotations = Object.entries(metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
+  return { ...Object.fromEntries(otherAnnotations), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) }
 }
 
 /** Returns the path that a denial has in place of one path of the rejected Ingress. */

@@ -36,8 +36,8 @@ export interface ReadContext {
   /** The access-restricting ConfigMap keys that could not be applied. The paths that they would protect are denied. */
   readonly unappliedKeys?: readonly string[]
   /**
-   * Returns the error with which nginx rejected a Secret, ConfigMap or route regex. `key` is the `versionKey` of the
-   * object, or the anchored regex. If set, this function is used instead of the table `GatewayOptions.rejected`.
+   * Returns the error with which nginx rejected a Secret, ConfigMap or route regex. `key` is the `objectVersionKey` of
+   * the object, or the anchored regex. If set, this function is used instead of the table `GatewayOptions.rejected`.
    */
   readonly lookUpNginxError?: (key: string) => string | undefined
   /**

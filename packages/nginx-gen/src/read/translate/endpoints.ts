@@ -1,6 +1,6 @@
 // Computes the endpoints of a Service port from EndpointSlices or an ExternalName, for HTTP backends and streams.
-// Addresses that `whyDestinationForbidden` rejects are dropped, so that a Service cannot point nginx at a loopback or link-local
-// address or at the controller's own ports.
+// Addresses that `whyDestinationForbidden` rejects are dropped, so that a Service cannot point nginx at a loopback or
+// link-local address or at the controller's own ports.
 // Source: ingress-nginx 1.15 internal/ingress/controller/endpointslices.go and serviceEndpoints.
 
 import {

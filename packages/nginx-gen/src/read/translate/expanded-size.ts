@@ -17,6 +17,17 @@ const bytesPerEntry = 1024
 const includedPathBytes = 128
 /** The routing table stores a path up to three times. */
 const copiesPerPath = 3
+/**
+ * Comparing a host with a certificate costs time, not memory. It is charged against the size limit as this many bytes.
+ */
+const bytesPerCertificateComparison = 64
+
+// Rough allowances for the overhead of the parts of a Gateway API route. A factor multiplies the part's size as JSON.
+const bytesPerTarget = 512
+const bytesPerHeader = 64
+const bytesPerMirror = 128
+const matchesFactor = 2
+const externalAuthFactor = 4
 
 /** Returns the size in bytes of one location's settings, including the content that they copied from ConfigMaps. */
 export const settingsBytes: (features: FeatureValues) => number = memoizeByIdentity((features: FeatureValues) =>
@@ -41,15 +52,12 @@ export function hasTooManyCertificates({ spec }: Ingress): boolean {
   return certificateMatchingCost(spec) > resourceLimits.maxExpandedBytes
 }
 
-/**
- * Returns the cost of comparing each host that no `tls` entry lists with every certificate. This costs time rather than
- * memory, so each comparison is charged as 64 bytes against the size limit.
- */
+/** Returns the cost, in bytes, of comparing each host that no `tls` entry lists with every certificate. */
 function certificateMatchingCost(spec: Ingress['spec']): number {
   const { rules = [], tls = [] } = spec ?? {}
   const tlsHosts = new Set(tls.flatMap(({ hosts }) => hosts ?? []))
   const unlistedHosts = rules.filter(({ host = '' }) => !tlsHosts.has(host))
-  return 64 * unlistedHosts.length * tls.length
+  return bytesPerCertificateComparison * unlistedHosts.length * tls.length
 }
 
 /**
@@ -75,17 +83,20 @@ export function whyRouteTooLarge(
 
 /**
  * Estimates the bytes that rules need for each listener and hostname (`bytesPerCopy`), and for their filters, which are
- * stored only `sharedBytes`. The constants are rough allowances for the overhead of each item.
+ * stored only once (`sharedBytes`).
  */
 const bytesOfRules = memoizeByIdentity((rules: readonly ResolvedRule[]) => {
   const filters = new Set(rules.flatMap(({ targets }) => targets.map((target) => target.filters)))
   return {
-    bytesPerCopy: sum(rules, ({ matches, targets }) => 2 * byteLength(JSON.stringify(matches)) + 512 * targets.length),
+    bytesPerCopy: sum(
+      rules,
+      ({ matches, targets }) => matchesFactor * byteLength(JSON.stringify(matches)) + bytesPerTarget * targets.length,
+    ),
     sharedBytes: sum(filters, filterBytes),
   }
 })
 
-/** Estimates the stored size of one backend's filters. The numbers 64, 128 and 4 are rough allowances for overhead. */
+/** Estimates the stored size of one backend's filters. */
 function filterBytes({
   requestHeaders,
   responseHeaders,
@@ -97,11 +108,13 @@ function filterBytes({
 }: ResolvedFilters): number {
   const headerBytes = sum(
     [...requestHeaders, ...responseHeaders],
-    ({ name, value = '' }) => 64 + byteLength(name + value),
+    ({ name, value = '' }) => bytesPerHeader + byteLength(name + value),
   )
-  const mirrorBytes = 128 * mirrors.length
+  const mirrorBytes = bytesPerMirror * mirrors.length
   const authBytes =
-    externalAuth === undefined ? 0 : 4 * byteLength(JSON.stringify({ ...externalAuth, backend: undefined }))
+    externalAuth === undefined
+      ? 0
+      : externalAuthFactor * byteLength(JSON.stringify({ ...externalAuth, backend: undefined }))
   return headerBytes + mirrorBytes + authBytes + byteLength(JSON.stringify([redirect, rewrite, cors]))
 }
 

@@ -11,18 +11,16 @@ import { flag } from '../../language/values/values.ts'
 import { affinity } from '../annotations/affinity.ts'
 import { basicAuth } from '../annotations/basic-auth.ts'
 import { externalAuth } from '../annotations/external-auth.ts'
-import { proxy } from '../annotations/proxy.ts'
 import { rateLimit } from '../annotations/rate-limit.ts'
 import { sourceRanges } from '../annotations/source-ranges.ts'
-import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { objectVersionKey } from '../flags/gateway-options.ts'
-import { type Family, featureOf } from '../model/annotation.ts'
-import { explicitKeysFeature, passCertificateKey } from '../model/gateway.ts'
+import type { Family } from '../model/annotation.ts'
+import { passCertificateKey } from '../model/gateway-keys.ts'
 import type { FeatureValues } from '../model/location.ts'
-import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { ConfigFile } from '../model/tls.ts'
 import type { ReadContext } from './drafts.ts'
 import type { IngressReader } from './read-ingress.ts'
+import { withExplicitKeys, withRouteDefaults } from './route-features.ts'
 
 const annotationNamesOf = ({ annotations }: Family<unknown>): readonly string[] =>
   annotations.flatMap(({ names }) => names)
@@ -63,6 +61,9 @@ export interface ExtensionRefSettings {
   readonly skipsTlsVerification: boolean
 }
 
+/** The ExtensionRef filters that have been read, or their errors, keyed by `extensionRefKey`. */
+export type ExtensionRefCache = Map<string, ExtensionRefSettings | Fault>
+
 const unsupportedValueError = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
 
 /**
@@ -82,17 +83,34 @@ export function readExtensionRefs(
   const configMapNames = references.map(({ name }) => name).join()
   const label = `ConfigMap ${namespace}/${configMapNames}`
 
-  // The `skipVerifyKeys` are checked here and then removed, so that they are not parsed as annotations.
+  const skipsTlsVerification = skipVerifyKeys.some((key) => values.has(key))
+  const error = takeSkipVerifyKeys(values, label) ?? checkPassCertificate(values, label)
+  if (error !== undefined) return error
+  const parsed = readEntriesAsAnnotations(context, reader, namespace, configMapNames, values)
+  return isFault(parsed) ? parsed : { ...parsed, configMaps, skipsTlsVerification }
+}
+
+/**
+ * Removes the `skipVerifyKeys` from `values`, so that they are not parsed as annotations. Returns an error unless both
+ * are absent, or together they ask for TLS without verification.
+ */
+function takeSkipVerifyKeys(values: Map<string, string>, label: string): Fault | undefined {
   const [protocol, verify] = skipVerifyKeys.map((key) => values.get(key)?.trim())
-  const skipsTlsVerification = protocol !== undefined || verify !== undefined
+  const hasEitherKey = protocol !== undefined || verify !== undefined
   const hasBothKeys = /^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')
-  if (skipsTlsVerification && !hasBothKeys)
+  if (hasEitherKey && !hasBothKeys)
     return unsupportedValueError(
       `${label}: TLS without verification needs both backend-protocol: HTTPS (or GRPCS) and proxy-ssl-verify: "off"; to verify, use a BackendTLSPolicy`,
     )
   for (const key of skipVerifyKeys) values.delete(key)
+  return undefined
+}
 
-  // This key sends the client's certificate to the backend. The value `false` is treated like an absent key.
+/**
+ * Checks the key that sends the client's certificate to the backend. Returns an error if it is not a boolean, and
+ * removes it from `values` if it is `false`, which is treated like an absent key.
+ */
+function checkPassCertificate(values: Map<string, string>, label: string): Fault | undefined {
   const passText = values.get(passCertificateKey) ?? 'false'
   const passesCertificate = flag.parse(passText.trim())
   if (passesCertificate === undefined)
@@ -100,9 +118,7 @@ export function readExtensionRefs(
       `${label}: ${passCertificateKey}: expected ${flag.expected}, found ${quoteFound(passText)}`,
     )
   if (!passesCertificate) values.delete(passCertificateKey)
-
-  const parsed = readEntriesAsAnnotations(context, reader, namespace, configMapNames, values)
-  return isFault(parsed) ? parsed : { ...parsed, configMaps, skipsTlsVerification }
+  return undefined
 }
 
 /** Returns the ConfigMaps of `references` and their combined entries. No key may occur twice. */
@@ -140,8 +156,8 @@ function mergeConfigMaps(
 }
 
 /**
- * Parses ConfigMap entries as annotations. `names` has the ConfigMaps' names, joined by commas, for messages and rate
- * limit zones.
+ * Parses ConfigMap entries as annotations. `configMapNames` has the ConfigMaps' names, joined by commas, for messages
+ * and rate limit zones.
  */
 export function readEntriesAsAnnotations(
   { options }: ReadContext,
@@ -169,25 +185,8 @@ export function readEntriesAsAnnotations(
   }
   const missingKey = missingAuthKey(values)
   if (missingKey !== undefined) return unsupportedValueError(`${label}: authentication needs the key ${missingKey}`)
-  return { features: withExplicitKeys(withRouteDefaults(features, values), values), files }
-}
-
-/**
- * Records which access settings (`gatewayAccessAnnotations` and `passCertificateKey`) the user wrote in `values`, by listing
- * their keys in `features[explicitKeys]`. The parsed values alone do not show whether a setting was written there or
- * inherited from the controller's ConfigMap.
- */
-function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
-  const keys = [...gatewayAccessAnnotations, passCertificateKey].filter((key) => values.has(key))
-  return memoizeDerivedFeatures(features, `explicit ${keys}`, () => ({ ...features, [explicitKeysFeature]: keys }))
-}
-
-/**
- * Returns nginx's error message if it has rejected a configuration because of a Secret, ConfigMap or regex. `key` is
- * `namespace/name@resourceVersion` for an object, or else the regex itself.
- */
-export function nginxRejectionOf({ lookUpNginxError: lookUp, options }: ReadContext, key: string): string | undefined {
-  return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
+  const explicitAccessKeys = [...gatewayAccessAnnotations, passCertificateKey].filter((key) => values.has(key))
+  return { features: withExplicitKeys(withRouteDefaults(features, values), explicitAccessKeys), files }
 }
 
 /** Returns a required key that is missing although other keys of basic or external authentication are set. */
@@ -200,35 +199,9 @@ function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined
 }
 
 /**
- * Removes what applies only to Ingresses: the HTTPS redirect, `proxy_redirect` and the default body size limit. Without
- * a limit, request bodies are streamed, unless `proxy-request-buffering` is set. `explicitEntries` has the user's own entries.
+ * Returns nginx's error message if it has rejected a configuration because of a Secret, ConfigMap or regex. `key` is
+ * `namespace/name@resourceVersion` for an object, or else the regex itself.
  */
-export function withRouteDefaults(
-  features: FeatureValues,
-  explicitEntries: ReadonlyMap<string, string> = new Map(),
-): FeatureValues {
-  const setsBuffering = explicitEntries.has('proxy-request-buffering')
-  const setsBodySize = explicitEntries.has('proxy-body-size')
-  return memoizeDerivedFeatures(features, `defaults ${setsBuffering} ${setsBodySize}`, () => {
-    const proxySettings = featureOf(features, proxy)
-    const withoutBodyLimit = { bodySize: '0', requestBuffering: setsBuffering ? proxySettings.requestBuffering : 'off' }
-    return {
-      ...features,
-      [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
-      [proxy.name]: { ...proxySettings, redirectFrom: 'off', ...(setsBodySize ? {} : withoutBodyLimit) },
-    }
-  })
+export function nginxRejectionOf({ lookUpNginxError, options }: ReadContext, key: string): string | undefined {
+  return lookUpNginxError === undefined ? options.gateway?.rejected?.[key] : lookUpNginxError(key)
 }
-
-/**
- * Calls `derive` only once for the same `features` and `cacheKey`, which must cover its other inputs. Equal settings
- * then share one object, and so are rendered only once.
- */
-function memoizeDerivedFeatures(features: FeatureValues, cacheKey: string, derive: () => FeatureValues): FeatureValues {
-  const cache = derivedCacheOf(features)
-  const derived = cache.get(cacheKey) ?? derive()
-  cache.set(cacheKey, derived)
-  return derived
-}
-
-const derivedCacheOf = memoizeByIdentity((_: FeatureValues) => new Map<string, FeatureValues>())

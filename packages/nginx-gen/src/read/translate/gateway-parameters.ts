@@ -1,52 +1,30 @@
-// Reads the ConfigMaps that the `parametersRef` of a GatewayClass and of a Gateway name. They configure the Gateway's
-// Service and its trusted proxies, and the class's `gateway-keys` decides which keys a Gateway may set. Used when
-// Gateways are resolved and their Services are planned. gateway-policy.ts reads the keys that apply to routes.
+// Merges the parameters of a GatewayClass and a Gateway, which come from the ConfigMaps that their `parametersRef`
+// fields name. They configure the Gateway's Service and its trusted proxies, and the class's `gateway-keys` decides
+// which keys a Gateway may set. Used when Gateways are resolved and their Services are planned.
 //
 // The leading controller replica records each Gateway's nginx ports in the "ports ConfigMap". It also stores each
 // class's last valid ("last good") parameters there, so that a mistake in a class does not stop the Gateways that are
 // already running. A `Fault` is an error, with the reason and message for a status condition.
 
-import { parseCidr, quoteFound } from '@kubewire/kube-model'
 import {
   type Fault,
   type Gateway,
   type GatewayClass,
-  type GatewayReference,
   type GatewaySnapshot,
   isFault,
 } from '@kubewire/kube-model/gateway'
 import { perGatewaySocket } from '@kubewire/kube-model/internal/gateway'
 import { type GatewayOptions, portsConfigMapOf } from '../flags/gateway-options.ts'
 import type { GatewayParameters } from '../model/gateway.ts'
-import { isGatewayPolicyKey } from './gateway-policy.ts'
-
-/** The valid values of a key. Every value is parsed as a list of items. */
-interface KeyFormat {
-  readonly expected: string
-  readonly isValid: (items: readonly string[]) => boolean
-}
-
-const maxItems = 256
-
-const cidrs: KeyFormat = { expected: 'CIDRs', isValid: (items) => items.every((item) => parseCidr(item) !== undefined) }
-
-function oneOf(...choices: readonly string[]): KeyFormat {
-  return { expected: choices.join(' or '), isValid: (items) => items.length === 1 && choices.includes(items[0] ?? '') }
-}
-
-const keyFormats: Readonly<Record<string, KeyFormat>> = {
-  'service-type': oneOf('ClusterIP', 'NodePort', 'LoadBalancer'),
-  'external-traffic-policy': oneOf('Local', 'Cluster'),
-  'ip-family-policy': oneOf('SingleStack', 'PreferDualStack', 'RequireDualStack'),
-  'ip-families': {
-    expected: 'IPv4, IPv6 or both',
-    isValid: (items) => items.length <= 2 && items.every((item) => /^IPv[46]$/.test(item)),
-  },
-  'load-balancer-source-ranges': cidrs,
-  'trusted-proxies': cidrs,
-  'use-proxy-protocol': oneOf('true', 'false'),
-  'use-forwarded-proto': oneOf('true', 'false'),
-}
+import {
+  classField,
+  gatewayField,
+  invalidParametersError,
+  type ParameterValues,
+  type ParsedParameters,
+  readParametersConfigMap,
+  splitItems,
+} from './gateway-parameter-keys.ts'
 
 /**
  * The keys that a Gateway may set if its class has no `gateway-keys` and does not set the key itself. The other keys
@@ -58,20 +36,6 @@ const defaultOverridableKeys = [
   'ip-families',
   'load-balancer-source-ranges',
 ]
-
-const classField = 'spec.parametersRef'
-const gatewayField = 'spec.infrastructure.parametersRef'
-
-/** The items of each key, such as `['IPv4', 'IPv6']` for `ip-families`. */
-type ParameterValues = ReadonlyMap<string, readonly string[]>
-
-/** The valid entries of a ConfigMap, and its first error. */
-interface ParsedParameters {
-  readonly values: ParameterValues
-  readonly error: Fault | undefined
-  /** Whether an entry that restricts source ranges is invalid. */
-  readonly hasInvalidRanges?: boolean
-}
 
 /**
  * Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. An error
@@ -89,7 +53,7 @@ export function readGatewayParameters(
     if (!keepsRunning) return classError
   }
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const gatewayEntries = readParametersConfigMap(snapshot, reference, gateway?.metadata?.namespace, gatewayField)
+  const gatewayEntries = readParametersConfigMap(snapshot, reference, gateway?.metadata?.namespace, 'Gateway')
   return gatewayEntries.error ?? mergeParameters(classValues, gatewayEntries.values)
 }
 
@@ -191,7 +155,7 @@ function readClassParameters(
   gatewayClass: GatewayClass = {},
 ): ParsedParameters & { readonly isUsable: boolean } {
   const reference = gatewayClass.spec?.parametersRef
-  const current = readParametersConfigMap(snapshot, reference, reference?.namespace, classField)
+  const current = readParametersConfigMap(snapshot, reference, reference?.namespace, 'GatewayClass')
   const error = current.error ?? missingTrustedProxiesError(current.values, classField)
   if (error === undefined) return { ...current, isUsable: true }
   const lastGoodText = portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
@@ -208,58 +172,8 @@ function readClassParameters(
  * use the last good parameters of its class.
  */
 function hasRecordedPort(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
-  // The ports ConfigMap has a value such as `shop/web:443` (Gateway and listener port), which `perGatewaySocket` builds.
+  // The ports ConfigMap has a value such as `shop/web:443` (Gateway and listener port), which `perGatewaySocket`
+  // builds.
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
   return gateway.spec?.listeners?.some((listener) => sockets.includes(perGatewaySocket(gateway, listener))) ?? false
-}
-
-/** Reads the ConfigMap of a `parametersRef`. `path` is `classField` or `gatewayField`, and says whose it is. */
-function readParametersConfigMap(
-  { configMaps }: GatewaySnapshot,
-  reference: GatewayReference | undefined,
-  namespace: string | undefined,
-  path: string,
-): ParsedParameters {
-  const values = new Map<string, readonly string[]>()
-  if (reference === undefined) return { values, error: undefined }
-  if (reference.group || reference.kind !== 'ConfigMap' || namespace === undefined) {
-    const message = `expected a ConfigMap${namespace ? '' : ' with its namespace'}, found a ${reference.kind}`
-    return { values, error: invalidParametersError(path, message) }
-  }
-  const label = `ConfigMap ${namespace}/${reference.name}`
-  const configMap = configMaps.get(reference.name, namespace)
-  if (configMap === undefined)
-    return { values, error: { ...invalidParametersError(path, `${label} does not exist`), isMissing: true } }
-  const data = configMap.data ?? {}
-  const isForClass = path === classField
-  let error: Fault | undefined
-  for (const [key, text] of Object.entries(data)) {
-    // Only a Gateway may have policy keys (access rules and compression), which gateway-policy.ts reads.
-    if (!isForClass && isGatewayPolicyKey(key)) continue
-    const reason = whyInvalidEntry(key, text, isForClass)
-    if (reason === undefined) values.set(key, splitItems(String(text)))
-    else error ??= invalidParametersError(path, `${label}: ${key}: ${reason}`)
-  }
-  // A misspelling of `load-balancer-source-ranges` counts too, because its author meant to restrict clients.
-  const hasInvalidRanges = Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key))
-  return { values, error, hasInvalidRanges }
-}
-
-function whyInvalidEntry(key: string, text: string, isForClass: boolean): string | undefined {
-  const items = splitItems(String(text))
-  const isKnownKey = (name: string): boolean => Object.hasOwn(keyFormats, name)
-  const unknownKeyMessage = `the known keys are ${Object.keys(keyFormats).join(', ')}, and for a Gateway those of authentication, source ranges and compression`
-  if (isForClass && key === 'gateway-keys') return items.every(isKnownKey) ? undefined : unknownKeyMessage
-  const format = isKnownKey(key) ? keyFormats[key] : undefined
-  if (format === undefined) return unknownKeyMessage
-  const hasValidCount = items.length > 0 && items.length <= maxItems
-  return hasValidCount && format.isValid(items) ? undefined : `expected ${format.expected}, found ${quoteFound(text)}`
-}
-
-function splitItems(text: string): readonly string[] {
-  return text.split(/[\s,]+/).filter(Boolean)
-}
-
-function invalidParametersError(path: string, message: string): Fault {
-  return { reason: 'InvalidParameters', path, message }
 }

@@ -1,25 +1,20 @@
-// Describes the TLS, TCP and UDP ports of Gateways for the model from which nginx.conf is rendered, and decides which
-// route receives the connections for each server name (SNI).
+// Builds the TLS, TCP and UDP ports of Gateways for the model from which nginx.conf is rendered.
 //
-// A "socket" is one port of a Gateway, named like `shop/edge:443`. `acceptedListeners` lists its accepted listeners, and is
-// never empty. `localPort` is the port on which nginx listens for it. It is `undefined` if the Gateway has no Service
-// of its own, and instead shares the address on which the controller serves Ingresses.
+// A "socket" is one port of a Gateway, named like `shop/edge:443`. It has at least one accepted listener, and the first
+// gives its port and protocol. `localPort` is the port on which nginx listens for it. It is `undefined` if the Gateway
+// has no Service of its own, and instead shares the address on which the controller serves Ingresses.
 //
 // TLS listeners on an HTTPS port form a second socket, the "passthrough", named like `shop/edge:443/TLS`. It gets every
 // connection first, and forwards those for HTTPS listeners to the HTTPS socket.
 
 import { compareText, parseIp, refOf } from '@kubewire/kube-model'
-import {
-  coveringHostnames,
-  type Fault,
-  type Gateway,
-  isTrue,
-  type Listener,
-  type ResolvedGateway,
-  type ResolvedListener,
-  type ResolvedRoute,
-  type ServiceBackend,
-  servedHostnames,
+import type {
+  Fault,
+  Gateway,
+  Listener,
+  ResolvedGateway,
+  ResolvedRoute,
+  ServiceBackend,
 } from '@kubewire/kube-model/gateway'
 import { isStreamListener } from '@kubewire/kube-model/internal/gateway'
 import { sourceRanges } from '../annotations/source-ranges.ts'
@@ -31,14 +26,12 @@ import type { StreamBackend, StreamTarget } from '../model/stream.ts'
 import { collectReadyEndpoints, type EndpointSliceLookup } from './endpoints.ts'
 import { readParametersOrEmpty } from './gateway-parameters.ts'
 import { readPolicyIfValid, requiresAuthentication } from './gateway-policy.ts'
-import { type AssignedSocket, assignSocketPorts, passthroughSocket } from './gateway-ports.ts'
+import { type AssignedSocket, assignSocketPorts, passthroughSocket } from './gateway-sockets.ts'
+import { chooseRoutesByServerName, type ListenerRouteLookup } from './gateway-stream-routes.ts'
 import type { TranslationBase } from './model-parts.ts'
 import { buildStreamBackend } from './stream-backend.ts'
 
-/** Gives the routes of a listener in order of precedence. */
-type ListenerRouteLookup = (listener: ResolvedListener) => readonly ResolvedRoute[]
-
-/** The cluster and the options (`context`), and the parser for the access rules in a Gateway's ConfigMap (`ingressReader`). */
+/** `context` has the cluster and the options. `ingressReader` parses the access rules in a Gateway's ConfigMap. */
 type StreamsBase = Pick<TranslationBase, 'context' | 'ingressReader'>
 
 /** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
@@ -63,11 +56,8 @@ export function buildGatewayStreams(
 ): readonly GatewayStream[] {
   const { context } = base
   const streams: GatewayStream[] = []
-  for (const assignedSocket of assignSocketPorts(
-    gateways,
-    context.snapshot,
-    context.options.gateway as GatewayOptions,
-  )) {
+  const sockets = assignSocketPorts(gateways, context.snapshot, context.options.gateway as GatewayOptions)
+  for (const assignedSocket of sockets) {
     const { acceptedListeners, localPort } = assignedSocket
     const listener = acceptedListeners[0].object
     if (!isStreamListener(listener) || isPassthrough(assignedSocket) || localPort === undefined) continue
@@ -85,8 +75,8 @@ export function buildGatewayStreams(
 /**
  * Builds the TLS listeners that share a port with HTTPS.
  *
- * @param isTaken - reports whether an Ingress serves a hostname. A Gateway that shares the address of the Ingresses
- * does not get such names.
+ * @param isServedByIngress - reports whether an Ingress serves a hostname. A Gateway that shares the address of the
+ * Ingresses does not get such names.
  */
 export function buildGatewayPassthroughs(
   gateways: readonly ResolvedGateway[],
@@ -101,7 +91,7 @@ export function buildGatewayPassthroughs(
   const sockets = assignSocketPorts(gateways, snapshot, options.gateway as GatewayOptions)
   const passthroughs: GatewayPassthrough[] = []
   for (const assignedSocket of sockets.filter(isPassthrough)) {
-    const { acceptedListeners, localPort } = assignedSocket
+    const { localPort } = assignedSocket
     // On the address of the Ingresses, only names that have a route and no Ingress are passed through.
     if (localPort === undefined) {
       const servedRoutes = [...chooseRoutesByServerName(assignedSocket, routesOf)].filter(
@@ -112,8 +102,7 @@ export function buildGatewayPassthroughs(
       continue
     }
     // On the Gateway's own Service, the other connections go on to the nginx port of its HTTPS listeners.
-    // A listener's `socket` field has no `/TLS` suffix, so it names the HTTPS socket.
-    const httpsSocket = sockets.find(({ socket }) => socket === acceptedListeners[0].socket)
+    const httpsSocket = sockets.find(({ socket }) => socket === baseSocketName(assignedSocket))
     if (httpsSocket?.localPort === undefined) continue
     const httpsHostnames = httpsSocket.acceptedListeners.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: httpsSocket.localPort, httpsHostnames }
@@ -148,9 +137,13 @@ function buildPassthroughBackend(
   }
 }
 
-/** Reports whether a socket is a passthrough. A listener's own `socket` field never has the `/TLS` suffix. */
-function isPassthrough({ socket, acceptedListeners }: AssignedSocket): boolean {
-  return socket === passthroughSocket(acceptedListeners[0].socket)
+function isPassthrough(assignedSocket: AssignedSocket): boolean {
+  return assignedSocket.socket === passthroughSocket(baseSocketName(assignedSocket))
+}
+
+/** Returns the name of a socket without any `/TLS` suffix. For a passthrough, that is the name of its HTTPS socket. */
+function baseSocketName({ acceptedListeners }: AssignedSocket): string {
+  return acceptedListeners[0].socket
 }
 
 /** Builds a port of the model from a socket and its routes by server name. */
@@ -181,73 +174,4 @@ function buildStreamPort(
         targets: route ? targetsOf(route) : [],
       })),
   }
-}
-
-/**
- * Maps each server name to its route. A name belongs to its most specific listener, even a rejected one. Within that
- * listener, the route with the most specific hostname wins, and then the oldest. A listener's name without a route maps
- * to `undefined`, and its connections are closed. TCP and UDP have only the name `*`.
- *
- * @param httpsHostnames - the hostnames of the HTTPS listeners on the same port, which no route may take
- */
-function chooseRoutesByServerName(
-  assignedSocket: AssignedSocket,
-  routesOf: ListenerRouteLookup,
-  httpsHostnames: readonly string[] = [],
-): ReadonlyMap<string, ResolvedRoute | undefined> {
-  const listeners = assignedSocket.acceptedListeners
-  const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
-  const listenerNames = new Set([...listeners.map(hostnameOf), ...reservedNames(assignedSocket, httpsHostnames)])
-  const byName = new Map<string, ResolvedRoute | undefined>([...listenerNames].map((name) => [name, undefined]))
-  const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
-  const mostSpecificListenerName = (name: string): string | undefined =>
-    coveringHostnames(name).find((covering) => namesOnPort.has(covering))
-  for (const listener of listeners) {
-    const hostname = hostnameOf(listener)
-    for (const { route, name } of rankedRouteNames(listener, routesOf)) {
-      // `servedHostnames` intersects the route's hostname with the listener's.
-      for (const serverName of servedHostnames([name], hostname)) {
-        const hasRoute = byName.get(serverName) !== undefined
-        if (!hasRoute && mostSpecificListenerName(serverName) === hostname) byName.set(serverName, route)
-      }
-    }
-  }
-  return byName
-}
-
-/**
- * Pairs each route of a listener with each of its hostnames. The most specific name comes first, and equally specific
- * ones keep the order of `routesOf`.
- */
-function rankedRouteNames(
-  listener: ResolvedListener,
-  routesOf: ListenerRouteLookup,
-): readonly { readonly route: ResolvedRoute; readonly name: string }[] {
-  const pairs = routesOf(listener).flatMap((route) => {
-    const names = listener.object.protocol === 'TLS' ? route.hostnames : ['*']
-    return names.map((name) => ({ route, name }))
-  })
-  return pairs.sort((a, b) => specificity(b.name) - specificity(a.name))
-}
-
-/**
- * Returns the hostnames of the rejected listeners on a TLS port, except `*` and those of HTTPS listeners. They stay
- * reserved, so that a less specific listener does not receive their connections.
- */
-function reservedNames(
-  { gateway, acceptedListeners }: AssignedSocket,
-  httpsHostnames: readonly string[],
-): readonly string[] {
-  const [{ object, socket }] = acceptedListeners
-  if (object.protocol !== 'TLS') return []
-  // `heldSocket` is the socket on which a listener reserves its hostname, even if it is rejected.
-  return gateway.listeners
-    .filter(({ conditions, heldSocket }) => heldSocket === socket && !isTrue(conditions, 'Accepted'))
-    .map(({ hostname }) => hostname)
-    .filter((name) => name !== '*' && !httpsHostnames.includes(name))
-}
-
-/** Ranks a hostname: an exact name outranks every wildcard, and a longer wildcard outranks a shorter one. */
-function specificity(name: string): number {
-  return name.startsWith('*') ? name.length : Number.MAX_SAFE_INTEGER
 }

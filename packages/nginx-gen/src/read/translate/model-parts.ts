@@ -1,6 +1,7 @@
 // Translates Kubernetes objects into a `Model`, the data from which nginx's configuration is generated. There are three
 // steps: `translateBase` reads the cluster-wide settings, `translateHosts` builds the servers and backends of a set of
-// Ingresses, and `buildModelFromParts` joins the two. They are separate so that the controller can retranslate only changed hosts.
+// Ingresses, and `buildModelFromParts` joins the two. They are separate so that the controller can retranslate only
+// changed hosts.
 
 import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-model'
 import { snippets } from '../annotations/snippets.ts'
@@ -30,7 +31,7 @@ import { buildTlsModel, createCertificateStore, type HostCertificate } from './t
 export interface TranslationBase {
   readonly context: ReadContext
   /**
-   * Parses the annotations of an Ingress into settings, called `features`. `reader(undefined)` gives those of the
+   * Parses the annotations of an Ingress into settings, called `features`. Given `undefined`, it returns those of the
    * built-in `/` location of the catch-all server, which gets the requests for unknown hosts.
    */
   readonly ingressReader: IngressReader
@@ -52,21 +53,23 @@ export function translateBase(
   const { value: configured, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
   // `options.host` is set only in a running controller.
   const settings = options.host === undefined ? configured : withControllerDefaults(configured, data)
-  // `unappliedKeys` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
+  // `unappliedKeys` lists the access-restricting keys that could not be applied. The paths that they protect are
+  // denied.
   const context = { snapshot, options, settings, unappliedKeys: unappliedAccessKeys(problems) }
   const ingressReader = createIngressReader(context)
   const referenceProblems: Problem[] = []
   // There are no servers or www redirects yet, so this has only the default certificate.
   const tls = buildTlsModel([], [], readDefaultCertificate(context, referenceProblems))
   const { global, files } = resolveGlobalSettings(context, referenceProblems)
+  const catchAllFeatures = ingressReader(undefined).features
+  const ingressWithoutAnnotations = {}
+  const unannotatedFeatures = ingressReader(ingressWithoutAnnotations).features
   const baseModel: Model = {
     options,
     settings,
     global,
-    // The settings of the catch-all server's built-in location.
-    defaults: ingressReader(undefined).features,
-    // The settings of an Ingress without annotations.
-    plain: ingressReader({}).features,
+    defaults: catchAllFeatures,
+    plain: unannotatedFeatures,
     servers: [],
     wwwRedirects: [],
     backends: [],
@@ -100,7 +103,7 @@ export interface TranslatedHosts {
 
 /**
  * Builds the servers and backends of accepted Ingresses, given oldest first. The result always includes the catch-all
- * server and `fallback`, the default backend. `endpointSlicesOf` looks up the EndpointSlices of a Service.
+ * server and `defaultBackend`.
  */
 export function translateHosts(
   acceptedIngresses: readonly ParsedIngress[],
@@ -111,11 +114,11 @@ export function translateHosts(
   }: { readonly defaultBackend: Backend; readonly endpointSlicesOf: EndpointSliceLookup },
   problems: Problem[],
 ): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
-  // Renames the backends of different Services that would get the same name.
   const ingresses = withUniqueBackendNames(acceptedIngresses)
   const backends = collectBackends(ingresses, defaultBackend, context, endpointSlicesOf, problems)
+  const catchAllLocation = ingressReader(undefined)
   // A draft is a server that the next two calls may still modify.
-  const serverDrafts = buildServers(ingresses, backends, ingressReader(undefined), problems)
+  const serverDrafts = buildServers(ingresses, backends, catchAllLocation, problems)
   attachCanaries(ingresses, backends, serverDrafts, problems)
   attachCustomDefaultBackends(ingresses, serverDrafts, backends, context, endpointSlicesOf)
   const servers = [...serverDrafts.values()]

@@ -28,25 +28,36 @@ export function buildOrderedLocations(
   // ingress-nginx checks this after splitting (enforceRegexModifier runs after updateServerLocations). So even the
   // Prefix path `/foo` with the target `/foo` has that effect, because splitting gives the path `/foo/`.
   const usesRegex = splitPaths.some(({ draft, path }) => forcesRegexPaths(featureOf(draft.features, rewrite), path))
-  const usable = usesRegex ? splitPaths.filter((split) => checkCompilesAsRegex(split, host, problems)) : splitPaths
+  const usable = usesRegex ? withoutInvalidRegexes(splitPaths, host, problems) : splitPaths
   return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
 }
 
 /**
- * Reports whether a path compiles as a regex, and adds a problem if not. Another Ingress of the host can turn a plain
- * path into a regex, and an invalid one would block every reload.
+ * Removes the paths that do not compile as regexes, and adds a problem for each. Another Ingress of the host can turn a
+ * plain path into a regex, and an invalid one would block every reload.
  */
-function checkCompilesAsRegex({ draft, path }: SplitPath, host: string, problems: Problem[]): boolean {
-  if (isValidPathRegex(path)) return true
-  problems.push({
+function withoutInvalidRegexes(
+  splitPaths: readonly SplitPath[],
+  host: string,
+  problems: Problem[],
+): readonly SplitPath[] {
+  const valid: SplitPath[] = []
+  for (const split of splitPaths) {
+    if (isValidPathRegex(split.path)) valid.push(split)
+    else problems.push(invalidRegexProblem(split, host))
+  }
+  return valid
+}
+
+function invalidRegexProblem({ draft, path }: SplitPath, host: string): Problem {
+  return {
     code: 'NGX_INGRESS_REFUSED',
     severity: 'error',
     object: draft.ingress ?? { kind: 'Ingress', name: '' },
     path: 'spec.rules',
     message: `the paths of ${host} are regexes because of rewrite-target or use-regex, and ${quoteFound(path)} does not compile`,
     fallback: 'this path is ignored',
-  })
-  return false
+  }
 }
 
 /** One location that results from splitting a path. Its path and type may differ from those of the `draft`. */
@@ -102,11 +113,13 @@ function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): L
 
 /** Removes duplicate locations, which nginx would reject. The first one is kept. */
 function withoutDuplicates(locations: readonly Location[]): readonly Location[] {
-  if (locations.length <= maxPairwiseLocations) {
-    return locations.some(hasEarlierDuplicate)
-      ? locations.filter((location, index, all) => !hasEarlierDuplicate(location, index, all))
-      : locations
-  }
+  return locations.length <= maxPairwiseLocations ? deduplicatePairwise(locations) : deduplicateByKey(locations)
+}
+
+/** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
+const maxPairwiseLocations = 8
+
+function deduplicateByKey(locations: readonly Location[]): readonly Location[] {
   const seen = new Set<string>()
   return locations.filter(({ route }) => {
     const key = `${route.match} ${route.path}`
@@ -116,8 +129,10 @@ function withoutDuplicates(locations: readonly Location[]): readonly Location[] 
   })
 }
 
-/** Up to this many locations, comparing all pairs is cheaper than building a key for each. */
-const maxPairwiseLocations = 8
+function deduplicatePairwise(locations: readonly Location[]): readonly Location[] {
+  if (!locations.some(hasEarlierDuplicate)) return locations
+  return locations.filter((location, index, all) => !hasEarlierDuplicate(location, index, all))
+}
 
 function hasEarlierDuplicate({ route }: Location, index: number, all: readonly Location[]): boolean {
   for (let before = 0; before < index; before++) {

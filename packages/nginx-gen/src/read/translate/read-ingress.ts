@@ -18,82 +18,110 @@ import { IngressAnnotationParser, namespaceOf } from './reading.ts'
 import { extractRuleParts } from './rule-parts.ts'
 
 /**
- * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served
- * because the current one was rejected. It is exempt from the ConfigMap's `annotations-risk-level` and
- * `annotation-value-word-blocklist`.
+ * Reads an Ingress under fixed ConfigMap settings. `skipsRiskChecks` exempts it from the ConfigMap's
+ * `annotations-risk-level` and `annotation-value-word-blocklist`. That applies, for example, to an earlier version that
+ * is still being served because the current one was rejected.
  */
-export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ParsedIngress
+export type IngressReader = (ingress: Ingress | undefined, skipsRiskChecks?: boolean) => ParsedIngress
 
 /**
  * Creates a reader. Given `undefined`, the reader returns the values for the `/` location of nginx's default server,
  * which belongs to no Ingress.
- *
- * Two caches serve different purposes. `featuresByAnnotations` saves parsing for an Ingress whose annotations equal
- * those of an earlier one. `featuresByJson` lets equal results share one object, so that they are rendered once.
  */
 export function createIngressReader(context: ReadContext): IngressReader {
-  const { annotationsPrefix } = context.options
-  /** The features of an Ingress without annotations. */
-  const defaultFeatures = resolveAllFamilies(new IngressAnnotationParser({}, context))
+  const cache: FeatureCache = {
+    defaultFeatures: resolveAllFamilies(new IngressAnnotationParser({}, context)),
+    byAnnotations: new Map(),
+    byJson: new Map(),
+  }
   const catchAllParser = new IngressAnnotationParser(undefined, context)
   const catchAllResult = toParsedIngress(undefined, resolveAllFamilies(catchAllParser), catchAllParser)
-  const featuresByAnnotations = new Map<string, FeatureValues>()
-  const featuresByJson = new Map<string, FeatureValues>()
-
-  /** Returns `defaultFeatures` overridden by `values`, as the same object for the same `valuesJson`. */
-  const internFeatures = (values: readonly (readonly [string, unknown])[], valuesJson: string): FeatureValues => {
-    const features =
-      values.length === 0
-        ? defaultFeatures
-        : (featuresByJson.get(valuesJson) ?? { ...defaultFeatures, ...Object.fromEntries(values) })
-    clearIfOversized(featuresByJson, context)
-    featuresByJson.set(valuesJson, features)
-    return features
-  }
-
-  const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
-    const annotationText = annotationCacheKey(ingress.metadata?.annotations, annotationsPrefix)
-    // The cache cannot serve an Ingress whose regexes have named capture groups. Reading renames those groups and the
-    // annotations' references to them, so the values depend on more than the annotation text.
-    const hasCaptures = listCaptureGroups(ingress, annotationsPrefix).size > 0
-    const cached = hasCaptures ? undefined : featuresByAnnotations.get(annotationText)
-    // Only results without problems are cached. The size also depends on the hosts and paths, so it is checked again.
-    if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
-      return toParsedIngress(ingress, cached, cleanOutcome)
-
-    const annotationParser = new IngressAnnotationParser(ingress, context)
-    if (!isLastGood) {
-      annotationParser.checkRisks()
-      annotationParser.checkBlockedWords()
-    }
-    // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
-    annotationParser.denyIfKeysUnapplied(context.unappliedKeys ?? [])
-    // The families that the Ingress has no annotations for keep their `defaultFeatures`.
-    const values = annotationParser
-      .annotatedFamilies()
-      .map((family) => [family.name, annotationParser.resolve(family)] as const)
-    // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
-    const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
-    // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
-    const resolvedBytes = annotationParser.isResultReusable() ? 0 : byteLength(valuesJson)
-    annotationParser.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
-
-    const features = internFeatures(values, valuesJson)
-    clearIfOversized(featuresByAnnotations, context)
-    // A last good version has skipped the risk and blocklist checks, so other Ingresses must not reuse its result.
-    if (annotationParser.isResultReusable() && !hasCaptures && !isLastGood)
-      featuresByAnnotations.set(annotationText, features)
-    return toParsedIngress(ingress, features, annotationParser)
-  }
-
-  return (ingress, isLastGood = false) => {
+  return (ingress, skipsRiskChecks = false) => {
     if (ingress === undefined) return catchAllResult
     // A "denial" is the synthetic Ingress that replaces a rejected one, and answers 503 on its paths (denial.ts).
     const denial = denialMarkerOf(ingress)
-    if (denial === undefined) return read(ingress, isLastGood)
-    // It is read like a last good version, so that it cannot be rejected for its risk level or blocked words.
-    return applyDenial(read(ingress, true), denial.hostProtection)
+    // A denial must not be rejected for its risk level or blocked words.
+    const parsed = readWithCache(ingress, context, cache, denial !== undefined || skipsRiskChecks)
+    return denial === undefined ? parsed : applyDenial(parsed, denial.hostProtection)
   }
+}
+
+/** The features that one reader has computed so far. */
+interface FeatureCache {
+  /** The features of an Ingress without annotations. */
+  readonly defaultFeatures: FeatureValues
+  /** Saves parsing for an Ingress whose annotations equal those of an earlier one. */
+  readonly byAnnotations: Map<string, FeatureValues>
+  /** Lets equal results share one object, so that they are rendered once. */
+  readonly byJson: Map<string, FeatureValues>
+}
+
+/** The name and value of each family that an Ingress has annotations for. */
+type FamilyValues = readonly (readonly [string, unknown])[]
+
+function readWithCache(
+  ingress: Ingress,
+  context: ReadContext,
+  cache: FeatureCache,
+  skipsRiskChecks: boolean,
+): ParsedIngress {
+  const { annotationsPrefix } = context.options
+  const annotationText = annotationCacheKey(ingress.metadata?.annotations, annotationsPrefix)
+  // The cache cannot serve an Ingress whose regexes have named capture groups. Reading renames those groups and the
+  // annotations' references to them, so the values depend on more than the annotation text.
+  const hasCaptures = listCaptureGroups(ingress, annotationsPrefix).size > 0
+  const cached = hasCaptures ? undefined : cache.byAnnotations.get(annotationText)
+  // Only results without problems are cached. The size also depends on the hosts and paths, so it is checked again.
+  if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
+    return toParsedIngress(ingress, cached, cleanOutcome)
+
+  const annotationParser = new IngressAnnotationParser(ingress, context)
+  if (!skipsRiskChecks) {
+    annotationParser.checkRisks()
+    annotationParser.checkBlockedWords()
+  }
+  const features = resolveFeatures(annotationParser, annotationText, context, cache)
+  clearIfOversized(cache.byAnnotations, context)
+  // Other Ingresses must not reuse a result that has skipped the risk checks.
+  const isCacheable = annotationParser.isResultReusable() && !hasCaptures && !skipsRiskChecks
+  if (isCacheable) cache.byAnnotations.set(annotationText, features)
+  return toParsedIngress(ingress, features, annotationParser)
+}
+
+/** Parses the annotations of an Ingress and checks its size. The problems are collected in `annotationParser`. */
+function resolveFeatures(
+  annotationParser: IngressAnnotationParser,
+  annotationText: string,
+  context: ReadContext,
+  cache: FeatureCache,
+): FeatureValues {
+  // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
+  annotationParser.denyIfKeysUnapplied(context.unappliedKeys ?? [])
+  const values: FamilyValues = annotationParser
+    .annotatedFamilies()
+    .map((family) => [family.name, annotationParser.resolve(family)] as const)
+  // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
+  const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
+  // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
+  const resolvedBytes = annotationParser.isResultReusable() ? 0 : byteLength(valuesJson)
+  annotationParser.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
+  return internFeatures(values, valuesJson, context, cache)
+}
+
+/** Returns `defaultFeatures` overridden by `values`, as the same object for the same `valuesJson`. */
+function internFeatures(
+  values: FamilyValues,
+  valuesJson: string,
+  context: ReadContext,
+  { defaultFeatures, byJson }: FeatureCache,
+): FeatureValues {
+  const features =
+    values.length === 0
+      ? defaultFeatures
+      : (byJson.get(valuesJson) ?? { ...defaultFeatures, ...Object.fromEntries(values) })
+  clearIfOversized(byJson, context)
+  byJson.set(valuesJson, features)
+  return features
 }
 
 /** Changed Ingresses leave stale entries behind, so a cache is cleared when it far outgrows the cluster. */
@@ -103,8 +131,8 @@ function clearIfOversized(cache: Map<string, FeatureValues>, { snapshot }: ReadC
 
 /**
  * Makes all paths of a denial return 503. They use the default backend, so the denial affects no backend that other
- * Ingresses use. `hostProtection` names the feature with which the rejected Ingress protected its whole host, if any. That
- * feature is set to reject every request.
+ * Ingresses use. `hostProtection` names the feature with which the rejected Ingress protected its whole host, if any.
+ * That feature is set to reject every request.
  */
 function applyDenial(parsed: ParsedIngress, hostProtection: HostProtection | undefined): ParsedIngress {
   const denialReason = 'the Ingress is rejected'

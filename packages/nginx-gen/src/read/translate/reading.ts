@@ -126,7 +126,7 @@ export class IngressAnnotationParser {
         const missing = 'the nginx module this needs is not available'
         this.#report('NGX_ANNOTATION_UNAVAILABLE', 'ignored', annotation, missing, fallback)
       },
-      deny: (annotation, reason, effect) => this.#deny('NGX_ANNOTATION_REFERENCE', annotation, reason, effect),
+      deny: (annotation, reason, fallback) => this.#deny('NGX_ANNOTATION_REFERENCE', annotation, reason, fallback),
       refuse: (annotation, reason) => this.#reject('NGX_ANNOTATION_VALUE', annotation, reason),
       addFile: (kind, content) => this.#addFile(kind, content),
     }
@@ -222,7 +222,7 @@ export class IngressAnnotationParser {
       object,
       path: 'spec',
       message,
-      fallback: this.#rejectionEffect(),
+      fallback: this.#describeRejection(),
       effect: 'rejects',
     })
   }
@@ -276,10 +276,10 @@ export class IngressAnnotationParser {
     code: NginxProblemCode,
     annotation: Pick<Annotation<unknown>, 'names'>,
     reason: string | AnnotationFault,
-    effect = 'the locations of the Ingress answer 503',
+    fallback = 'the locations of the Ingress answer 503',
   ): void {
     this.denialReason ??= typeof reason === 'string' ? reason : reason.message
-    this.#report(code, 'denies', annotation, reason, effect)
+    this.#report(code, 'denies', annotation, reason, fallback)
   }
 
   #reject(
@@ -288,14 +288,14 @@ export class IngressAnnotationParser {
     reason: string | AnnotationFault,
   ): void {
     this.isRejected = true
-    this.#report(code, 'rejects', annotation, reason, this.#rejectionEffect())
+    this.#report(code, 'rejects', annotation, reason, this.#describeRejection())
   }
 
   /**
    * Describes the effect of rejecting this Ingress. If it restricts access to whole hosts, as client certificates do,
    * those hosts deny all requests, so that other Ingresses do not serve them unprotected.
    */
-  #rejectionEffect(): string {
+  #describeRejection(): string {
     if (hostProtectionOf(this.#ingress ?? {}, this.context) === undefined)
       return 'the Ingress is rejected; other Ingresses are not affected'
     return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'

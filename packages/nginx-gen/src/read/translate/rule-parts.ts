@@ -10,7 +10,7 @@ import { catchAllHost } from '../model/server.ts'
 /** The field that names the backend for requests that match no rule of the Ingress. */
 export const defaultBackendField = 'spec.defaultBackend'
 
-/** A reference from an Ingress to a backend. `path` is its field path, such as `spec.defaultBackend`. */
+/** A reference from an Ingress to a backend. `field` is its field path, such as `spec.defaultBackend`. */
 export interface IngressBackendReference {
   readonly backend: IngressBackend
   readonly field: string
@@ -63,7 +63,7 @@ export function extractRuleParts({ spec }: Ingress, source: LocationSource): Ing
   const backendRefs: IngressBackendReference[] = []
   const paths: HostPath[] = []
   const seenBackends = new Set<string>()
-  let lastBackend: NamedBackend | undefined
+  let current: NamedBackend | undefined
   const addReference = (backend: IngressBackend, name: string | undefined, field: string): void => {
     // Two Services can give the same backend name, so the Service's own name is needed to tell them apart. For example,
     // `api` with port `v1-http` and `api-v1` with port `http` both give `NAMESPACE-api-v1-http`.
@@ -81,9 +81,8 @@ export function extractRuleParts({ spec }: Ingress, source: LocationSource): Ing
     for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
       const { backend } = rulePath
       const field = `spec.rules[${i}].http.paths[${j}]`
-      if (lastBackend === undefined || !isSameBackend(lastBackend.backend, backend))
-        lastBackend = namedBackend(source, backend)
-      const { name, port } = lastBackend
+      current = namedBackend(source, backend, current)
+      const { name, port } = current
       const { path, pathType } = normalizePath(rulePath)
       if (backend !== undefined) addReference(backend, name, `${field}.backend`)
       const location: LocationDraft = {
@@ -118,17 +117,20 @@ interface LocationSource extends BackendNamingScope {
   readonly features: FeatureValues
 }
 
-/**
- * A backend with its computed name and port. It is reused, because most paths have the same backend as the previous
- * one.
- */
+/** A backend with its computed name and port. */
 interface NamedBackend {
   readonly backend: IngressBackend | undefined
   readonly name: string | undefined
   readonly port: string
 }
 
-function namedBackend(scope: BackendNamingScope, backend: IngressBackend | undefined): NamedBackend {
+/** Computes the name and port of a backend. Most paths have the same backend as the `previous` one, which is reused. */
+function namedBackend(
+  scope: BackendNamingScope,
+  backend: IngressBackend | undefined,
+  previous: NamedBackend | undefined,
+): NamedBackend {
+  if (previous !== undefined && isSameBackend(previous.backend, backend)) return previous
   return { backend, name: ingressBackendName(scope, backend), port: portText(backend) }
 }
 
