@@ -28,8 +28,9 @@ export interface UpdateOptions {
 }
 
 /**
- * Replaces an existing object with `body`. The hooks in `kind.strategy` do the kind-specific steps: defaulting, adjusting
- * the update (`prepareUpdate`, `prepareStatus`), validation, and allocating a Service's cluster IPs and node ports.
+ * Replaces an existing object with `body`. The hooks in `kind.strategy` do the kind-specific steps: defaulting,
+ * adjusting the update (`prepareUpdate`, `prepareStatus`), validation, and allocating a Service's cluster IPs and node
+ * ports.
  *
  * @returns the updated object in the kind's API version, or `old` if nothing changed
  * @throws ApiStatusError

@@ -162,8 +162,8 @@ function fail({ sink, end }: Watch, error: ApiStatusError): void {
 }
 
 /**
- * Calls `run` once the server has reached `version`, or `onTimeout` after `futureVersionTimeoutMs`. Returns a function that cancels
- * the wait.
+ * Calls `run` once the server has reached `version`, or `onTimeout` after `futureVersionTimeoutMs`. Returns a function
+ * that cancels the wait.
  */
 function runAtVersion(
   state: ServerState,
