@@ -1,5 +1,5 @@
 // Adds the metadata that an API server would set (uid and creation time) to the objects of a test scenario. Used by
-// run-ingress-case.ts. Objects are not validated, because some scenarios deliberately contain objects that an API
+// scenario-objects.ts. Objects are not validated, because some scenarios deliberately contain objects that an API
 // server would reject.
 
 import type { KubeObject } from '@kubewire/kube-model'
@@ -10,7 +10,7 @@ const baseCreationTimeMs = Date.parse('2026-01-01T00:00:00Z')
  * Returns a function that fills in a missing `uid` and `creationTimestamp`. Each call uses a time one second after the
  * previous call, so objects count as created in the order in which they are passed.
  *
- * @param begin - the number of objects that already exist. The new uids and times continue after theirs.
+ * @param existingCount - the number of objects that already exist. The new uids and times continue after theirs.
  */
 export function createObjectCompleter(existingCount = 0): (object: KubeObject) => KubeObject {
   let count = existingCount

@@ -17,8 +17,7 @@ export interface CheckedFact {
 /**
  * Checks the text of an nginx.conf against every assertion of `spec` except `valid`, which needs a real nginx.
  *
- * @param isField - whether the scenario is one of the field cases (test/conformance/cases/field), which cover problems
- * that operators often report. There, the top-level `contains` and `absent` also match substrings. In other suites they
+ * @param matchesSubstrings - whether the top-level `contains` and `absent` also match parts of lines. Otherwise they
  * match only whole lines, or a `/regex/`.
  */
 export function checkConfigFacts(text: string, spec: ConfigSpec, matchesSubstrings: boolean): readonly CheckedFact[] {

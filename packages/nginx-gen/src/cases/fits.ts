@@ -2,9 +2,9 @@
 // Used by the assertions in this directory.
 
 /**
- * Reports whether `actual` equals `expected`, or matches it if `expected` is written as `/regex/` (`/regex/i` ignores case).
- * Text between slashes that consists only of path characters is literal: `/img/` is a path, and `/^(404|503)$/` is a
- * regex.
+ * Reports whether `actual` equals `expected`, or matches it if `expected` is written as `/regex/` (`/regex/i` ignores
+ * case). Text between slashes that consists only of path characters is literal: `/img/` is a path, and `/^(404|503)$/`
+ * is a regex.
  */
 export function fits(expected: unknown, actual: string | undefined): boolean {
   if (actual === undefined) return false
@@ -16,8 +16,8 @@ export function fits(expected: unknown, actual: string | undefined): boolean {
 }
 
 /**
- * Reports whether `actual` contains `expected`, or matches it if `expected` is written as `/regex/`. Unlike in `fits`, text
- * between slashes is always a regex.
+ * Reports whether `actual` contains `expected`, or matches it if `expected` is written as `/regex/`. Unlike in `fits`,
+ * text between slashes is always a regex.
  */
 export function holds(expected: string, actual: string | undefined): boolean {
   if (actual === undefined) return false

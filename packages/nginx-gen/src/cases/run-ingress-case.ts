@@ -6,7 +6,7 @@
 // change the objects and send further requests. Each check is a "probe", and its result has a name such as
 // `requests[0] GET http://shop.test/`.
 
-import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
+import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { admitIngress } from '../control/admission/admit-ingress.ts'
 import { renderConfig } from '../generate/nginx-conf/render.ts'
@@ -25,11 +25,11 @@ import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateSource } from '../simulate/run.ts'
 import { sourceTree } from '../simulate/source-tree.ts'
 import type { Trace } from '../simulate/trace.ts'
-import { createObjectCompleter } from './complete-objects.ts'
 import { checkConfigFacts } from './config-facts.ts'
 import { fillPlaceholders } from './fill-placeholders.ts'
 import { holds as containsOrMatches } from './fits.ts'
-import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec, StepSpec } from './ingress-case.ts'
+import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec } from './ingress-case.ts'
+import { applyStep, completeObjects, configMapName } from './scenario-objects.ts'
 import { checkRequest } from './simulate-probe.ts'
 import { createStepTranslator } from './step-models.ts'
 
@@ -91,8 +91,8 @@ function runSteps(
   const translateStep = createStepTranslator()
   const translate = (objects: readonly KubeObject[]): Model =>
     translateStep(objects, { modules: imageModules(snapshotOf(objects)), ...controllerOptionsOf(scenario) })
-  // `translateStep` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
-  // last good version to serve if a step makes an Ingress invalid.
+  // `translateStep` remembers earlier calls, like the running controller. Give it the initial objects first, so that it
+  // has a last good version to serve if a step makes an Ingress invalid.
   translate(initialObjects)
   const results: ProbeResult[] = []
   let objects = initialObjects
@@ -146,39 +146,6 @@ function checkConfigAssertions(text: string, config: NonNullable<IngressCase['co
         : { probe: `config ${fact}`, outcome: 'failed', detail: complaint },
   )
   return config.valid === undefined ? probes : [...probes, skip('config valid', 'needs nginx')]
-}
-
-const configMapName = { namespace: 'kubewire-test', name: 'ingress-config' }
-
-/** Returns the scenario's objects and its ConfigMap, with the fields that an API server would add, such as the uid. */
-function completeObjects(scenario: IngressCase): readonly KubeObject[] {
-  const mainConfigMaps = scenario.configMap === undefined ? [] : [configMapOf(scenario.configMap)]
-  return [...(scenario.cluster ?? []), ...mainConfigMaps].map(createObjectCompleter())
-}
-
-function configMapOf(data: { readonly [key: string]: string }): KubeObject {
-  return { apiVersion: 'v1', kind: 'ConfigMap', metadata: configMapName, data } as KubeObject
-}
-
-/** Returns the objects after the deletions and updates of a step. Updated objects keep their uid and creation time. */
-function applyStep(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
-  const applied = [...(step.apply ?? []), ...(step.configMap === undefined ? [] : [configMapOf(step.configMap)])]
-  const deleted = (step.delete ?? []).map(
-    ({ kind, name, namespace }) => ({ kind, metadata: { name, namespace: namespace ?? '' } }) as KubeObject,
-  )
-  const kept = objects.filter((object) => findSameObject(deleted, object) === undefined)
-  const updated = kept.map((object) => {
-    const next = findSameObject(applied, object)
-    return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
-  })
-  const created = applied.filter((object) => findSameObject(kept, object) === undefined)
-  // With `objects.length`, the uids and creation times of new objects continue after those of the existing ones.
-  return [...updated, ...created.map(createObjectCompleter(objects.length))]
-}
-
-/** Finds the candidate that has the kind, namespace and name of `object`. */
-function findSameObject(candidates: readonly KubeObject[], object: KubeObject): KubeObject | undefined {
-  return candidates.find((candidate) => candidate.kind === object.kind && keyOf(candidate) === keyOf(object))
 }
 
 // Checks one admission decision with `admitIngress`. A request given as a raw body needs the webhook server and is

@@ -37,8 +37,8 @@ export function createStepTranslator(): (objects: readonly KubeObject[], options
     slicesOf = indexEndpointSlices(snapshot)
     pipeline.configure(options)
     pipeline.update()
-    // `captureCheckpoint` returns the function that the controller calls once nginx has accepted a configuration. Calling it
-    // at once records the served Ingresses and settings as the last good versions.
+    // `captureCheckpoint` returns the function that the controller calls once nginx has accepted a configuration.
+    // Calling it at once records the served Ingresses and settings as the last good versions.
     captureCheckpoint(pipeline)()
     return pipeline.model()
   }
