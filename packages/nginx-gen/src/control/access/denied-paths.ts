@@ -57,22 +57,20 @@ function deniedSchemes(change: AccessChange | undefined): 'all' | 'https' | unde
 
 /**
  * Builds the index of one hostname on a Gateway listener. It is a copy of `entry`, the hostname's routes in the wanted
- * configuration, in which each match has a `denies` flag instead of its targets. `newlyProtectedMatches` lists the matches that gain an
- * access check, which are the ones to deny.
+ * configuration, in which each match has a `denies` flag instead of its targets. `newlyProtectedMatches` lists the
+ * matches that gain an access check, which are the ones to deny.
  */
 export function buildRouteDenialIndex(
   entry: RulesEntry,
   newlyProtectedMatches: readonly (MatchAccessChange & Pick<RouteAttachment, 'route'>)[],
 ): DenialIndex {
-  // A match's key is its route's kind, namespace and name, its rule's index and its path: `HTTPRoute,shop,web,0,/api`.
-  // A `MatchEntry` has the first four parts as its `source`.
   const deniedMatchKeys = new Set(
     newlyProtectedMatches.map(({ route: { ref }, rule, match }) =>
-      [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
+      matchKey([ref.kind, ref.namespace, ref.name, rule.index], pathOf(match)),
     ),
   )
   const isDenied = ({ source, exact, prefix, pattern }: MatchEntry): boolean =>
-    deniedMatchKeys.has([...source, exact ?? prefix ?? pattern].join())
+    deniedMatchKeys.has(matchKey(source, exact ?? prefix ?? pattern))
   const routes = entry.routes.map((match) => {
     // Keep only the fields that decide whether a request matches. `next` links matches that have the same path.
     const { next, suffix, method, headers, query } = match
@@ -85,6 +83,14 @@ export function buildRouteDenialIndex(
   const { exact, prefix, odd, patterns } = entry
   // As for all Gateway API routes, prefixes match whole path segments, and regexes are case-sensitive.
   return { exact, prefix, odd, patterns, longest, routes, isBySegment: true, isCaseSensitive: true }
+}
+
+/**
+ * Returns a key that identifies a match, such as `HTTPRoute,shop,web,0,/api`. `source` is the kind, namespace and name
+ * of its route, and the index of its rule.
+ */
+function matchKey(source: readonly (string | number | undefined)[], path: string | undefined): string {
+  return [...source, path].join()
 }
 
 /** Returns a match's path as the routing table stores it, where a regex is anchored to match the whole path. */

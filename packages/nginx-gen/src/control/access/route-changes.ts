@@ -133,8 +133,9 @@ function targetAccess(
   const served = resolveEffectiveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
   const { externalAuth: authFilter, extensions } = target.filters
-  // The ExtensionRef filters of a failed target may have been meant as an access check. The placeholder `'unusable'`
-  // makes them count as one: `external`, the check by an external authentication service.
+  // The ExtensionRef filters of a failed target may have been meant as an access check, so the placeholder `'unusable'`
+  // counts as an `external` check, one by an external authentication service. Unlike `target`, `served.target` also has
+  // a `failure` if its access rules conflict.
   const isUnusable = served.target.failure !== undefined && extensions.length > 0
   const authFilterCheck = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
   const checks = {
@@ -142,7 +143,6 @@ function targetAccess(
     external: authFilterCheck ?? (isUnusable ? 'unusable' : access.checks.external),
     certificate: clientValidation?.isOptional === false ? clientValidation : undefined,
   }
-  // `exemptsHttpFromClientCert` would mean that plain HTTP is served without the client certificate.
   return { ...access, checks, exemptsHttpFromClientCert: false }
 }
 
@@ -154,6 +154,7 @@ function createTargetAnnotationTest({ route, features, policy }: RouteAttachment
   const { extensions, externalAuth: filter } = target.filters
   const featureSets = [features[extensionRefKey(route.ref.namespace, extensions)], policy?.features]
   // An ExtensionRef filter that cannot be read may have been an access check, so it counts as `auth-url` too.
+  // Only the failure of the target as written counts here, not a conflict between access rules.
   const hasAuth = filter !== undefined || (target.failure !== undefined && extensions.length > 0)
   return (...names) => {
     if (hasAuth && names.includes('auth-url')) return true

@@ -6,16 +6,7 @@
 //
 // Source: ingress-nginx 1.15 internal/ingress/controller/controller.go, CheckIngress; reference: admission webhook.
 
-import {
-  type ClusterSnapshot,
-  type Ingress,
-  keyOf,
-  type ObjectRef,
-  objectKey,
-  type Problem,
-  quoteFound,
-  refOf,
-} from '@kubewire/kube-model'
+import { type ClusterSnapshot, type Ingress, keyOf, objectKey, type Problem } from '@kubewire/kube-model'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
 import { renderConfig } from '../../generate/nginx-conf/render.ts'
 import { readHostClaimants, translateCluster } from '../../generate/translate-cluster.ts'
@@ -28,11 +19,11 @@ import { parseSettings } from '../../read/config-map/parse.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { defaultExtendedOptions, type ExtendedOptions } from '../../read/model/extended-options.ts'
-import type { Model } from '../../read/model/model.ts'
-import { catchAllHost } from '../../read/model/server.ts'
-import { createNamespaceFilter, findInvalidField, ownClass, selectIngresses } from '../../read/translate/select.ts'
+import { createNamespaceFilter, findInvalidField, ownClass } from '../../read/translate/select.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
+import { overlapError } from './path-overlap.ts'
 import { regexWarnings } from './regex-warnings.ts'
+import { standaloneChecks, strictPathError } from './standalone-checks.ts'
 
 /** The admission webhook's decision on one object. */
 export interface Admission {
@@ -135,7 +126,7 @@ function admitTranslated(
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (configError !== undefined) return { ...rejectWith(messageOf(configError)), configBytes }
   // An Exact or Prefix path with special characters gets a warning. With `strict-validate-path-type`,
-  // `checkPathTypes` has already rejected it.
+  // `standaloneChecks` have already rejected it.
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
@@ -147,156 +138,6 @@ function admitTranslated(
 }
 
 const newestTimestamp = '9999-12-31T23:59:59Z'
-
-interface CheckInput {
-  readonly ingress: Ingress
-  readonly options: ControllerOptions
-  /** The controller's main ConfigMap, parsed. */
-  readonly settings: Settings
-}
-
-// The checks that need no other Ingress, in order. Each returns a rejection message, or `undefined` if it passes.
-const standaloneChecks: readonly ((checked: CheckInput) => string | undefined)[] = [
-  checkCatchAll,
-  checkUid,
-  checkPathTypes,
-  checkAnnotationPrefix,
-  checkSnippetsAllowed,
-]
-
-function checkCatchAll({ ingress, options }: CheckInput): string | undefined {
-  if (!options.disableCatchAll || ingress.spec?.defaultBackend === undefined) return undefined
-  return 'This deployment is trying to create a catch-all ingress while DisableCatchAll flag is set to true. Remove spec.defaultBackend'
-}
-
-function checkUid({ ingress }: CheckInput): string | undefined {
-  const uid = ingress.metadata?.uid ?? ''
-  if (/^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i.test(uid)) return undefined
-  return `expected a UUID in metadata.uid, got ${quoteFound(uid)}: invalid uid`
-}
-
-function checkPathTypes({ ingress, settings }: CheckInput): string | undefined {
-  return settings['strict-validate-path-type'] ? strictPathError(ingress) : undefined
-}
-
-function checkAnnotationPrefix({ ingress, options }: CheckInput): string | undefined {
-  const standardPrefix = 'nginx.ingress.kubernetes.io'
-  if (options.annotationsPrefix === standardPrefix) return undefined
-  const name = annotationNames(ingress).find((one) => one.startsWith(`${standardPrefix}/`))
-  if (name === undefined) return undefined
-  return `this deployment has a custom annotation prefix defined but the ingress uses ${quoteFound(name)}`
-}
-
-function checkSnippetsAllowed({ ingress, settings }: CheckInput): string | undefined {
-  if (settings['allow-snippet-annotations']) return undefined
-  const name = annotationNames(ingress).find((one) => one.endsWith('-snippet'))
-  if (name === undefined) return undefined
-  return `${name} annotation cannot be used. Snippet directives are disabled by the Ingress administrator (allow-snippet-annotations in the ConfigMap)`
-}
-
-/** Returns the error for the first Exact or Prefix path that `strict-validate-path-type` forbids, if there is one. */
-export function strictPathError(ingress: Ingress): string | undefined {
-  for (const rule of ingress.spec?.rules ?? []) {
-    for (const { path = '/', pathType } of rule.http?.paths ?? []) {
-      const isStrict = pathType === 'Exact' || pathType === 'Prefix'
-      if (isStrict && !/^\/[A-Za-z0-9._\-/]*$/.test(path)) {
-        return `ingress contains invalid paths: path ${quoteFound(path)} cannot be used with pathType ${pathType} (strict-validate-path-type in the ConfigMap)`
-      }
-    }
-  }
-  return undefined
-}
-
-/**
- * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. A canary is compared with
- * the rules of other canaries. Any other Ingress is compared with the translated locations, in which the Prefix path
- * `/a` has become the two locations `/a/` and `= /a`.
- *
- * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
- */
-function overlapError(
-  model: Model,
-  proposedSnapshot: ClusterSnapshot,
-  ingress: Ingress,
-  options: ControllerOptions,
-): string | undefined {
-  const canaryValue = canaryAnnotationOf(ingress, options)
-  if (canaryValue === 'false') return undefined
-  const isCanary = canaryValue === 'true'
-  const servedBy = isCanary ? canariesByPath(proposedSnapshot, ingress, options) : ingressesByPath(model)
-  // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary` annotation.
-  const conflicts = ({ namespace, name }: ObjectRef): boolean => {
-    if (objectKey(namespace, name) === keyOf(ingress)) return false
-    return isCanary || canaryAnnotationOf(proposedSnapshot.ingresses.get(name, namespace), options) === 'absent'
-  }
-  for (const { host, path } of pathsOf(ingress)) {
-    const other = servedBy.get(hostPathKey(host, path))?.find(conflicts)
-    if (other !== undefined)
-      return `host "${host}" and path "${path}" is already defined in ingress ${objectKey(other.namespace, other.name)}`
-  }
-  return undefined
-}
-
-/** The Ingresses that use each host and path. The keys come from `hostPathKey`. */
-type IngressesByPath = ReadonlyMap<string, readonly ObjectRef[]>
-
-function ingressesByPath(model: Model): IngressesByPath {
-  const owners = new Map<string, ObjectRef[]>()
-  for (const { host, locations } of model.servers) {
-    for (const { route, isDefaultBackend } of locations) {
-      if (isDefaultBackend || route.ingress === undefined) continue
-      // For the Prefix path `/a`, register both `/a` and `/a/` from the location `= /a`, because another Ingress's rule
-      // may have replaced the location `/a/`.
-      const isSplit = route.match === 'exact' && route.pathType === 'Prefix' && route.path !== '/'
-      for (const path of isSplit ? [route.path, `${route.path}/`] : [route.path]) {
-        const hostPath = hostPathKey(host, path)
-        owners.set(hostPath, [...(owners.get(hostPath) ?? []), route.ingress])
-      }
-    }
-  }
-  return owners
-}
-
-/**
- * Lists the other canary Ingresses by host and path. A second canary for a path is an overlap, because only the first
- * is ever used.
- */
-function canariesByPath(
-  proposedSnapshot: ClusterSnapshot,
-  ingress: Ingress,
-  options: ControllerOptions,
-): IngressesByPath {
-  const owners = new Map<string, ObjectRef[]>()
-  for (const other of selectIngresses(proposedSnapshot, options).value) {
-    if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'true') continue
-    for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
-  }
-  return owners
-}
-
-/** Lists the host and path of each rule path whose backend is a Service. */
-function pathsOf(ingress: Ingress): readonly { readonly host: string; readonly path: string }[] {
-  return (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
-    (http?.paths ?? []).flatMap(({ path, backend }) =>
-      backend?.service === undefined ? [] : [{ host: host || catchAllHost, path: path || '/' }],
-    ),
-  )
-}
-
-function hostPathKey(host: string, path: string): string {
-  return `${host}\n${path}`
-}
-
-function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'true' | 'false' {
-  const value = ingress?.metadata?.annotations?.[`${options.annotationsPrefix}/canary`]
-  if (value === undefined) return 'absent'
-  // ingress-nginx parses the annotation with Go's `strconv.ParseBool`, which accepts these spellings of true.
-  return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'true' : 'false'
-}
-
-function annotationNames(ingress: Ingress): readonly string[] {
-  return Object.keys(ingress.metadata?.annotations ?? {})
-}
 
 /** Parses the main ConfigMap. Without one, every setting has its default. */
 function readMainSettings(snapshot: ClusterSnapshot, options: ControllerOptions): Settings {
@@ -325,3 +166,5 @@ function allowWith(warnings: readonly string[]): Admission {
 function rejectWith(message: string): Admission {
   return { isAllowed: false, message, warnings: [], configBytes: 0 }
 }
+
+export { strictPathError } from './standalone-checks.ts' // MOVED

@@ -9,12 +9,11 @@ import { buildRenderModel, type RenderModel } from '../../generate/nginx-conf/re
 import { renderServer } from '../../generate/nginx-conf/server.ts'
 import type { Translation } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
-import { directiveRule } from '../../language/syntax/directives.ts'
 import { block, type ConfigTree } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
-import { type PlainNode, plainLine, plainTree } from '../../language/syntax/plain.ts'
+import { type PlainNode, plainTree } from '../../language/syntax/plain.ts'
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
-import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
+import { flattenDirectives } from '../../language/syntax/snippet.ts'
 import { parseValue } from '../../language/values/values.ts'
 import { listCaptureGroups, renameCaptureGroups } from '../../read/annotations/captures.ts'
 import { annotations } from '../../read/annotations/registry.ts'
@@ -22,6 +21,7 @@ import { findUnknownVariable, isDefinedVariable } from '../../read/annotations/v
 import type { Settings } from '../../read/config-map/registry.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
+import { firstConflict } from './snippet-conflicts.ts'
 
 /** The snippet annotations and ConfigMap keys that are checked, each with its enclosing blocks, outermost first. */
 const snippetContexts: { readonly [key: string]: readonly string[] } = {
@@ -185,56 +185,4 @@ function argumentsWithVariables({ name, args }: PlainNode): readonly string[] {
 function zoneOf({ name, args }: PlainNode): string | undefined {
   if (name === 'limit_req') return /zone=(\S+)/.exec(args.join(' '))?.[1]
   return name === 'proxy_cache' || name === 'limit_conn' ? args[0] : undefined
-}
-
-/** Returns the first conflict between a snippet and the rest of the server blocks that contain it. */
-function firstConflict(snippet: string, servers: ConfigTree): string | undefined {
-  const snippetDuplicateKeys = new Set(flattenDirectives(snippetDirectives(snippet)).map(duplicateKeyOf))
-  return flattenDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, snippetDuplicateKeys))[0]
-}
-
-/**
- * Returns a key that is equal for two directives which nginx considers duplicates. `location ^~ /a` and `location /a`
- * both give `location /a`, and `access_by_lua_block` and `access_by_lua_file` both give `access_by_lua`.
- */
-function duplicateKeyOf(node: PlainNode): string {
-  return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
-}
-
-/**
- * Matches the results of `duplicateKeyOf` that nginx rejects if they appear twice in a block: exact and prefix locations,
- * the directives named here, Lua handlers other than `set_by_lua`, timeouts and sizes.
- */
-const oncePerBlockPattern =
-  /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
-
-/**
- * Returns an error for each child of `parent` that is a forbidden duplicate, or a location that cannot be nested there.
- * Only the snippet's directives, listed in `snippetDuplicateKeys`, are checked.
- */
-function conflictsIn(parent: PlainNode, snippetDuplicateKeys: ReadonlySet<string>): readonly string[] {
-  const seenKeys = new Set<string>()
-  const conflicts: string[] = []
-  for (const node of parent.children ?? []) {
-    const duplicateKey = duplicateKeyOf(node)
-    if (!snippetDuplicateKeys.has(duplicateKey)) continue
-    const isNestedLocation = parent.name === 'location' && node.name === 'location'
-    // nginx also rejects a repeated flag, which is a directive that takes `on` or `off`.
-    if (seenKeys.has(duplicateKey) && (oncePerBlockPattern.test(duplicateKey) || directiveRule(node.name)?.isFlag))
-      conflicts.push(`${duplicateKey} appears twice in one block`)
-    else if (isNestedLocation && !canNestLocation(node, parent))
-      conflicts.push(`${duplicateKey} cannot be nested in ${plainLine(parent)}`)
-    seenKeys.add(duplicateKey)
-  }
-  return conflicts
-}
-
-/**
- * nginx allows no location inside an exact one. Elsewhere, a nested location must be a regex or extend its parent's
- * path.
- */
-function canNestLocation(child: PlainNode, parent: PlainNode): boolean {
-  if (parent.args[0] === '=') return false
-  if (child.args[0]?.startsWith('~')) return true
-  return child.args.at(-1)?.startsWith(parent.args.at(-1) ?? '') === true
 }
