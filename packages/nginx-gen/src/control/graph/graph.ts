@@ -8,15 +8,15 @@
 // - An *input* is anything that a cell reads: a Kubernetes object (see inputs.ts), a table key or a whole table.
 //
 // The graph records what each cell reads. When an input changes, its readers are marked dirty, and `run` recomputes
-// them. Cells are not created automatically: a caller, or a table's `onChange`, adds a new key to the stage's `dirtyKeys`
-// set.
+// them. Cells are not created automatically: a caller, or a table's `onChange`, adds a new key to the stage's
+// `dirtyKeys` set.
 //
 // For example, the cell `shop-web-80` of the stage `backends` reads the EndpointSlices of the Service `shop/web`, and
-// puts their addresses into the table `data.backends`. When a Pod becomes ready, only that cell runs again.
+// puts their addresses into the table `sharedDictData.backends`. When a Pod becomes ready, only that cell runs again.
 //
 // A table whose content is sent to nginx keeps a *journal* of what nginx has not received yet. The caller sends the
-// table's `uncommittedChanges()` and then calls `commit`, which records those values as delivered (*committed*). For each key that
-// changes afterwards, the journal remembers the committed value.
+// table's `uncommittedChanges()` and then calls `commit`, which records those values as delivered (*committed*). For
+// each key that changes afterwards, the journal remembers the committed value.
 
 import { type StageName, stageOrder } from './stage-order.ts'
 
@@ -65,6 +65,7 @@ export class Graph {
     return stage
   }
 
+  /** Adds a table. */
   table<V>(options: TableOptions<V> = {}): PipelineTable<V> {
     const table = new PipelineTable(this, `#${this.#tables.length}`, options)
     this.#tables.push(table as unknown as PipelineTable<never>)
@@ -124,7 +125,9 @@ export class Graph {
     for (const input of reads) remove(this.#readers, input, cell)
     for (let at = 0; at < puts.length; at += 3) {
       const table = puts[at] as PipelineTable<unknown>
-      table.retract(puts[at + 1] as string, puts[at + 2])
+      const tableKey = puts[at + 1] as string
+      const value = puts[at + 2]
+      table.retract(tableKey, value)
     }
     cell.reads = []
     cell.puts = []
@@ -161,6 +164,7 @@ export class PipelineTable<V> {
     this.#options = options
   }
 
+  /** Adds a value under a key, on behalf of the cell being computed. */
   put(key: string, value: V): void {
     this.#touch(key)
     append(this.#values, key, value)

@@ -2,8 +2,9 @@
 // backend its endpoints, so that an EndpointSlice change recomputes only the backends of that Service.
 //
 // A *stage* is a function that runs once for each key, such as a backend name. One such run is a *cell*. A cell runs
-// again when something that it read changes, or when its key is added to the stage's `dirtyKeys` set. Stages pass values to
-// each other in tables, most of which are in `outputs`. A table with a single value stores it under the key `''`.
+// again when something that it read changes, or when its key is added to the stage's `dirtyKeys` set. Stages pass
+// values to each other in tables, most of which are in `outputs`. A table with a single value stores it under the key
+// `''`.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { backendTexts, externalNames, forbiddenAddressProblems } from '../../generate/shared-memory/backends.ts'
@@ -35,14 +36,13 @@ export function addBackendStages({ graph, outputs, settings }: StageContext): {
     outputs.putDiagnostics([...diagnoseConfigMaps(context), ...diagnoseStreams(exposed, problems)])
   })
   // One cell for each backend. Several Ingresses and routes may define the same backend, and `takesPrecedence` picks
-  // one definition. `getAllUntracked` reads the definitions without recording a dependency; `onBackendDefinition` below reruns the
-  // cell instead.
+  // one definition. `getAllUntracked` reads the definitions without recording a dependency; `onBackendDefinition` below
+  // reruns the cell instead.
   const backendStage = graph.stage('backends', (name) => {
     const definitions = outputs.backendDefinitions.getAllUntracked(name)
     if (definitions.length === 0) return
     const { context, slicesOf, resolve, baseModel } = settings()
     const definition = definitions.reduce((best, next) => (takesPrecedence(next, best) ? next : best))
-    // `hasResolvedEndpoints` means that the stage that defined the backend has already looked up its endpoints.
     const backend = definition.hasResolvedEndpoints
       ? definition.backend
       : withCurrentEndpoints(definition.backend, context, slicesOf)
@@ -52,7 +52,8 @@ export function addBackendStages({ graph, outputs, settings }: StageContext): {
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, baseModel.options)))
       outputs.sharedDictData.backends.put(key, text)
     // Warn if an ExternalName Service points to an address that is not allowed as a destination. `backend.endpoints`
-    // may already omit that target, so `externalNameTargetsOf` supplies it. `resolve` returns the addresses of a DNS name.
+    // may already omit that target, so `externalNameTargetsOf` supplies it. `resolve` returns the addresses of a DNS
+    // name.
     outputs.putProblems(
       forbiddenAddressProblems(
         { ...backend, endpoints: externalNameTargetsOf(backend, context) },
@@ -70,7 +71,7 @@ export function addBackendStages({ graph, outputs, settings }: StageContext): {
 
 /**
  * Reports whether the first definition of a backend takes precedence over the second, and so decides its load
- * balancing. The newest Ingress that uses the backend as `spec.buildDefaultBackend` wins; if there is none, the oldest
+ * balancing. The newest Ingress that uses the backend as `spec.defaultBackend` wins; if there is none, the oldest
  * Ingress wins.
  */
 function takesPrecedence({ origin: first }: BackendDefinition, { origin: second }: BackendDefinition): boolean {

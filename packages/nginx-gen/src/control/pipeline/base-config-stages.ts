@@ -5,11 +5,10 @@
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
 //
 // Most hosts and routes are not in nginx.conf. They are in the *routing table*, which Lua reads from shared memory.
-// The setting `configForm` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and certificates,
-// or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends and Gateways.
-// An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
+// The setting `configForm` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and
+// certificates, or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends
+// and Gateways. An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
-import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import { createRenderer } from '../../generate/nginx-conf/render.ts'
 import { recordsPassthroughSessions } from '../../generate/nginx-conf/sessions.ts'
@@ -22,11 +21,10 @@ import type { DictionarySizes } from '../../generate/shared-memory/dictionary-si
 import type { ConfigTree } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
-import type { GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { buildModelFromParts, type TranslatedHosts } from '../../read/translate/model-parts.ts'
 import type { PipelineStage, PipelineTable } from '../graph/graph.ts'
 import { defaultCertificateFile, type StateRendererOptions } from '../quarantine/state-options.ts'
+import { baseConfigModel, clusterModel, type ModelSources, streamNginxModel } from './assemble-model.ts'
 import { addBackendStages } from './backend-stages.ts'
 import type { GatewayStages } from './gateway-stages.ts'
 import type { IngressStages } from './ingress-stages.ts'
@@ -58,105 +56,29 @@ export interface BaseConfigStages {
   model(): Model
 }
 
+type BaseConfigOptions = Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
+  readonly sharedDicts: () => DictionarySizes
+  readonly streamNginx?: StreamNginxOptions | undefined
+}
+
 /** Adds the stages that compute the backends, render nginx.conf, and configure the separate nginx for TCP and UDP. */
 export function addBaseConfigStages(
   parts: StageContext,
-  { ingress, gateway: gatewayStages }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
-  options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
-    readonly sharedDicts: () => DictionarySizes
-    readonly streamNginx?: StreamNginxOptions | undefined
-  },
+  {
+    ingress: ingressStages,
+    gateway: gatewayStages,
+  }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
+  options: BaseConfigOptions,
 ): BaseConfigStages {
   const { graph, outputs, settings } = parts
   const { flagServicesStage, configMapStreams } = addBackendStages(parts)
   const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
+  const hasStreamNginx = options.streamNginx !== undefined
+  const sources: ModelSources = { outputs, settings, ingressStages, gatewayStages, configMapStreams, hasStreamNginx }
 
-  const sortedBackends = (): Model['backends'] =>
-    outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name))
-  const assembleModel = (
-    hosts: TranslatedHosts,
-    gatewayModel: GatewayModel | undefined,
-    backends: Model['backends'],
-  ): Model => ({
-    ...buildModelFromParts(settings(), hosts),
-    backends,
-    ...(gatewayModel && { gateway: { ...gatewayModel, passthrough: gatewayStages.passthrough.get('') ?? [] } }),
-  })
-  // Fills in the TCP and UDP ports: `stream` has those of the ConfigMaps, and `gateway.streams` those of Gateways.
-  const withStreams = (model: Model): Model => ({
-    ...model,
-    stream: configMapStreams.get('') ?? [],
-    ...(model.gateway && { gateway: { ...model.gateway, streams: gatewayStages.streams.get('') ?? [] } }),
-  })
-  // TCP and UDP ports go to a separate nginx. If an extension transforms the configuration tree, they stay in the main
-  // nginx.conf, where the extension expects them.
-  const usesStreamNginx = (): boolean =>
-    options.streamNginx !== undefined && settings().extension?.transform === undefined
-  const withAllRoutes = (gatewayModel: GatewayModel | undefined): GatewayModel | undefined =>
-    gatewayModel &&
-    gatewayStages.withAttachedRoutes(gatewayModel, gatewayStages.routesWithStatus.values(), /* isSorted */ true)
-  // TLS passthrough needs an njs (nginx JavaScript) script to reach headless Services and to record its connections.
-  // If the model does either, this adds the script to the output files and returns its paths for nginx.conf.
-  const putStreamScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
-    const { script, directory } = options.streamNginx ?? {}
-    if (script === undefined) return {}
-    const needsScript = headlessPassthroughBackends(model).length > 0 || recordsPassthroughSessions(model)
-    if (!needsScript) return {}
-    const name = njsScriptFileName(script)
-    outputs.files.put(name, { name, content: script, isSecret: false })
-    return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
-  }
-  // Assembles the model of what nginx.conf contains.
-  const baseConfigModel = (): Model => {
-    const { configForm, extension } = settings()
-    const gatewaysWithoutRoutes = gatewayStages.gatewayModel.get('')
-    // `challenges` are the ACME challenges that routes answer on the hosts of Ingresses.
-    const gatewayModel = gatewaysWithoutRoutes && {
-      ...gatewaysWithoutRoutes,
-      challenges: gatewayStages.acmeChallenges.values(),
-    }
-    // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
-    // extension's `transform`.
-    const hasBackends = configForm === 'without-lua' || extension?.transform !== undefined
-    const hosts = ingress.mergeHosts('base-config')
-    // Without a routing table, Gateway API routes are rendered into nginx.conf too.
-    const includesRoutes = ingress.hostLayout.get('')?.usesRoutingTable === false
-    const model = assembleModel(
-      hosts,
-      includesRoutes ? withAllRoutes(gatewayModel) : gatewayModel,
-      hasBackends ? sortedBackends() : [],
-    )
-    return {
-      ...(usesStreamNginx() ? withoutStreams(model) : withStreams(model)),
-      // The routing table's host names that `server_name` must list, so that no wildcard server block captures them.
-      tableNames: outputs.listedServerNames.values(),
-    }
-  }
-  // Renders nginx.conf, and publishes the routing table entries of the hosts in `model`.
-  const renderAndPutRoutes = (model: Model, paths: ConfigPaths): WantedBaseConfig => {
-    const { configForm, extension, baseModel: settingsModel } = settings()
-    const baseConfig = hasRoutingTable(configForm)
-      ? renderBaseConfig(createRoutingContext(model, paths, settings().buildRouting(settingsModel)))
-      : undefined
-    const usesSettingsClasses = baseConfig !== undefined && baseConfig.usedSettingsClasses.size > 0
-    if (!usesSettingsClasses) {
-      // Nothing is added later, so nginx.conf is complete, and its text serves as its ID.
-      const tree: ConfigTree = baseConfig?.renderWithClasses([]) ?? staticRenderer.render(model, paths)
-      const text = printConfig(extension?.transform?.(tree, model) ?? tree)
-      return { id: text, printWithClasses: () => text, model, routingTableHosts: new Set(), classes: [] }
-    }
-    outputs.putRoutingEntries(baseConfig.routingTable, baseConfig.usedSettingsClasses.values())
-    return {
-      id: baseConfig.hash,
-      printWithClasses: (classes) => printConfig(renderCompleteConfig(baseConfig, classes)),
-      model,
-      routingTableHosts: new Set(baseConfig.hostPlans.flatMap(({ kind, host }) => (kind === 'routed' ? host : []))),
-      classes: [...baseConfig.usedSettingsClasses.keys()],
-    }
-  }
   const baseConfigStage = graph.stage('base-config', () => {
-    const model = baseConfigModel()
+    const model = baseConfigModel(sources)
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
     const controllerPaths = {
@@ -164,35 +86,66 @@ export function addBaseConfigStages(
       sharedDicts: options.sharedDicts(),
       defaultCertificate: `${filesDir}/${certificate.name}`,
     }
-    const scriptPaths = putStreamScript(model)
+    const scriptPaths = putStreamScript(parts, options, model)
     const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...scriptPaths }
     outputs.putCertificatesAndFiles(model)
     outputs.files.put(certificate.name, certificate)
-    baseConfigs.put('', renderAndPutRoutes(model, paths))
+    baseConfigs.put('', renderAndPutRoutes(parts, staticRenderer, model, paths))
   })
-  // The model for the separate TCP/UDP nginx. It has no ports if they stay in the main nginx.conf.
-  const streamNginxModel = (): Model => {
-    const { model } = baseConfigs.get('') as WantedBaseConfig
-    return usesStreamNginx() ? withStreams(model) : withoutStreams(model)
-  }
+  const streamModel = (): Model => streamNginxModel(sources, (baseConfigs.get('') as WantedBaseConfig).model)
   // Besides its latest value, a table keeps a committed one: here, the configuration that nginx has loaded.
   const runningModel = (): Model | undefined => baseConfigs.committed('')?.model
-  const streamStage = addStreamStage(parts, streamNginxModel, runningModel, options)
+  const streamStage = addStreamStage(parts, streamModel, runningModel, options)
   return {
     clusterWideStages: [flagServicesStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
     baseConfigStage,
     baseConfigs,
-    model: () => {
-      const model = withStreams(
-        assembleModel(ingress.mergeHosts('all'), withAllRoutes(gatewayStages.gatewayModel.get('')), sortedBackends()),
-      )
-      const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
-      return { ...model, tls: { ...model.tls, certificates } }
-    },
+    model: () => clusterModel(sources),
   }
 }
 
-function withoutStreams(model: Model): Model {
-  return { ...model, stream: [], ...(model.gateway && { gateway: { ...model.gateway, streams: [] } }) }
+// TLS passthrough needs an njs (nginx JavaScript) script to reach headless Services and to record its connections.
+// If the model does either, this adds the script to the output files and returns its paths for nginx.conf.
+function putStreamScript(
+  { outputs }: StageContext,
+  options: BaseConfigOptions,
+  model: Model,
+): Pick<ConfigPaths, 'streamScript'> {
+  const { script, directory } = options.streamNginx ?? {}
+  if (script === undefined) return {}
+  const needsScript = headlessPassthroughBackends(model).length > 0 || recordsPassthroughSessions(model)
+  if (!needsScript) return {}
+  const name = njsScriptFileName(script)
+  outputs.files.put(name, { name, content: script, isSecret: false })
+  return { streamScript: { file: `${options.filesDir}/${name}`, tables: `${directory}/tables` } }
+}
+
+// Renders nginx.conf, and publishes the routing table entries of the hosts in `model`.
+// `staticRenderer` is used if there is no routing table.
+function renderAndPutRoutes(
+  { outputs, settings }: StageContext,
+  staticRenderer: ReturnType<typeof createRenderer>,
+  model: Model,
+  paths: ConfigPaths,
+): WantedBaseConfig {
+  const { configForm, extension, baseModel: settingsModel } = settings()
+  const baseConfig = hasRoutingTable(configForm)
+    ? renderBaseConfig(createRoutingContext(model, paths, settings().buildRouting(settingsModel)))
+    : undefined
+  const usesSettingsClasses = baseConfig !== undefined && baseConfig.usedSettingsClasses.size > 0
+  if (!usesSettingsClasses) {
+    // Nothing is added later, so nginx.conf is complete, and its text serves as its ID.
+    const tree: ConfigTree = baseConfig?.renderWithClasses([]) ?? staticRenderer.render(model, paths)
+    const text = printConfig(extension?.transform?.(tree, model) ?? tree)
+    return { id: text, printWithClasses: () => text, model, routingTableHosts: new Set(), classes: [] }
+  }
+  outputs.putRoutingEntries(baseConfig.routingTable, baseConfig.usedSettingsClasses.values())
+  return {
+    id: baseConfig.hash,
+    printWithClasses: (classes) => printConfig(renderCompleteConfig(baseConfig, classes)),
+    model,
+    routingTableHosts: new Set(baseConfig.hostPlans.flatMap(({ kind, host }) => (kind === 'routed' ? host : []))),
+    classes: [...baseConfig.usedSettingsClasses.keys()],
+  }
 }

@@ -3,9 +3,10 @@
 // hostname. A large entry is split into parts, so that a change rewrites only a few of them. Used by
 // gateway-route-stages.ts.
 //
-// The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirtyKeys` set.
-// A `graph.table` passes values between stages. `put` adds a value under a key, and `getAllUntracked` lists the key's values.
-// `getAllUntracked` does not make the stage run again when they change, so each table's `onChange` marks the key as dirty.
+// The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirtyKeys`
+// set. A `graph.table` passes values between stages. `put` adds a value under a key, and `getAllUntracked` lists the
+// key's values. `getAllUntracked` does not make the stage run again when they change, so each table's `onChange` marks
+// the key as dirty.
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -19,6 +20,7 @@ import {
   splitEntryIntoParts,
 } from '../../generate/routing/gateway-table.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
+import type { PipelineTable } from '../graph/graph.ts'
 import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
 import type { PipelineSettings, StageContext } from './stage-parts.ts'
@@ -32,8 +34,11 @@ interface EntryRoute extends RouteMatches {
 }
 
 /** Adds the stages, and returns the function that renders a route and adds it to its entries. */
-export function addRoutingEntryStages({ graph, outputs, settings }: StageContext): (served: ServedRoute) => void {
+export function addRoutingEntryStages(parts: StageContext): (served: ServedRoute) => void {
+  const { graph, outputs } = parts
+  // The routes of each entry, by the entry's key.
   const entryRoutes = graph.table<EntryRoute>({ onChange: (key) => entryStage.dirtyKeys.add(key) })
+  // The parts of the large entries, each by its own key.
   const entryParts = graph.table<EntrySource<EntryRoute>>({
     isEqual: (a, b) => hasSameItems(a.routes, b.routes) && hasSameItems(a.classes, b.classes),
     onChange: (key) => partStage.dirtyKeys.add(key),
@@ -52,26 +57,34 @@ export function addRoutingEntryStages({ graph, outputs, settings }: StageContext
   })
   const partStage = graph.stage('route-parts', (key) => entryParts.getAllUntracked(key).forEach(putEntry))
 
-  return ({ route, listeners, features }) => {
-    // `splitTarget` divides the settings of a route's backend into a settings class and the values that differ per route.
-    const { render, splitTarget } = settings().buildRouting(settings().baseModel)
-    const gateway = { features, denied: denialReasonOf(settings()) }
-    const renderContext = { gateway, settings: render.model.settings, headers: render.requestHeaders, splitTarget }
-    // Listeners with equal TLS and policy settings share one rendering of the route.
-    for (const group of groupBy(listeners, renderingKey).values()) {
-      const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
-      const validatesClients = clientValidation !== undefined
-      const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })
-      const keys = group.flatMap((listener) => routingTableKeysOf(route, listener))
-      if (keys.length === 0) continue
-      // A route that solves ACME challenges also goes into separate entries that contain only such routes, so that no
-      // other route can intercept a challenge.
-      keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
-      const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
-      // `sharedEntries` has the other table entries that the route's matches refer to, such as their filters and backends.
-      outputs.putRoutingEntries(rendered.sharedEntries, rendered.classes)
-      for (const key of keys) entryRoutes.put(key, entryRoute)
-    }
+  return (served) => renderRouteIntoEntries(parts, entryRoutes, served)
+}
+
+/** Renders a route, and adds it to `entryRoutes` under the key of each entry that must contain it. */
+function renderRouteIntoEntries(
+  { outputs, settings }: StageContext,
+  entryRoutes: PipelineTable<EntryRoute>,
+  { route, listeners, features }: ServedRoute,
+): void {
+  // `splitTarget` divides the settings of a route's backend into a settings class and the values that differ per route.
+  const { render, splitTarget } = settings().buildRouting(settings().baseModel)
+  const gateway = { features, denied: denialReasonOf(settings()) }
+  const renderContext = { gateway, settings: render.model.settings, headers: render.requestHeaders, splitTarget }
+  // Listeners with equal TLS and policy settings share one rendering of the route.
+  for (const group of groupBy(listeners, renderingKey).values()) {
+    const { clientPairFile, clientValidation, policy } = group[0] as ServedListener
+    const validatesClients = clientValidation !== undefined
+    const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })
+    const keys = group.flatMap((listener) => routingTableKeysOf(route, listener))
+    if (keys.length === 0) continue
+    // A route that solves ACME challenges also goes into separate entries that contain only such routes, so that no
+    // other route can intercept a challenge.
+    keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
+    const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
+    // `sharedEntries` has the other table entries that the route's matches refer to, such as their filters and
+    // backends.
+    outputs.putRoutingEntries(rendered.sharedEntries, rendered.classes)
+    for (const key of keys) entryRoutes.put(key, entryRoute)
   }
 }
 
@@ -85,7 +98,8 @@ export function routingTableKeysOf(
 
 /**
  * Returns why every route must answer 503 (an access restriction in the main ConfigMap cannot be applied), or
- * `undefined`. To find out, `ingressReader` parses an Ingress without annotations, whose settings all come from the ConfigMap.
+ * `undefined`. To find out, `ingressReader` parses an Ingress without annotations, whose settings all come from the
+ * ConfigMap.
  */
 const denialReasonOf = memoizeByIdentity(({ ingressReader }: PipelineSettings) => ingressReader({}).denialReason)
 

@@ -71,7 +71,7 @@ function putParents({ outputs, settings, tables }: GatewayStageContext): void {
   for (const [key, listeners] of indexListenersByParent(gateways)) tables.listenersByParent.put(key, listeners)
   for (const gateway of gateways) {
     if (!sharesAddress(settings().baseModel.options.gateway as GatewayOptions, gateway.object)) continue
-    // `isMultiTenant` says whether the Gateway accepts routes from other namespaces.
+    // A multi-tenant Gateway accepts routes from other namespaces.
     tables.sharedAddressGateways.put(printRef(gateway.ref), { isMultiTenant: isMultiTenant(gateway.object) })
     for (const claimant of buildListenerClaimants(gateway))
       outputs.gatewayClaimants.put(printRef(claimant.ref), claimant)
@@ -96,15 +96,15 @@ function putPorts(parts: GatewayStageContext): void {
   const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
   const ports = buildGatewayHttpPorts(resolution.gateways, context.snapshot, baseModel.options.gateway, resources)
   // If an access restriction in the main ConfigMap cannot be applied, this says why every route must answer 503. It is
-  // read from an Ingress without annotations, which has only what it inherits from the ConfigMap.
-  const { denialReason } = ingressReader({})
+  // read from an empty Ingress, which has only what it inherits from the ConfigMap.
+  const { denialReason } = ingressReader(/* ingress */ {})
   // This stage handles only listeners, so the result has no routes and no backends.
   const gateway = { resolution, ports, features: resources.features, denied: denialReason, loaded: [] }
   const modelWithGateways = withGatewayParts(baseModel, gateway, { ...resources, backends: [] })
   tables.gatewayModel.put('', gateway)
   outputs.putCertificatesAndFiles(modelWithGateways)
   reportGatewayErrors(parts, gatewayFaults(modelWithGateways))
-  // An invalid listener is "closed": the hosts of its routes answer 503.
+  // Record the invalid listeners, so that the hosts of their routes answer 503.
   for (const listener of invalidSharedListeners(gateway))
     tables.invalidListenerSockets.put(listenerId(listener), listener.socket)
   putServedListeners(tables, gateway)

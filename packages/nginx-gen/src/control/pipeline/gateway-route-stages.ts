@@ -1,5 +1,5 @@
 // Turns Gateway API routes into status and routing data, in two stages of the incremental pipeline (../graph/graph.ts).
-// A stage runs separately for each route, keyed by `KIND namespace/name`, and again when the key is marked `dirtyKeys`.
+// A stage runs separately for each route, keyed by `KIND namespace/name`, and again when the key is marked as dirty.
 //
 // - `routes` attaches the route to its listeners and claims its host names.
 // - `served-routes` runs when the owners of all host names are known. It hands the route to the stages that compute its
@@ -10,35 +10,25 @@
 // table, such as `http`. Results are published with `put`, into `tables` (those of the Gateway API stages) or `outputs`
 // (those of the whole pipeline). A table with a single value stores it under the key `''`.
 
-import { printRef } from '@kubewire/kube-model'
-import {
-  type GatewayRoute,
-  gatewayKinds,
-  type ResolvedRoute,
-  routeServices,
-  wellFormed,
-} from '@kubewire/kube-model/gateway'
+import { type GatewayRoute, gatewayKinds, routeServices, wellFormed } from '@kubewire/kube-model/gateway'
 import {
   type AttachableListener,
   type AttachedRoute,
   findListenerRejections,
   resolveRoute,
   type routeKinds,
-  withShadowedByGateway,
 } from '@kubewire/kube-model/internal/gateway'
-import { withAccessConflicts, withShadowedCondition } from '../../generate/routing/gateway-problems.ts'
 import { rejectedHostEntries } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
-import { attachmentKeys, withAcmeChallenges } from '../../generate/routing/solver-routes.ts'
-import { buildRouteClaimant } from '../../read/claims/gateway-claims.ts'
-import { type RestrictedRoute, routeWithoutRejectedHosts, withForeignHosts } from '../../read/claims/without-claims.ts'
-import { anchoredRouteRegexes, type GatewayModel } from '../../read/model/gateway.ts'
+import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
+import { anchoredRouteRegexes } from '../../read/model/gateway.ts'
 import { buildResolverOptions, type ExtensionRefCache, GatewayResourceCollector } from '../../read/translate/gateway.ts'
 import type { PipelineStage } from '../graph/graph.ts'
 import { getObjectByKey } from '../graph/inputs.ts'
 import { addRoutingEntryStages, routingTableKeysOf } from './gateway-entry-stages.ts'
+import { claimHostnames, withAllowedHosts, withHostAndConflictConditions } from './gateway-route-hosts.ts'
 import { addRouteStatusStage } from './gateway-status-stage.ts'
-import type { GatewayStageContext, ServedListener, ServedRoute } from './gateway-tables.ts'
+import type { GatewayStageContext, ServedRoute } from './gateway-tables.ts'
 import { serverNameListingTestOf } from './ingress-stages.ts'
 
 /** A route with the listeners that it attaches to and the ExtensionRef filters that it uses. */
@@ -94,22 +84,6 @@ function attachRoute(parts: GatewayStageContext, key: string): RouteWithListener
   return { ...attached, extensions }
 }
 
-/**
- * Records the host names that a route claims on the "shared address": the IP address at which the controller serves
- * Ingresses, and some Gateways too. There the route competes with Ingresses and with other namespaces.
- */
-function claimHostnames({ outputs, tables }: GatewayStageContext, key: string, attached: AttachedRoute): void {
-  const sharedListeners = attached.listeners.flatMap((listener) => {
-    const gateway = tables.sharedAddressGateways.get(printRef(listener.gateway))
-    return gateway === undefined ? [] : { ...listener, ...gateway }
-  })
-  if (sharedListeners.length === 0) return
-  const claimant = buildRouteClaimant(attached.route, sharedListeners)
-  outputs.gatewayClaimants.put(key, claimant)
-  // By attaching to a Gateway in another namespace, a route lets that namespace answer ACME challenges for its hosts.
-  for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
-}
-
 /** Records which Gateways use each Service of a route, because the status of a BackendTLSPolicy lists them. */
 function putGatewaysByService(
   { tables }: GatewayStageContext,
@@ -132,26 +106,23 @@ function serveRoute(
   const { settings, tables } = parts
   const { context, baseModel, ingressReader } = settings()
   const listeners = attached.listeners.flatMap(({ id }) => tables.servedListeners.get(id) ?? [])
-  const route = withAllowedHosts(parts, attached.route, listeners)
-  for (const challenge of route.challenges ?? [])
+  const routeToServe = withAllowedHosts(parts, attached.route, listeners)
+  for (const challenge of routeToServe.challenges ?? [])
     tables.acmeChallenges.put(`${challenge.host}${challenge.path}`, challenge)
   // Collects the backends, files and filter values that the route needs.
   const resources = new GatewayResourceCollector(context, ingressReader, baseModel)
-  if (listeners.length > 0) resources.addRoute(route, attached.extensions)
+  if (listeners.length > 0) resources.addRoute(routeToServe, attached.extensions)
   // `features` has the parsed values of the route's ExtensionRef filters.
   const { features } = resources
-  // The status starts again from `attached.route`, because it must report the host names that `route` no longer has.
-  consumers.putStatus(key, {
-    route: withHostAndConflictConditions(parts, attached, listeners, features),
-    listeners,
-    features,
-  })
+  // The status starts again from `attached`, because it must report the host names that `routeToServe` no longer has.
+  const routeForStatus = withHostAndConflictConditions(parts, attached, listeners, features)
+  consumers.putStatus(key, { route: routeForStatus, listeners, features })
   for (const listener of attached.listeners) {
-    tables.listenerRoutes.put(listener.id, route)
-    putInvalidListenerHosts(parts, route, listener)
+    tables.listenerRoutes.put(listener.id, routeToServe)
+    putInvalidListenerHosts(parts, routeToServe, listener)
   }
   if (listeners.length === 0) return
-  const served = { route, listeners, features }
+  const served = { route: routeToServe, listeners, features }
   putRouteResources(parts, key, served, resources)
   putInRoutingTable(parts, consumers, served)
 }
@@ -169,42 +140,6 @@ function putInRoutingTable(parts: GatewayStageContext, consumers: RouteConsumers
   for (const { hostname, isOnSharedAddress } of listeners)
     if (isOnSharedAddress)
       outputs.putListedServerNames(namesOfRoute(route.hostnames, hostname), serverNameListingTestOf(layout))
-}
-
-/** Removes the host names that other namespaces own, but keeps the ACME challenges that the route may answer there. */
-function withAllowedHosts(
-  { outputs, tables }: GatewayStageContext,
-  route: ResolvedRoute,
-  listeners: readonly ServedListener[],
-): RestrictedRoute {
-  const rejected = outputs.rejectedClaims.get(printRef(route.ref)) ?? []
-  // A route without hostnames matches every host, so it also gets the list of hosts that it must not receive.
-  const restricted = withForeignHosts(routeWithoutRejectedHosts(route, rejected), (namespace) =>
-    outputs.foreignHosts.get(namespace),
-  )
-  return withAcmeChallenges(restricted, {
-    ingressHosts: outputs.ingressByHost,
-    hasAttachment: (attachment) => tables.crossNamespaceAttachments.get(attachment) !== undefined,
-    listenerHostnames: () => listeners.filter(({ socket }) => socket === 'http').map(({ hostname }) => hostname),
-  })
-}
-
-/** Adds the conditions for host names that the route has lost, and for settings that conflict with its listeners. */
-function withHostAndConflictConditions(
-  parts: GatewayStageContext,
-  attached: AttachedRoute,
-  listeners: readonly ServedListener[],
-  features: GatewayModel['features'],
-): ResolvedRoute {
-  const { outputs, settings, tables } = parts
-  const sharedTlsListeners = attached.listeners.filter(
-    ({ object, gateway }) => object.protocol === 'TLS' && tables.sharedAddressGateways.get(printRef(gateway)),
-  )
-  const sharedListeners = [...listeners.filter(({ isOnSharedAddress }) => isOnSharedAddress), ...sharedTlsListeners]
-  const allowed = withAllowedHosts(parts, withShadowedByGateway(attached.route, listeners), listeners)
-  // On the shared address, a host name is "shadowed" if an Ingress serves it (`outputs.hosts`).
-  const route = withShadowedCondition(allowed, sharedListeners, outputs.ingressByHost)
-  return withAccessConflicts(route, listeners, features, settings().baseModel.settings)
 }
 
 /** If the listener is invalid and there is a routing table, makes the route's hosts answer 503 on its socket. */
@@ -228,7 +163,7 @@ function putRouteResources(
   { route, listeners, features }: ServedRoute,
   resources: GatewayResourceCollector,
 ): void {
-  // `hasEndpoints: false` makes the stage `backends` look up the endpoints.
+  // The stage `backends` looks up the endpoints.
   for (const [name, backend] of resources.backends)
     outputs.backendDefinitions.put(name, { backend, hasResolvedEndpoints: false })
   for (const file of resources.files) outputs.files.put(file.name, file)

@@ -40,8 +40,8 @@ export interface GatewayStages extends GatewayTables {
    * listener gets its attached routes. `resolution`, the Gateway API objects with their status conditions, gets
    * `routes` and the BackendTLSPolicies. The settings of the routes' ExtensionRef filters are added too.
    *
-   * @param isSorted - whether to order each listener's routes by precedence. A status only counts them, and needs no
-   * order.
+   * @param sortsByPrecedence - whether to order each listener's routes by precedence. A status only counts them, and
+   * needs no order.
    */
   withAttachedRoutes(gateway: GatewayModel, routes: readonly ResolvedRoute[], sortsByPrecedence: boolean): GatewayModel
 }
@@ -62,8 +62,8 @@ export function addGatewayStages(stageParts: StageContext, layout: PipelineTable
       key === ''
         ? tables.gatewayModel.getAllUntracked('')[0]?.features['']
         : tables.filterFeatures.getAllUntracked(key)[0],
-    // `routeScope` has the indexes for the check, or no value if Gateway API is not served. The check returns an error, or
-    // `undefined` if the reference is allowed.
+    // `routeScope` has the indexes for the check, or no value if Gateway API is not served. The check returns an error,
+    // or `undefined` if the reference is allowed.
     isReferenceAllowed: (route, service) =>
       tables.routeScope.getAllUntracked('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),
     withAttachedRoutes: (gateway, routes, sortsByPrecedence) =>

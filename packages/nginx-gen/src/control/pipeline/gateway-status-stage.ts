@@ -1,5 +1,5 @@
-// Stores each Gateway API route with its final status conditions in `tables.routes`, and reports the route's errors.
-// gateway-route-stages.ts calls this for every route.
+// Stores each Gateway API route with its final status conditions in `tables.routesWithStatus`, and reports the route's
+// errors. gateway-route-stages.ts calls this for every route.
 //
 // The controller computes incrementally, with a `graph` of tables and stages. A stage is a function that runs for one
 // key, and runs again when a table entry that it has read changes. GRPCRoutes need a stage of their own, `grpc-ties`,
@@ -23,7 +23,7 @@ export function addRouteStatusStage(parts: GatewayStageContext): (key: string, s
   // A GRPCRoute and an HTTPRoute tie if both match a call with equal precedence. If the HTTPRoute wins such a tie, this
   // stage adds a `MatchConflict` condition to the GRPCRoute (`withLostTies`).
   const tieStage = graph.stage('grpc-ties', (key) => {
-    // `getAllUntracked` reads without recording a dependency, because the table's `onChange` already schedules this stage.
+    // The read needs no tracking, because the table's `onChange` already schedules this stage.
     const [served] = grpcRoutes.getAllUntracked(key)
     if (served === undefined) return
     const listeners = served.listeners.map(({ id, ref, hostname }) => {

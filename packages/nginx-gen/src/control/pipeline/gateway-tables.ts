@@ -29,8 +29,8 @@ import type { StageContext } from './stage-parts.ts'
 /** A listener that nginx serves, with the settings of its port. */
 export interface ServedListener extends AttachableListener {
   /**
-   * The key of the listener's port in the Lua routing table: `http` or `https` if `isOnSharedAddress` is set, and otherwise the
-   * local port.
+   * The key of the listener's port in the Lua routing table: `http` or `https` if `isOnSharedAddress` is set, and
+   * otherwise the local port.
    */
   readonly socket: string
   /** Whether the listener is on the shared address. */
@@ -76,7 +76,7 @@ export interface GatewayTables {
   readonly crossNamespaceAttachments: PipelineTable<true>
   /** The routes with all their status conditions, by `KIND namespace/name`. */
   readonly routesWithStatus: PipelineTable<ResolvedRoute>
-  /** The parsed values of the ExtensionRef filters of served routes, by `extensionKey`. */
+  /** The parsed values of the ExtensionRef filters of served routes, by `extensionRefKey`. */
   readonly filterFeatures: PipelineTable<FeatureValues>
   /** The set of hostnames that listeners and routes use. */
   readonly hostnames: PipelineTable<true>

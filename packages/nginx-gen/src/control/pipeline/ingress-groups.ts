@@ -38,7 +38,7 @@ export class IngressGroups {
   readonly hostsOf: (parsed: ParsedIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
-    // `listHostClaims` lists every host name that the Ingress mentions. `memoizeByIdentity` caches the result for each Ingress.
+    // `listHostClaims` lists every host name that the Ingress mentions.
     this.hostsOf = memoizeByIdentity(({ ingress }: ParsedIngress) =>
       listHostClaims(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
     )
@@ -106,6 +106,9 @@ export class IngressGroups {
 
   // Builds a group by following shared hosts and backends, and dissolves each group that it absorbs. `group` is the key
   // of the first Ingress, and becomes the group's name.
+  //
+  // For example, A and B share a host, A and C share a backend, and B is a canary. Starting from A, the host adds B,
+  // and the backend is not followed yet. B modifies its backends, so A's backend is then followed too, which adds C.
   #buildGroup(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
     // To "follow" a host or backend is to add all Ingresses that use it to the group.

@@ -59,7 +59,10 @@ export interface ServedIngress {
 export interface ChosenIngress {
   /** The Ingress as it is in the cluster. */
   readonly inCluster: Ingress
-  /** Which version was chosen: `inCluster`, the last one that nginx accepted, or a replacement whose paths answer 503. */
+  /**
+   * Which version was chosen: the one in the cluster, the last one that nginx accepted, or a replacement whose paths
+   * answer 503.
+   */
   readonly version: IngressVersion
   /** The chosen version, with its annotations parsed. */
   readonly parsed: ParsedIngress
@@ -103,8 +106,8 @@ export class PipelineOutputs {
   // The results of translation
 
   /**
-   * The servers, by lower-case host. The last committed values of this table and of `routeAttachments` show which access
-   * checks the running nginx applies.
+   * The servers, by lower-case host. The last committed values of this table and of `routeAttachments` show which
+   * access checks the running nginx applies.
    */
   readonly servers: PipelineTable<Server>
   /** Each Gateway API route as it is attached to a listener, by routing table key and route. */
@@ -115,7 +118,10 @@ export class PipelineOutputs {
   readonly backendDefinitions: PipelineTable<BackendDefinition>
   /** Called when the definitions of a backend have changed. backend-stages.ts sets it. */
   onBackendDefinition: (name: string) => void = () => {}
-  /** The chosen definition of each backend, with its endpoints. `sharedDictData.backends` has the text that nginx gets for it. */
+  /**
+   * The chosen definition of each backend, with its endpoints. `sharedDictData.backends` has the text that nginx gets
+   * for it.
+   */
   readonly backends: PipelineTable<Backend>
   /** The DNS names of ExternalName Services, as keys. The daemon must resolve them. */
   readonly externalNames: PipelineTable<true>

@@ -9,8 +9,9 @@
 // single cell uses the key `''`. Cells write their output to *tables*, whose values are *committed* once nginx has
 // received them. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
 //
-// The controller calls `markChanged` for each changed object, which marks the cells that read it as dirty. It later calls
-// `update` to recompute them. At startup, and when the settings in the main ConfigMap change, every cell is marked.
+// The controller calls `markChanged` for each changed object, which marks the cells that read it as dirty. It later
+// calls `update` to recompute them. At startup, and when the settings in the main ConfigMap change, every cell is
+// marked.
 //
 // An Ingress or setting that nginx rejects is *quarantined* until it or its inputs change. Where possible, it is
 // replaced by its *last good* version, the last one that nginx accepted.
@@ -83,8 +84,8 @@ export class Pipeline {
   readonly #graph = new Graph()
   readonly #settingStage: PipelineStage
   /** The stages that choose which version of each Ingress is translated. */
-  readonly #versions: VersionStages
-  readonly #ingress: IngressStages
+  readonly #versionStages: VersionStages
+  readonly #ingressStages: IngressStages
   readonly #baseConfigStages: BaseConfigStages
   #settings: PipelineSettings | undefined
   /**
@@ -108,14 +109,14 @@ export class Pipeline {
     this.outputs = new PipelineOutputs(graph)
     // When a quarantine entry changes, recompute the Ingress or the settings that it is about.
     this.quarantine = new Quarantine(graph, ({ kind, key }) =>
-      kind === 'ingress' ? this.#versions.ingressStage.dirtyKeys.add(key) : this.#settingStage.dirtyKeys.add(''),
+      kind === 'ingress' ? this.#versionStages.ingressStage.dirtyKeys.add(key) : this.#settingStage.dirtyKeys.add(''),
     )
     const parts = { graph, view, outputs: this.outputs, quarantine: this.quarantine, settings: () => this.settings }
     this.#settingStage = graph.stage('settings', () => this.#readSettings())
-    this.#versions = addVersionStages(parts)
-    this.#ingress = addIngressStages(parts)
-    this.gateway = addGatewayStages(parts, this.#ingress.hostLayout)
-    const stages = { ingress: this.#ingress, gateway: this.gateway }
+    this.#versionStages = addVersionStages(parts)
+    this.#ingressStages = addIngressStages(parts)
+    this.gateway = addGatewayStages(parts, this.#ingressStages.hostLayout)
+    const stages = { ingress: this.#ingressStages, gateway: this.gateway }
     this.#baseConfigStages = addBaseConfigStages(parts, stages, { ...options, sharedDicts: () => this.#sharedDicts })
     this.configure()
   }
@@ -150,7 +151,7 @@ export class Pipeline {
     // `kinds` means that a new kind of object is being watched.
     if (kind === 'kinds') this.configure()
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
-    if (kind === 'ingresses') this.#versions.ingressStage.dirtyKeys.add(key)
+    if (kind === 'ingresses') this.#versionStages.ingressStage.dirtyKeys.add(key)
     if (routeKind !== undefined) this.gateway.routeStage.dirtyKeys.add(`${routeKind} ${key}`)
     // A cell depends either on a single object or on all objects of a kind.
     const isObjectRead = this.#graph.invalidate(inputName(change))
@@ -173,8 +174,8 @@ export class Pipeline {
   /** Recomputes the marked cells. It throws only if an extension throws. */
   update(): void {
     this.#model = undefined
-    // The session rules depend on these tables. The quarantine can change them without a call to `markChanged`, so compare
-    // their versions before and after the run.
+    // The session rules depend on these tables. The quarantine can change them without a call to `markChanged`, so
+    // compare their versions before and after the run.
     const tables = [
       this.outputs.ingressesToTranslate,
       this.gateway.routesWithStatus,
@@ -207,7 +208,7 @@ export class Pipeline {
   whyNotAdmitted(claimant: HostClaimant): string | undefined {
     return whyHostClaimsRejected(
       claimant,
-      this.#versions.claimants(),
+      this.#versionStages.claimants(),
       readRecordedOwners(this.view.snapshot(), this.options.options),
     )
   }
@@ -224,7 +225,7 @@ export class Pipeline {
         chosenIngresses,
         quarantine,
         settings: this.settings,
-        groups: this.#ingress.groups,
+        groups: this.#ingressStages.groups,
       })
   }
 
@@ -248,7 +249,7 @@ export class Pipeline {
    */
   sessionRules(): SessionRules {
     const { model } = this.baseConfig
-    const stages = { ingress: this.#ingress, gateway: this.gateway }
+    const stages = { ingress: this.#ingressStages, gateway: this.gateway }
     this.#sessionRules ??= createSessionRules(this, stages, {
       baseModel: model,
       streamModel: this.streams?.model ?? model,
@@ -264,8 +265,8 @@ export class Pipeline {
     const snapshot = this.view.snapshot()
     if (this.#settings === undefined) return snapshot
     const names = listHostClaims(ingress, this.options.options.annotationsPrefix).map(({ name }) => name)
-    const onHosts = this.#ingress.groups.membersOfHostGroups(names)
-    const ingresses = [...onHosts, ...this.#versions.ingressStage.dirtyKeys].flatMap(
+    const onHosts = this.#ingressStages.groups.membersOfHostGroups(names)
+    const ingresses = [...onHosts, ...this.#versionStages.ingressStage.dirtyKeys].flatMap(
       (key) => getObjectByKey(snapshot.ingresses, key) ?? [],
     )
     return { ...snapshot, ingresses: collectionOf(ingresses), endpointSlices: collectionOf([]) }
@@ -305,8 +306,8 @@ export class Pipeline {
     const stream = [...model.stream, ...(streamModel?.stream ?? [])]
     const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
     const passthrough = model.gateway?.passthrough ?? []
-    // `withAttachedRoutes` attaches the routes to their listeners. A status only counts them, so they need no sorting.
-    const withRoutes = withAttachedRoutes(gateway, acceptedRoutes, /* isSorted */ false)
+    // A status only counts the routes of a listener, so they need no sorting.
+    const withRoutes = withAttachedRoutes(gateway, acceptedRoutes, /* sortsByPrecedence */ false)
     return {
       model: { ...model, stream, gateway: { ...withRoutes, streams, passthrough } },
       classes,
@@ -345,7 +346,7 @@ export class Pipeline {
     // Only the file's name is needed here, so the fallback certificate's content is left empty.
     const defaultCertificate = `${filesDir}/${defaultCertificateFile(baseModel, '').name}`
     const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
-    // The last result of `routingOf`, whose caches the next call reuses.
+    // The last result of `buildRouting`, whose caches the next call reuses.
     let routing: RoutingContext | undefined
     this.#settingsInputs = settingsInputs
     this.#settings = {
@@ -388,8 +389,8 @@ export class Pipeline {
     const snapshot = this.view.snapshot()
     this.#graph.invalidateAll()
     const clusterWideStages = [
-      this.#versions.ownershipStage,
-      this.#ingress.layoutStage,
+      this.#versionStages.ownershipStage,
+      this.#ingressStages.layoutStage,
       ...this.gateway.clusterWideStages,
       ...this.#baseConfigStages.clusterWideStages,
     ]

@@ -1,7 +1,7 @@
-// Builds the quarantine entry for an Ingress that nginx has rejected, for `Pipeline.quarantineEntryBuilder`. The entry
-// lists the rejected versions, so that the next update tries another. The versions are tried in this order:
+// Builds the quarantine entry for an Ingress that nginx has rejected, for `Pipeline.createQuarantineEntryBuilder`. The
+// entry lists the rejected versions, so that the next update tries another. The versions are tried in this order:
 //
-// 1. `inCluster`: the Ingress as it is in the cluster.
+// 1. `wanted`: the Ingress as it is in the cluster.
 // 2. `last-good`: the last version that nginx accepted.
 // 3. `denial`: a substitute that answers 503 on the same paths. Only an Ingress with access rules has one.
 // 4. `prefix-denial`: a denial in which each regex path is shortened to its literal prefix.
@@ -42,7 +42,7 @@ export function buildQuarantineEntry(
     .find((entry) => entry.key === key && isSameIngress(entry.ingress, ingress))
   const rejectedVersions = [...(earlierEntry?.rejectedVersions ?? []), { version, parsed }]
 
-  // The last good version is next in the order only after `inCluster`.
+  // The last good version is next in the order only after `wanted`.
   const lastGood = version === 'wanted' ? quarantine.lastGoodIngress(ingress, settings.context) : undefined
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)

@@ -16,8 +16,8 @@ import type { PipelineOutputs } from './outputs.ts'
 
 /**
  * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the user's extension module. When
- * it changes, every stage runs again for every key. `TranslationBase` adds the parsed flags and ConfigMap, and `PipelineInputs`
- * adds the lookups of Kubernetes objects and DNS names.
+ * it changes, every stage runs again for every key. `TranslationBase` adds the parsed flags and ConfigMap, and
+ * `PipelineInputs` adds the lookups of Kubernetes objects and DNS names.
  */
 export interface PipelineSettings extends TranslationBase, PipelineInputs {
   /** The main ConfigMap's data as it is applied, with rejected values removed or replaced. */

@@ -40,7 +40,7 @@ export interface WantedStreamConfig {
  * Adds the stage `stream-nginx` to the graph. It stores its result in the returned table `wanted`, under the key `''`.
  * Without `options.streamNginx` there is no second nginx, and the stage does nothing.
  *
- * @param modelOf - returns the model with the streams that are not in the main nginx.conf
+ * @param streamModel - returns the model with the streams that are not in the main nginx.conf
  * @param runningModel - returns the model of the configuration that the HTTP nginx is running
  */
 export function addStreamStage(
