@@ -3,16 +3,15 @@
 // ../sync/find-rejected.ts calls it.
 
 import type { Ingress } from '@kubewire/kube-model'
-import { flattenDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import { snippetVariables } from '../../read/annotations/variables.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
-
-/** The error that `nginx -t` reported. */
-export interface Rejection {
-  readonly message: string
-  /** The text of the configuration line that the message refers to. */
-  readonly statement?: string | undefined
-}
+import {
+  errorRefersTo,
+  hasSameError,
+  identifiesOneIngress,
+  type Rejection,
+  snippetsOf,
+  unknownVariableOf,
+} from './match-error.ts'
 
 /** Tests a configuration that has only these Ingresses. Resolves to `undefined` if nginx accepts it. */
 export type IngressTest<R extends Rejection> = (ingresses: readonly Ingress[]) => Promise<R | undefined>
@@ -26,7 +25,7 @@ const batchSize = 16
  * Returns the Ingresses that are invalid by themselves, each with its error. It does not find conflicts between two
  * valid Ingresses; the bisection in search.ts does.
  *
- * @param parallel - the maximum number of concurrent tests
+ * @param concurrency - the maximum number of concurrent tests
  */
 export async function findInvalidIngresses<R extends Rejection>(
   suspects: readonly Ingress[],
@@ -101,14 +100,6 @@ function splitBatch(batch: Batch, mentionedInError: readonly Ingress[]): readonl
   return [batch.slice(0, middle), batch.slice(middle)]
 }
 
-/** Reports whether the error refers to exactly one Ingress, and the rejected line is in a snippet of that Ingress. */
-function identifiesOneIngress(rejection: Rejection, mentionedInError: readonly Ingress[]): boolean {
-  const [ingress] = mentionedInError
-  if (ingress === undefined || mentionedInError.length > 1) return false
-  // For a duplicate, nginx reports the second occurrence, which may belong to a valid Ingress.
-  return containsStatement(ingress, rejection) && !/duplicate|already/.test(rejection.message)
-}
-
 /**
  * Wraps a test so that, if it fails on an unknown variable, it is repeated with an Ingress from `all` that defines the
  * variable. Variables are global in nginx, so one Ingress's snippet may rely on another's.
@@ -133,48 +124,4 @@ export function withUnknownVariableRetry<R extends Rejection>(
   }
 }
 
-const snippetsOf = memoizeByIdentity(({ metadata }: Ingress) =>
-  Object.entries(metadata?.annotations ?? {}).flatMap(([key, text]) =>
-    /\/(?:configuration|server|auth|stream)-snippet$/.test(key) ? [text] : [],
-  ),
-)
-
-const snippetDirectiveNames = memoizeByIdentity(
-  (ingress: Ingress) =>
-    new Set(flattenDirectives(snippetsOf(ingress).flatMap(snippetDirectives)).map(({ name }) => name)),
-)
-
-function unknownVariableOf({ message }: Rejection): string | undefined {
-  return /unknown "(\w+)" variable/.exec(message)?.[1]
-}
-
-/** Reports whether one of the Ingress's snippets contains the line that nginx rejected. */
-function containsStatement(ingress: Ingress, { statement = '' }: Rejection): boolean {
-  return (
-    // The line must contain a directive, since a lone `}` could come from any snippet.
-    /[;{]/.test(statement) &&
-    snippetsOf(ingress).some((text) => text.split('\n').some((line) => line.trim() === statement))
-  )
-}
-
-/** Reports whether the error refers to a line, variable or value in this Ingress's annotations. */
-export function errorRefersTo(ingress: Ingress, rejection: Rejection): boolean {
-  if (containsStatement(ingress, rejection)) return true
-  const variable = unknownVariableOf(rejection)
-  if (variable !== undefined)
-    return snippetsOf(ingress).some((text) => new RegExp(`\\$\\{?${variable}\\b`, 'i').test(text))
-  // For an error that shows no complete directive, look for the last value that the message quotes.
-  const quoted = [...rejection.message.matchAll(/"([^"]+)"/g)].at(-1)?.[1]
-  if (rejection.statement?.includes(';') || quoted === undefined) return false
-  return Object.values(ingress.metadata?.annotations ?? {}).some((text) => text.includes(quoted))
-}
-
-/**
- * Reports whether the Ingress must fail with the same error, so that it needs no test of its own. That is true of
- * errors that do not depend on the directive's context, such as an unknown directive.
- */
-function hasSameError(ingress: Ingress, rejection: Rejection): boolean {
-  const unknown = /unknown directive "([^"]+)"/.exec(rejection.message)?.[1]
-  if (unknown !== undefined) return snippetDirectiveNames(ingress).has(unknown)
-  return /invalid (?:number of arguments|value)/.test(rejection.message) && containsStatement(ingress, rejection)
-}
+export { errorRefersTo, type Rejection } from './match-error.ts' // MOVED

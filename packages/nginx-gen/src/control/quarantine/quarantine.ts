@@ -2,9 +2,12 @@
 // reason, and the last good versions that are served instead. The code that applies configurations to nginx adds the
 // entries. What is listed here is left out of later configurations, so that one invalid object cannot block all others.
 //
+// A Gateway API resource is listed as a *content*: a regex of a route, or one version of a Secret or ConfigMap that a
+// Gateway uses. Its key is the regex itself, or `namespace/name@resourceVersion`.
+//
 // The *pipeline* translates cluster objects into configuration incrementally. Its `Graph` tracks the dependencies:
-// `read(name)` records that the current computation uses an input, `invalidate(name)` makes all such computations run
-// again, and `isRead(name)` reports whether there still is one.
+// `recordRead(name)` records that the current computation uses an input, `invalidate(name)` makes all such computations
+// run again, and `hasReaders(name)` reports whether there still is one.
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
 import { accessRestrictionPattern } from '../../read/config-map/security.ts'
@@ -40,7 +43,6 @@ export interface QuarantinedIngress {
 export type QuarantineEntry = { readonly key: string; readonly reason: string } & (
   | QuarantinedIngress
   | { readonly kind: 'setting'; readonly value: string }
-  /** A *content* is a regex of a route, or one version of a Secret or ConfigMap that a Gateway uses. */
   | {
       readonly kind: 'content'
       /**
@@ -102,8 +104,8 @@ export class Quarantine {
 
   /**
    * Returns the entry of an Ingress, unless the Ingress was deleted or changed, or `hasSameInputs` reports a change to
-   * its neighbours or the objects that it refers to. The entry is then deleted. `onChange` is not called, because the
-   * caller is already recomputing this Ingress.
+   * the other Ingresses on its hosts or the objects that it refers to. The entry is then deleted. `onChange` is not
+   * called, because the caller is already recomputing this Ingress.
    */
   getOrReleaseIngress(
     key: string,

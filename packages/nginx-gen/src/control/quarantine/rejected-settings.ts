@@ -1,15 +1,12 @@
 // Handles values of the main ConfigMap that do not parse or that nginx has rejected. An ordinary key falls back to its
 // default. A *protective* key, one that restricts access, keeps its last good value, or else requests are denied.
 //
-// The file also has helpers for finding the key that nginx rejects, by testing configurations with some of the keys,
-// and for deciding whether that key may be dropped. `configMapKey` is always the `namespace/name` of the main ConfigMap.
+// `configMapKey` is always the `namespace/name` of the main ConfigMap.
 
 import {
   type ClusterSnapshot,
   type ConfigMap,
-  compareText,
   deepEqual,
-  type Ingress,
   type ObjectKey,
   objectKey,
   type Problem,
@@ -32,12 +29,11 @@ export function mainConfigMap(snapshot: ClusterSnapshot, configMapKey: ObjectKey
 
 /**
  * Returns the snapshot without the ConfigMap values that nginx has rejected. A protective key gets its last good value
- * instead. If it has none, it gets the marker `nginxRejectedMarker`, which denies requests. The exception is a snippet that
+ * instead. If it has none, it gets `nginxRejectedMarker`, which denies requests. The exception is a snippet that
  * does not restrict access, which is removed.
  *
- * @param reference - the `namespace/name` of the main ConfigMap
- * @param leftOut - the rejected value of each key
- * @param good - the settings that nginx last accepted
+ * @param rejectedValues - the rejected value of each key
+ * @param lastGoodSettings - the settings that nginx last accepted
  */
 export function withoutLeftOut(
   snapshot: ClusterSnapshot,
@@ -58,8 +54,9 @@ export function withoutLeftOut(
 }
 
 /**
- * Replaces each protective value that does not parse with its last good value from `lastGoodSettings`, and returns a problem for
- * each replacement. The value stays if `lastGoodSettings` has none that parses, or if it is already the marker `nginxRejectedMarker`.
+ * Replaces each protective value that does not parse with its last good value from `lastGoodSettings`, and returns a
+ * problem for each replacement. The value stays if `lastGoodSettings` has none that parses, or if it is already
+ * `nginxRejectedMarker`.
  */
 export function withLastGoodSettings(
   snapshot: ClusterSnapshot,
@@ -93,47 +90,6 @@ export function withoutSettings(
   return mapSettings(snapshot, configMapKey, (key, value) => (shouldOmit(key, value) ? undefined : value))
 }
 
-const listenerKeys = /^(?:ssl-|http2-|use-(?:proxy-protocol|http2)$|bind-address$|disable-ipv6$|reuse-port$)/
-const protectionKeys =
-  /^(?:global-auth-|hsts|limit-|hide-headers$|force-ssl-redirect$|enable-real-ip$|use-forwarded-headers$)/
-
-/**
- * Reports whether dropping a key could lock clients out or let them in, because it configures a listener or a
- * protection.
- */
-export function affectsClientAccess(key: string): boolean {
-  return findSettingDefinition(key)?.protective === true || listenerKeys.test(key) || protectionKeys.test(key)
-}
-
-/**
- * Reports whether a key that is part of the running configuration may be dropped once it has blocked reloads for too
- * long. A snippet is never dropped, because it could contain a protection or a listener.
- */
-export function isExpendableSetting(key: string): boolean {
-  return !affectsClientAccess(key) && !key.endsWith('-snippet')
-}
-
-/**
- * Sorts the keys so that each can be tested together with the keys before it. Keys with the value `true` come first,
- * because they may enable a feature. Next come the `definers`, on which other keys may depend: `http-snippet` can
- * define a variable that a log format uses. The rest follow by name.
- */
-export function sortKeysByDependency(data: SettingTexts): readonly string[] {
-  const definers = [
-    'annotations-risk-level',
-    'main-snippet',
-    'http-snippet',
-    'server-snippet',
-    'location-snippet',
-    'global-auth-url',
-  ]
-  const rank = (key: string): number => {
-    if (data[key] === 'true') return -1
-    return definers.includes(key) ? definers.indexOf(key) : definers.length
-  }
-  return Object.keys(data).sort((a, b) => rank(a) - rank(b) || compareText(a, b))
-}
-
 /**
  * Returns the snapshot with `replace` applied to each value of the main ConfigMap. A result of `undefined` removes the
  * key.
@@ -165,18 +121,5 @@ function mapSettings(
   }
 }
 
-/**
- * Returns a minimal valid Ingress with the class and namespace of the given one. A test of the settings includes it,
- * because some settings, such as global authentication, are rendered only in the location of an Ingress.
- */
-export function buildSettingsTestIngress({ metadata, spec }: Ingress): Ingress {
-  const annotations = Object.entries(metadata?.annotations ?? {}).filter(
-    ([key]) => key === 'kubernetes.io/ingress.class',
-  )
-  const { defaultBackend: _, ...rest } = spec ?? {}
-  return {
-    // The underscore is not valid in an object name, so this cannot collide with a real Ingress.
-    metadata: { ...metadata, name: 'settings_test', annotations: Object.fromEntries(annotations) },
-    spec: { ...rest, tls: [], rules: [{ host: 'settings.invalid' }] },
-  }
-}
+export { affectsClientAccess, buildSettingsTestIngress } from './settings-search.ts' // MOVED
+export { isExpendableSetting, sortKeysByDependency } from './settings-search.ts' // MOVED

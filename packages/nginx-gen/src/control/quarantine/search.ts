@@ -26,8 +26,8 @@ export interface Guilt<T, R> {
  *
  * @param items - the candidates, which must be distinct; the caller has already seen the test fail on the whole list
  * @param refusal - the error from that failed test
- * @param refusalOf - tests a subset and returns its error, or `undefined` if it passes; it must give consistent results
- * during the search
+ * @param testSubset - tests a subset and returns its error, or `undefined` if it passes; it must give consistent
+ * results during the search
  * @param limit - the maximum number of items to find; unlimited by default
  */
 export async function findGuilty<T, R>(

@@ -2,6 +2,13 @@
 // to the controller from lua/kubewire/sessions.lua. It is a JSON object whose `text` has tab-separated nginx variables,
 // in the order in which the functions below destructure them (see read/model/session.ts).
 //
+// There are three formats. In these examples, `|` stands for a tab, and SOCKET for the addresses and ports of the
+// connection, separated by spaces and ending with nginx's port.
+//
+//   request:        @basic|192.0.2.1||SOCKET|http|shop.example|GET|||shop|web|tea|shop-tea-80|/|?page=2|/ws
+//   TCP or UDP:     SOCKET|TCP|192.0.2.1|db.example|TLSRoute shop db shop postgres
+//   0.3.0 request:  SOCKET|http|192.0.2.1|shop.example|GET|shop|web|shop-tea-80|basic|NONE|/ws?page=2|/
+//
 // A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
 import { parseGatewayBackendName } from '../../read/model/gateway.ts'
@@ -94,7 +101,8 @@ function decodeRequest(
     // The client's address and the backend can change after the fields were written. The later values take precedence.
     clientAddress: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
-    // `authMethods` lists the kinds of authentication that the request has passed: `basic`, `external` or `certificate`.
+    // `authMethods` lists the kinds of authentication that the request has passed: `basic`, `external` or
+    // `certificate`.
     authMethods: appliedAccessChecks.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),

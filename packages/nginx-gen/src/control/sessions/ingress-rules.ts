@@ -1,20 +1,16 @@
-// Finds the Ingress rules that match a session (a request that is still open, such as a WebSocket), and checks whether
-// each would still admit its client. reauthorize-session.ts uses them to re-authorize the session after a configuration
-// change. The `session` parameter is what nginx recorded about the request, and `rules` is the current configuration.
+// Finds the Ingress rules that match a session (a request that is still open, such as a WebSocket), each with a check
+// of whether it would still admit the client. reauthorize-session.ts uses them to re-authorize the session after a
+// configuration change. The `session` parameter is what nginx recorded about the request, and `config` is the current
+// configuration.
 
 import { regexLiteralPrefix } from '../../language/values/literal-start.ts'
-import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
-import { certificateSubjectToken, readAccessRequirements } from '../../read/annotations/access-requirements.ts'
-import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
-import type { Settings } from '../../read/config-map/registry.ts'
-import { featureOf } from '../../read/model/annotation.ts'
 import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
 import { type Location, type Route, serviceRefOf } from '../../read/model/location.ts'
 import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import type { RequestSession } from '../../read/model/session.ts'
 import { isConnectedToService, isSessionOwner, type MatchingRule, noMatchSentinel } from './candidate.ts'
-import { checkClientAccess, type SessionDenial } from './refusal.ts'
+import { checkLocation, compileTest } from './location-access.ts'
 import type { SessionRules, SessionServer } from './session-rules.ts'
 
 /**
@@ -24,38 +20,39 @@ import type { SessionRules, SessionServer } from './session-rules.ts'
  */
 export function findIngressRules(
   session: RequestSession,
-  rules: SessionRules,
+  config: SessionRules,
 ): Record<'named' | 'aliased' | 'hostless', readonly MatchingRule[]> {
   const { host } = session
-  const aliased = rules.serversMatchingAlias(host).map(({ server, isCertain }) => {
-    const matched = rulesWithSentinel(server, session, rules)
+  const aliased = config.serversMatchingAlias(host).map(({ server, isCertain }) => {
+    const matched = rulesWithSentinel(server, session, config)
     return isCertain ? matched : matched.map((rule) => ({ ...rule, isCertain: false }))
   })
-  const catchAll = rules.serverNamed(catchAllHost)
+  const catchAll = config.serverNamed(catchAllHost)
   const wildcardHost = host.replace(/^[\w-]+\./, '*.')
   const named = [host, wildcardHost]
     .filter((name) => name !== catchAllHost)
-    .flatMap((name) => rulesWithSentinel(rules.serverNamed(name), session, rules))
+    .flatMap((name) => rulesWithSentinel(config.serverNamed(name), session, config))
   // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
   const ofOwnAlias = aliased.find((matched) => matched.some(({ owner }) => isSessionOwner(session, owner)))
   return {
     named,
     aliased: ofOwnAlias ?? aliased.flat(),
-    hostless: catchAll === undefined ? [] : matchingRulesOf(catchAll, session, rules),
+    hostless: catchAll === undefined ? [] : matchingRulesOf(catchAll, session, config),
   }
 }
 
 /**
- * Returns the matching rules of a server, followed by `noMatchSentinel`, which marks the 404 that nginx answers if no path of
- * the host matches. A host with only ACME challenge paths (`isAcmeSolver`) leaves other paths to Gateway API routes.
+ * Returns the matching rules of a server, followed by `noMatchSentinel`, which marks the 404 that nginx answers if no
+ * path of the host matches. A host with only ACME challenge paths (`isAcmeSolver`) leaves other paths to Gateway API
+ * routes.
  */
 function rulesWithSentinel(
   server: SessionServer | undefined,
   session: RequestSession,
-  rules: SessionRules,
+  config: SessionRules,
 ): readonly MatchingRule[] {
   if (server === undefined) return []
-  const matched = matchingRulesOf(server, session, rules)
+  const matched = matchingRulesOf(server, session, config)
   return server.isAcmeSolver ? matched : [...matched, noMatchSentinel]
 }
 
@@ -63,7 +60,11 @@ function rulesWithSentinel(
  * Returns the rules of a server that match the session's path, in nginx's order of preference. A rule has
  * `isCertain: false` if only nginx can tell whether it matches.
  */
-function matchingRulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
+function matchingRulesOf(
+  server: SessionServer,
+  session: RequestSession,
+  config: SessionRules,
+): readonly MatchingRule[] {
   // A location of the default backend counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
@@ -73,11 +74,12 @@ function matchingRulesOf(server: SessionServer, session: RequestSession, rules: 
   const ruleOf = (location: Location, isCertain: boolean): MatchingRule => ({
     owner: location.route.ingress,
     isCertain,
-    hasSameService: leadsToService(location.route, session, rules),
-    whyDenied: () => checkLocation(location, server, session, rules.settings()),
+    hasSameService: leadsToService(location.route, session, config),
+    whyDenied: () => checkLocation(location, server, session, config.settings()),
   })
-  // An nginx worker of release 0.3.0 records no `appliedAccessChecks` field, and reports the path that the client sent. After an
-  // internal redirect, that path does not match the rule that nginx chose, so the rule is found by `rulePath` alone.
+  // An nginx worker of release 0.3.0 records no `appliedAccessChecks` field, and reports the path that the client sent.
+  // After an internal redirect, that path does not match the rule that nginx chose, so the rule is found by `rulePath`
+  // alone.
   const isLegacyWorker = session.appliedAccessChecks === undefined
   const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withSameRulePath.length > 0) return withSameRulePath.map((location) => ruleOf(location, true))
@@ -114,59 +116,9 @@ const pathTestOf = memoizeByIdentity(({ path }: Route) => {
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
 })
 
-/** Compiles a PCRE pattern into a test that returns `undefined` if JavaScript cannot predict nginx's result. */
-function compileTest(pattern: string, ignoresCase: boolean): (text: string) => boolean | undefined {
-  const compiled = compilePattern(pattern, ignoresCase)
-  return (text) => (mayHitMatchLimit(pattern, text) ? undefined : compiled?.test(text))
-}
-
 /** Reports whether the route's backend, or its canary, is the Service that the session is connected to. */
-function leadsToService(route: Route, session: RequestSession, rules: SessionRules): boolean {
+function leadsToService(route: Route, session: RequestSession, config: SessionRules): boolean {
   if (isConnectedToService(session, serviceRefOf(route), backendLabel(route.backend))) return true
-  const canary = rules.canaryOf(route.backend)
+  const canary = config.canaryOf(route.backend)
   return canary !== undefined && isConnectedToService(session, canary.service, backendLabel(canary.name))
-}
-
-/** Returns why a location would deny the session's client, or `undefined` if it admits the client. */
-function checkLocation(
-  location: Location,
-  server: SessionServer,
-  session: RequestSession,
-  settings: Settings,
-): SessionDenial | undefined {
-  const { denied, features, route } = location
-  const object = route.ingress
-  if (denied !== undefined || server.clientAuth?.kind === 'denied') return { cause: 'denied', object }
-  if (lacksCertificate(location, server, session, settings) || hasWrongSubject(server, session))
-    return { cause: 'certificate', object }
-  return checkClientAccess(readAccessRequirements(features, route.path, settings, server.snippet), session, object)
-}
-
-function lacksCertificate(
-  location: Location,
-  server: SessionServer,
-  session: RequestSession,
-  settings: Settings,
-): boolean {
-  const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
-  if (!isRequired) return false
-  // `authMethods` includes `certificate` if the server already requested a client certificate when the session began.
-  if (session.hasVerifiedCertificate || session.authMethods.includes('certificate')) return false
-  if (session.protocol === 'https') return true
-  // A plain HTTP request needs no certificate, unless it would now be redirected to HTTPS.
-  const mode = sslRedirectMode(featureOf(location.features, sslRedirect), location.route.path, settings)
-  return mode === 'always' || (mode === 'tls' && server.hasCertificate)
-}
-
-/** Reports whether the subject of the client's certificate is known not to match `auth-tls-match-cn`. */
-function hasWrongSubject(
-  { clientAuth }: SessionServer,
-  { certificateSubject, appliedAccessChecks }: RequestSession,
-): boolean {
-  const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
-  if (pattern === undefined || certificateSubject === undefined) return false
-  // `appliedAccessChecks` lists the checks that the request passed when it began. If it names this pattern, nginx has matched it.
-  if (appliedAccessChecks?.includes(certificateSubjectToken(pattern))) return false
-  const matchesSubject = compileTest(pattern, /* ignoresCase */ false)
-  return matchesSubject(certificateSubject) === false
 }
