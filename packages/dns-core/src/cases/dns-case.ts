@@ -82,7 +82,8 @@ const queryKeys: CaseKeys = {
  * The keys allowed in a case file. Pass them to kube-model's `unknownKeys` to find misspelt ones. `scenario`, `about`,
  * `note`, `unsure` and `beyondOriginal` (a deliberate difference from CoreDNS) only describe the case.
  *
- * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
+ * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
+ * values.
  */
 export const dnsCaseKeys: CaseKeys = {
   ...anyOf('scenario about note unsure beyondOriginal cluster corefile files env serverAddresses noApiServer'),

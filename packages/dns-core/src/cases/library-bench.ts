@@ -9,13 +9,12 @@ import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-mo
 import type { ObjectSink, Ports } from '../chain/ports.ts'
 import { printCorefileProblem } from '../corefile/corefile-problem.ts'
 import { HotAnswers } from '../hot/hot-answers.ts'
-import type { WatchedKind, WatchedResource, WatchRequest } from '../kube/cluster-view.ts'
-import type { ZoneIndex } from '../kube/zone-index.ts'
+import type { WatchedResource } from '../kube/cluster-view.ts'
 import type { Query } from '../message/query.ts'
 import { serverPlans } from '../plan/server-plans.ts'
 import { type Answer, createDnsServer, type DnsServer, type Listener } from '../server/dns-server.ts'
-import { isOfResource, simulateInitialList, simulateWatchEvent } from '../server/plain-objects.ts'
-import { applyObject, isWatched, plainPorts, watchedObjects } from '../server/plain-ports.ts'
+import { simulateInitialList } from '../server/plain-objects.ts'
+import { plainPorts } from '../server/plain-ports.ts'
 import { decodeMessage } from '../wire/decode-message.ts'
 import { decodeQuery } from '../wire/decode-query.ts'
 import { upstreamReply } from '../wire/upstream-reply.ts'
@@ -23,25 +22,19 @@ import { encodeReply } from '../wire/writer.ts'
 import { type CaseServer, type CaseServerBench, questionBytes } from './case-server.ts'
 import { readReply, type SeenReply } from './compare-reply.ts'
 import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from './dns-case.ts'
+import { fillIndex, type IndexWatch, type ObjectChange, updateIndexes, updateSinks } from './feed-watches.ts'
 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const listenerPorts = { port: 53, port2: 5353 }
 
-/** Creates a bench whose servers run in this process, with a simulated clock. */
+/** Creates a bench whose servers run in this process, as a library rather than a daemon, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
   return { start: async (dnsCase) => startInProcessServer(dnsCase), close: async () => {} }
 }
 
-/** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
-interface IndexWatch {
-  readonly request: WatchRequest
-  readonly index: ZoneIndex
-}
-
 function startInProcessServer(dnsCase: DnsCase): CaseServer {
   const objects = new Map<string, KubeObject>(dnsCase.cluster.map((object) => [idOf(object), object]))
-  // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
-  // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
+  // The watches that the plugins start: those of the kubernetes plugin, and those of other plugins.
   const indexWatches: IndexWatch[] = []
   const resourceBySink = new Map<ObjectSink, WatchedResource>()
   // The simulated clock starts at an arbitrary time, and advances only when a step changes the objects.
@@ -93,22 +86,6 @@ function startInProcessServer(dnsCase: DnsCase): CaseServer {
   }
 }
 
-function fillIndex(request: WatchRequest, index: ZoneIndex, objects: Iterable<KubeObject>, nowMs: number): void {
-  for (const [kind, object] of watchedObjects(snapshotOf(objects), request)) {
-    const { namespace = '', name = '' } = object.metadata ?? {}
-    index.apply({ kind, namespace, name, object }, nowMs)
-  }
-  index.markSynced()
-}
-
-/** A created or updated object or, without `object`, a deletion. */
-interface ObjectChange {
-  readonly kind: string
-  readonly namespace: string
-  readonly name: string
-  readonly object?: KubeObject
-}
-
 /** Applies a step to `objects`, and yields each change. */
 function* applyStepToObjects(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
@@ -120,33 +97,6 @@ function* applyStepToObjects(step: DnsCaseStep, objects: Map<string, KubeObject>
     const { namespace = '', name = '' } = object.metadata ?? {}
     yield { kind: object.kind ?? '', namespace, name, object }
   }
-}
-
-function updateSinks(sinks: ReadonlyMap<ObjectSink, WatchedResource>, change: ObjectChange): void {
-  const { kind, namespace, name, object } = change
-  for (const [sink, resource] of sinks) {
-    if (isOfResource(resource, object ?? { kind }))
-      simulateWatchEvent(resource, sink, objectKey(namespace, name), object)
-  }
-}
-
-function updateIndexes(watches: readonly IndexWatch[], change: ObjectChange, nowMs: number): void {
-  const { kind, namespace, name, object } = change
-  for (const { request, index } of watches) {
-    for (const watchedKind of watchedKindsOf(kind)) {
-      // An object that the watch does not select is applied as a deletion, because it may have been selected before.
-      const isSelected = object !== undefined && isWatched(request, watchedKind, object)
-      applyObject(index, request, watchedKind, isSelected ? { namespace, name, object } : { namespace, name }, nowMs)
-    }
-  }
-}
-
-/** Returns the kinds under which the kubernetes plugin may index an object of this Kubernetes kind. */
-function watchedKindsOf(kind: string): readonly WatchedKind[] {
-  // An `ImportedSlice` is an EndpointSlice of a multicluster ServiceImport. `isWatched` tells the two apart by labels.
-  if (kind === 'EndpointSlice') return ['EndpointSlice', 'ImportedSlice']
-  const indexedKinds: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
-  return indexedKinds.includes(kind) ? [kind as WatchedKind] : []
 }
 
 /**

@@ -2,7 +2,12 @@
 // runs synchronously unless a plugin returns a promise, so its result is `Eventually<Outcome>`: a value or a promise.
 //
 // A plugin can pass a query on in two ways. It returns the outcome `next` if it has nothing more to do, or it calls
-// `context.next` to get the outcome of the later plugins, which it may then edit.
+// `context.next` to get the outcome of the later plugins, which it may then edit. For example, with the plugins
+// `cache` and `forward`, and a query that is not cached:
+//
+//   1. `runFrom(0)` calls `cache`, which calls `context.next`.
+//   2. That is `runFrom(1)`, which calls `forward`. Its reply is recorded as the answer, and returned to `cache`.
+//   3. `cache` stores the reply and returns it as the outcome of the chain.
 
 import { type Eventually, failOutcome, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
@@ -41,22 +46,12 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
     // if this plugin can handle them.
     const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
       runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : requiringDecodedRecords(context))
-    const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
-    const pluginContext: Context = {
-      next: callLaterPlugins,
-      hasNext: index + 1 < handlers.length,
-      acceptsEncoded,
-      isObserved: context.observe !== undefined,
-      lookup,
-      server,
-      metadata,
-      answeredBy,
-    }
+    const pluginContext = buildPluginContext(context, callLaterPlugins, index + 1 < handlers.length)
     const outcome = handler.plugin.handle?.(query, pluginContext) ?? failOutcome(rcode.SERVFAIL)
     if (!(outcome instanceof Promise)) return handlePluginOutcome(index, query, context, outcome)
-    // A plugin with `isWrapper` always calls `context.next` and returns that outcome, possibly edited. `handlePluginOutcome`
-    // has then already run for the plugin that answered, and only an observer needs it to run again. Omitting the
-    // `then` saves memory while a forwarded query waits.
+    // A wrapper always returns the outcome of `context.next`, possibly edited. The plugin that answered has then
+    // already been recorded, so only an observer needs the `then` below. Omitting it saves memory while a forwarded
+    // query waits.
     if (handler.plugin.isWrapper && context.observe === undefined) return outcome
     return outcome.then((value) => handlePluginOutcome(index, query, context, value))
   }
@@ -75,6 +70,13 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
     return outcome
   }
   return (query, context) => runFrom(0, query, context)
+}
+
+/** Returns the context that one plugin's `handle` receives. */
+function buildPluginContext(context: ChainContext, next: Context['next'], hasNext: boolean): Context {
+  const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
+  const isObserved = context.observe !== undefined
+  return { next, hasNext, acceptsEncoded, isObserved, lookup, server, metadata, answeredBy }
 }
 
 /** Returns a context in which plugins must return decoded records. */
