@@ -7,13 +7,13 @@ import { foldName, labelsOf, type Name } from '../message/name.ts'
 /**
  * Each call is counted in four groups, named by the last `labelCount` labels of its query name. A call for
  * `www.example.com` counts for that name, for `example.com`, for `com`, and for all names together. A group is full
- * when it holds `share` of the limit.
+ * when it holds its `shareOfLimit`.
  */
 const groupLevels = [
-  { labelCount: Number.POSITIVE_INFINITY, share: 1 / 8 },
-  { labelCount: 2, share: 1 / 4 },
-  { labelCount: 1, share: 1 / 2 },
-  { labelCount: 0, share: 1 },
+  { labelCount: Number.POSITIVE_INFINITY, shareOfLimit: 1 / 8 },
+  { labelCount: 2, shareOfLimit: 1 / 4 },
+  { labelCount: 1, shareOfLimit: 1 / 2 },
+  { labelCount: 0, shareOfLimit: 1 },
 ]
 
 /** Caps the limit passed to the constructor, which grows with the available memory and can be very large. */
@@ -65,7 +65,7 @@ export class AbandonedCalls {
 
 function groupsOf(name: Name): readonly { readonly key: string; readonly shareOfLimit: number }[] {
   const labelsFromRoot = labelsOf(foldName(name)).toReversed()
-  return groupLevels.map(({ labelCount, share: shareOfLimit }) => ({
+  return groupLevels.map(({ labelCount, shareOfLimit }) => ({
     key: `${labelCount} ${labelsFromRoot.slice(0, labelCount).join('.')}`,
     shareOfLimit,
   }))

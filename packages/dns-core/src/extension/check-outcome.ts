@@ -130,8 +130,8 @@ const usualTypesByDataKind: { readonly [kind in RecordData['kind']]: readonly nu
 }
 
 /**
- * Checks a record whose type is not among the `usualTypesByDataKind` of its data, by encoding it in a dummy response and decoding
- * that. Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
+ * Checks a record whose type is unusual for its kind of data, by encoding it in a dummy response and decoding that.
+ * Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
  */
 function checkEncodable(record: DnsRecord): void {
   if (usualTypesByDataKind[record.data.kind].includes(record.type)) return
