@@ -105,7 +105,7 @@ function evaluateCall(
 ): ExpressionValue {
   const scopeFunction = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
   if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluateExpression(arg, scope, element)))
-  // `higherOrderBuiltins` holds the built-in functions, such as `any`, that evaluate their second argument for each list item.
+  // A higher-order function, such as `any`, evaluates its second argument for each list item.
   const listFunction = higherOrderBuiltins.get(name)
   if (listFunction !== undefined) {
     const [list, body] = args

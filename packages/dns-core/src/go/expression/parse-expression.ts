@@ -1,6 +1,15 @@
 // A recursive-descent parser for expr-lang (github.com/expr-lang/expr), the expression language of CoreDNS's `view` and
 // `template` plugins. An example of an expression is `type() in ['A', 'AAAA']`.
 
+import {
+  ExpressionSyntaxError,
+  type ExpressionToken,
+  lexExpression,
+  TokenReader,
+  unexpectedTokenError,
+  unquote,
+} from './lex-expression.ts'
+
 /** A node of the syntax tree. */
 export type Expression =
   | { readonly kind: 'value'; readonly value: string | number | boolean | null }
@@ -24,7 +33,7 @@ export type ParsedExpression = { readonly expression: Expression } | { readonly 
 /** Parses an expression. Error messages are modeled on expr-lang's, without the source excerpt that it appends. */
 export function parseExpression(text: string): ParsedExpression {
   try {
-    const reader = new TokenReader(lex(text))
+    const reader = new TokenReader(lexExpression(text))
     const expression = readPipe(reader)
     const trailingToken = reader.peek()
     if (trailingToken.kind !== 'end') throw unexpectedTokenError(trailingToken)
@@ -35,94 +44,12 @@ export function parseExpression(text: string): ParsedExpression {
   }
 }
 
-/** A syntax error. `parseExpression` catches it. */
-class ExpressionSyntaxError extends Error {}
-
-interface Token {
-  /** `word` is an identifier or keyword, and `sign` is an operator or bracket. */
-  readonly kind: 'string' | 'number' | 'word' | 'sign' | 'end'
-  readonly text: string
-  /** The offset in the source. Errors print it as `(LINE:COLUMN)`, treating the whole source as line 1. */
-  readonly offset: number
-}
-
-/** Matches one token. White space and `//` comments match too, but have no named group and are skipped. */
-const tokenPattern = new RegExp(
-  [
-    /\s+|\/\/.*/,
-    /(?<string>"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`[^`]*`)/,
-    /(?<number>0x[0-9a-fA-F_]+|[0-9][0-9_]*(?:\.[0-9]+)?(?:[eE][+-]?[0-9]+)?)/,
-    /(?<word>[A-Za-z_$][A-Za-z0-9_]*)/,
-    /(?<sign>\?\?|\?\.|==|!=|<=|>=|&&|\|\||\*\*|\.\.|[-+*/%^!<>?:.,|#(){}[\]])/,
-  ]
-    .map(({ source }) => source)
-    .join('|'),
-  'y',
-)
-
-function lex(text: string): Token[] {
-  const tokens: Token[] = []
-  tokenPattern.lastIndex = 0
-  while (tokenPattern.lastIndex < text.length) {
-    const offset = tokenPattern.lastIndex
-    const groups = tokenPattern.exec(text)?.groups
-    if (groups === undefined)
-      throw new ExpressionSyntaxError(`unrecognized character: ${JSON.stringify(text[offset])} (1:${offset + 1})`)
-    for (const kind of ['string', 'number', 'word', 'sign'] as const) {
-      const tokenText = groups[kind]
-      if (tokenText !== undefined) tokens.push({ kind, text: tokenText, offset })
-    }
-  }
-  return [...tokens, { kind: 'end', text: '', offset: text.length }]
-}
-
-class TokenReader {
-  private index = 0
-  private readonly tokens: readonly Token[]
-
-  constructor(tokens: readonly Token[]) {
-    this.tokens = tokens
-  }
-
-  peek(): Token {
-    return this.tokens[Math.min(this.index, this.tokens.length - 1)] ?? { kind: 'end', text: '', offset: 0 }
-  }
-
-  take(): Token {
-    const token = this.peek()
-    this.index++
-    return token
-  }
-
-  /** Consumes and returns the next token if it is one of these keywords or operators. */
-  takeIf(...texts: readonly string[]): string | undefined {
-    const token = this.peek()
-    const isMatch = (token.kind === 'word' || token.kind === 'sign') && texts.includes(token.text)
-    if (!isMatch) return undefined
-    this.index++
-    return token.text
-  }
-
-  expect(text: string): void {
-    if (this.takeIf(text) === undefined) throw unexpectedTokenError(this.peek())
-  }
-}
-
-/** The names that expr-lang gives to the token kinds in its error messages. */
-const kindNames = { string: 'String', number: 'Number', word: 'Identifier', sign: 'Operator', end: 'EOF' } as const
-
-function unexpectedTokenError({ kind, text, offset }: Token): ExpressionSyntaxError {
-  if (kind === 'end') return new ExpressionSyntaxError('unexpected token EOF')
-  const name = /^[(){}[\]]$/.test(text) ? 'Bracket' : kindNames[kind]
-  return new ExpressionSyntaxError(`unexpected token ${name}(${JSON.stringify(text)}) (1:${offset + 1})`)
-}
-
 /** Reads a pipeline. `a | f(b)` becomes `f(a, b)`. */
 function readPipe(reader: TokenReader): Expression {
   let left = readConditional(reader)
   while (reader.takeIf('|') !== undefined) {
     const token = reader.take()
-    if (token.kind !== 'word') throw unexpectedTokenError(token)
+    if (token.kind !== 'identifier') throw unexpectedTokenError(token)
     const args = reader.takeIf('(') === undefined ? [] : readList(reader, ')')
     left = { kind: 'call', name: token.text, args: [left, ...args] }
   }
@@ -195,7 +122,7 @@ function readPostfix(reader: TokenReader, start: Expression): Expression {
 
 function readFieldName(reader: TokenReader): Expression {
   const token = reader.take()
-  if (token.kind !== 'word') throw unexpectedTokenError(token)
+  if (token.kind !== 'identifier') throw unexpectedTokenError(token)
   return { kind: 'value', value: token.text }
 }
 
@@ -218,17 +145,17 @@ function readPrimary(reader: TokenReader): Expression {
       return { kind: 'value', value: unquote(token.text) }
     case 'number':
       return { kind: 'value', value: Number(token.text.replaceAll('_', '')) }
-    case 'word':
+    case 'identifier':
       return readIdentifier(reader, token)
     case 'end':
       throw unexpectedTokenError(token)
-    case 'sign':
+    case 'punctuation':
       return readPunctuationPrimary(reader, token)
   }
 }
 
 /** Reads a primary expression that starts with a bracket, `#` or `.`, which is the already consumed `token`. */
-function readPunctuationPrimary(reader: TokenReader, token: Token): Expression {
+function readPunctuationPrimary(reader: TokenReader, token: ExpressionToken): Expression {
   switch (token.text) {
     case '(': {
       const inner = readPipe(reader)
@@ -249,16 +176,16 @@ function readPunctuationPrimary(reader: TokenReader, token: Token): Expression {
   }
 }
 
-const constants: { readonly [word: string]: boolean | null } = { true: true, false: false, nil: null }
+const constants: { readonly [name: string]: boolean | null } = { true: true, false: false, nil: null }
 
-function readIdentifier(reader: TokenReader, { text }: Token): Expression {
+function readIdentifier(reader: TokenReader, { text }: ExpressionToken): Expression {
   if (Object.hasOwn(constants, text)) return { kind: 'value', value: constants[text] ?? null }
   if (reader.takeIf('(') === undefined) return { kind: 'name', name: text }
   return { kind: 'call', name: text, args: readList(reader, ')') }
 }
 
 /**
- * Reads call arguments or list items up to the closing bracket `end`. A call argument that starts with `{` is read as a
+ * Reads call arguments or list items up to `closingBracket`. A call argument that starts with `{` is read as a
  * closure, not a map, so `any(list, {# > 1})` gives the same tree as `any(list, # > 1)`.
  */
 function readList(reader: TokenReader, closingBracket: string): Expression[] {
@@ -282,7 +209,7 @@ function readMap(reader: TokenReader): Expression {
   const entries: [Expression, Expression][] = []
   while (reader.takeIf('}') === undefined) {
     const token = reader.take()
-    if (token.kind !== 'string' && token.kind !== 'number' && token.kind !== 'word') {
+    if (token.kind !== 'string' && token.kind !== 'number' && token.kind !== 'identifier') {
       throw new ExpressionSyntaxError(
         `a map key must be a quoted string, a number, a identifier, or an expression enclosed in parentheses (${unexpectedTokenError(token).message})`,
       )
@@ -293,23 +220,4 @@ function readMap(reader: TokenReader): Expression {
     if (reader.peek().text !== '}') reader.expect(',')
   }
   return { kind: 'map', entries }
-}
-
-const escapes: { readonly [letter: string]: string } = {
-  n: '\n',
-  t: '\t',
-  r: '\r',
-  a: '\x07',
-  b: '\b',
-  f: '\f',
-  v: '\v',
-}
-
-/** Removes the quotes of a string literal and decodes its escapes. A string in backticks has no escapes. */
-function unquote(text: string): string {
-  const inner = text.slice(1, -1)
-  if (text.startsWith('`')) return inner
-  return inner.replaceAll(/\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|(.))/gs, (_, hex, unicode, letter: string) =>
-    letter === undefined ? String.fromCharCode(Number.parseInt(hex ?? unicode, 16)) : (escapes[letter] ?? letter),
-  )
 }

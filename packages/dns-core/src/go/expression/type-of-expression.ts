@@ -223,8 +223,7 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Expr
 function argumentTypes(name: string, [first, ...others]: readonly Expression[], scope: Scope): ExpressionType[] {
   if (first === undefined) return []
   const firstType = inferType(first, scope)
-  // `higherOrderBuiltins` names the functions that evaluate an argument for each element of a list, as in `any(list, # > 1)`.
-  // There, `#` has the element type of the first argument.
+  // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
   const othersScope = higherOrderBuiltins.has(name) ? { ...scope, elementType: elementTypeOf(firstType) } : scope
   return [firstType, ...others.map((arg) => inferType(arg, othersScope))]
 }
