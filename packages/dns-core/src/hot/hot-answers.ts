@@ -22,7 +22,8 @@ import { rcode } from '../message/record-types.ts'
 import type { Answer } from '../server/dns-server.ts'
 import { headerBytes } from '../wire/layout.ts'
 import { fragmentThresholdBytes } from '../wire/writer.ts'
-import { createResponseEntry, isRotatable } from './create-response-entry.ts'
+import { isRotatable } from './address-rotation.ts'
+import { createResponseEntry } from './create-response-entry.ts'
 import { dependsOnlyOnQueriedName, isPreEncodableReply, preEncodedEvictionKeyOf } from './may-store.ts'
 import { hashOfQuestion, type RawQuestion, readRawQuestion } from './raw-question.ts'
 import { type HotGroup, matchesQueryQuestion, type ResponseEntry, writeResponse } from './response-entry.ts'
@@ -152,9 +153,10 @@ export class HotAnswers {
   /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
-    const source = answer.facts.hot ?? answer.facts.cached
-    if (!isPreEncodableReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
-    if (answer.repeat !== undefined) this.learnCached(query, answer)
+    const { facts: serverInfo, repeat: resendPermit } = answer
+    const bypassedPlugins = (serverInfo.hot ?? serverInfo.cached)?.skipped
+    if (!isPreEncodableReply(query, answer.reply, bypassedPlugins?.maxUdpBytes)) return
+    if (resendPermit !== undefined) this.learnCached(query, answer)
     // `hasOtherInputs` means that the reply depends on more than the objects behind its name, as with a CNAME target.
     else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
   }

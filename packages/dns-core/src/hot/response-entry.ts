@@ -1,7 +1,9 @@
 // The server keeps responses in wire format ("pre-encoded"), so that it can answer a repeated query by copying bytes,
 // without running the plugins. This file defines one such entry, matches a query against it, and writes the response.
-// An entry stores three parts: the lower-case question, the header's flags and record counts, and all records except
-// OPT. SOA serials and TTLs are patched in the stored bytes when they change.
+// An entry stores three parts, one after another. SOA serials and TTLs are patched in them when they change.
+//
+//   | question, in lower case | the header's flags and record counts | all records except OPT |
+//   | questionLength          | flagsAndCountsBytes                  | recordsLength          |
 //
 // A response comes from one of two plugins. If it is from the kubernetes plugin, `cluster` is set, and the entry is
 // valid until `expiresMs`. If it is from the cache plugin, `resendPermit` is set, and decides how long it is valid.
@@ -64,21 +66,27 @@ export interface ResponseEntry {
   sentCount: number
   /** The `bufsize` plugin's limit on the size that a client advertises. */
   readonly maxUdpBytes: number
-  /** For a response of the kubernetes plugin: that plugin's index of cluster objects, its settings and its clock. */
+  /** The serial or TTL that was last written into the stored bytes. */
+  patchedValue: number
+
+  // Only for a response of the kubernetes plugin
+
+  /** That plugin's index of cluster objects, its settings and its clock. */
   readonly cluster: ClusterAnswerSource | undefined
   /** The end of the TTL, on the clock of `cluster`. */
   readonly expiresMs: number
   /**
-   * For a negative response of the kubernetes plugin: a shared object that always holds the current SOA serials.
+   * For a negative response: a shared object that always holds the current SOA serials.
    * `internal` is the serial of the cluster zones, such as `cluster.local`.
    */
   readonly serials: { readonly internal: number } | undefined
-  /** For a cached response: the cache's permission to resend it. */
+
+  // Only for a response of the cache plugin
+
+  /** The cache's permission to resend the response. */
   readonly resendPermit: ResendPermit | undefined
-  /** For a cached response: the offsets of the TTL fields within the records. */
+  /** The offsets of the TTL fields within the records. */
   readonly ttlOffsets: readonly number[]
-  /** The serial or TTL that was last written into the stored bytes. */
-  patchedValue: number
 }
 
 /** A run of `count` address records of `size` bytes each, at offset `at` within the stored records. */
@@ -94,6 +102,9 @@ export const flagsAndCountsBytes = 8
 /** Marks an entry that matches a query regardless of its DO, AD and CD bits. */
 export const anyDnssecBits = -1
 
+/** A SOA record ends with five 32-bit numbers, of which the serial is the first. */
+const soaNumbersBytes = 20
+
 /** `copyBytes` uses a loop for up to this many bytes, and `Uint8Array.set` for more. */
 const maxLoopCopyBytes = 256
 
@@ -106,8 +117,8 @@ export function hasSameQuestion(a: ResponseEntry, b: ResponseEntry): boolean {
 }
 
 /**
- * Reports whether the question of the query in `queryBytes` matches an entry. The name is compared from the label at offset
- * `start`, so a caller can skip leading labels to match an entry that has `coversSubtree`.
+ * Reports whether the question of a query matches an entry. The name is compared from the label at offset `start`, so a
+ * caller can skip leading labels to match an entry that has `coversSubtree`.
  */
 export function matchesQueryQuestion(
   entry: ResponseEntry,
@@ -129,8 +140,8 @@ export function matchesQueryQuestion(
 }
 
 /**
- * Writes the response to the query in `queryBytes` into `out`, and returns its length. Returns 0 if the response is longer
- * than `limit` bytes or does not fit in `out`, and -1 if the entry has expired.
+ * Writes the response to a query into `out`, and returns its length. Returns 0 if the response is longer than `limit`
+ * bytes or does not fit in `out`, and -1 if the entry has expired.
  */
 export function writeResponse(
   entry: ResponseEntry,
@@ -174,8 +185,8 @@ function patchStoredBytes(entry: ResponseEntry): boolean {
   const recordsAt = at + questionLength + flagsAndCountsBytes
   if (serials !== undefined && serials.internal !== entry.patchedValue) {
     entry.patchedValue = serials.internal
-    // The SOA is the last record, and the serial is the first of the five 32-bit numbers that end it.
-    writeUint32(memory, recordsAt + entry.recordsLength - 20, entry.patchedValue)
+    // The SOA is the last record.
+    writeUint32(memory, recordsAt + entry.recordsLength - soaNumbersBytes, entry.patchedValue)
   }
   if (resendPermit === undefined) return true
   // `take` counts a cache hit and returns the remaining TTL, or `undefined` once the response may not be resent.

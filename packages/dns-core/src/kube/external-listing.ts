@@ -3,6 +3,12 @@
 //
 // Records are built from "entries", one for each host and port of a Service. An entry's `host` is an IP address or a
 // load balancer's host name, and its `target` is the DNS name of its Service or endpoint, such as `web.shop.ZONE`.
+//
+// For example, the Service `shop/web` with the external IP 203.0.113.7 and the TCP port `http` (80) has these records:
+//
+//   web.shop.ZONE              A    203.0.113.7
+//   web.shop.ZONE              SRV  0 100 80 web.shop.ZONE
+//   _http._tcp.web.shop.ZONE   SRV  0 100 80 web.shop.ZONE
 
 import { absoluteName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -36,7 +42,7 @@ export function listExternalRecords(source: ExternalLookupContext, zone: Name): 
  * Lists the records of a Service's external addresses. Each entry has an SRV record under the Service's name, and one
  * under `_PORT._PROTOCOL.SERVICE_NAME`.
  *
- * COMPAT: only the first SRV record of each owner name is listed. `namesWithSrvRecord` collects the names that have one.
+ * COMPAT: only the first SRV record of each owner name is listed.
  */
 function listExternalAddressRecords(
   source: ExternalLookupContext,

@@ -50,8 +50,8 @@ export function findNameServers(
  * Returns the addresses at which this server is reachable from outside the cluster: the external and load balancer IPs
  * of the Services that it is an endpoint of. If it is in no EndpointSlice, its own addresses are returned.
  *
- * @param hasHeadless - whether k8s_external has the `headless` option, with which a headless Service contributes its
- * endpoints
+ * @param hasHeadlessOption - whether k8s_external has the `headless` option, with which a headless Service contributes
+ * its endpoints
  */
 export function externalServerAddresses(
   index: ZoneIndex,

@@ -26,7 +26,7 @@ export interface ServiceQueryName {
   readonly kind: 'service'
   readonly namespace: string
   readonly service: string
-  /** `endpoint`, `cluster`, `portName` and `protocol` are empty if the name lacks that part, and then match everything. */
+  /** Each of the next four fields is empty if the name lacks that part, and then matches everything. */
   readonly endpoint: string
   readonly cluster: string
   readonly portName: string

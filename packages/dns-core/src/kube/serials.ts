@@ -1,5 +1,5 @@
 // Decides which updates of existing objects advance the SOA serials. Additions and deletions are handled in
-// zone-index.ts. The rules are those of CoreDNS (plugin/kubernetes/controller.go), so a serial does not track the
+// apply-change.ts. The rules are those of CoreDNS (plugin/kubernetes/controller.go), so a serial does not track the
 // records exactly. For example, a change of a ServiceImport's addresses alters records but not the serial.
 
 import { deepEqual } from '@kubewire/kube-model'

@@ -1,7 +1,6 @@
 // Resolves the name of a Service, endpoint or port to hosts and ports, from which lookup.ts builds records
 // (findServices in CoreDNS plugin/kubernetes/kubernetes.go). Each host and port is an "entry", and its `target` is the
-// name to which an SRV record points. The result `nameNotFound` means NXDOMAIN, and `entriesOrNameNotFound` returns it for an empty
-// list. COMPAT marks behaviour that exists only to match CoreDNS.
+// name to which an SRV record points. COMPAT marks behaviour that exists only to match CoreDNS.
 //
 // A `ServiceQueryName` is the parsed query name, such as `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc.ZONE` or
 // `ENDPOINT.SERVICE.NAMESPACE.svc.ZONE`. A port, protocol or endpoint that the name omits is an empty string.
@@ -16,10 +15,7 @@ import type { ServiceQueryName, ZonalPrefix } from './request-name.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
-/**
- * Returns the hosts and ports of a parsed Service name. `zone` is in lower case, and `zoneInQueryCase` is the same zone in
- * the letter case of the query.
- */
+/** Returns the hosts and ports of a parsed Service name. `zone` is the DNS zone in lower case. */
 export function findServiceEntries(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -34,7 +30,7 @@ export function findServiceEntries(
   if (service === undefined) return nameNotFound
   const target = serviceFqdnOf(service, zoneInQueryCase)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
-  // `zonal` is set if the name asks for the endpoints in one topology zone.
+  // A zonal prefix selects the endpoints in one topology zone.
   if (parsedName.zonalPrefix !== undefined)
     return zonalEntries(service, [...slices], parsedName.zonalPrefix, options, target)
   // With `ignore empty_service`, a Service that has a cluster IP but no ready endpoints does not exist.

@@ -11,7 +11,7 @@ import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
  * (plugin.SOA).
  *
  * @param index - the cluster's objects, which advance the serials when they change
- * @param queryZone - `zone` in the letter case of the query, which the record's names preserve
+ * @param zoneInQueryCase - `zone` in the letter case of the query, which the record's names preserve
  */
 export function clusterSoaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, zoneInQueryCase: Name): DnsRecord {
   // Ordinary zones such as `cluster.local` share one serial, and multi-cluster zones (for ServiceImports) another.

@@ -51,7 +51,7 @@ function listServiceRecords(
 ): DnsRecord[] {
   const serviceFqdn = serviceFqdnOf(service, zone)
   if (service.kind === 'externalName') {
-    // `hostFamilyOf` returns `name` for any text that is not an IP address. An IP address gets no CNAME.
+    // The family `name` means any text that is not an IP address. An IP address gets no CNAME.
     if (hostFamilyOf(service.externalName) !== 'name') return []
     return [nameRecord(serviceFqdn, rrType.CNAME, options.ttlSeconds, absoluteName(service.externalName))]
   }
