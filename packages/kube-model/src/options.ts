@@ -10,8 +10,8 @@ export function withoutUndefined<T extends object>(options: T | undefined): T {
 }
 
 /**
- * Returns a deep copy of the options named in `knownNames`. A generator keeps the copy to detect changed options on its next
- * call, which then works even if the caller mutates and reuses its object.
+ * Returns a deep copy of the options named in `knownNames`. A generator keeps the copy to detect changed options on its
+ * next call, which then works even if the caller mutates and reuses its object.
  */
 export function copyKnownOptions<T extends object>(options: T, knownNames: readonly string[]): T {
   return deepCopy(Object.fromEntries(Object.entries(options).filter(([name]) => knownNames.includes(name)))) as T

@@ -7,6 +7,63 @@ import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
 
 /**
+ * Normalizes objects with `normalizeObject`, and returns an error for each one that has no kind or is too large. An
+ * error identifies an unnamed object by its index, counted from `firstIndex`.
+ */
+export function normalizeObjects(
+  rawObjects: Iterable<AnyObject>,
+  firstIndex = 0,
+): {
+  readonly objects: readonly KubeObject[]
+  readonly problems: readonly Problem[]
+} {
+  const objects: KubeObject[] = []
+  const problems: Problem[] = []
+  for (const item of rawObjects) {
+    const object = typeof item === 'object' && item !== null ? item : {}
+    const kind = kindOf(object)
+    const sizeError = whyTooLarge(object)
+    if (kind !== undefined && sizeError === undefined) objects.push(normalizeObject(object))
+    else {
+      const { name, namespace } = object.metadata ?? {}
+      const index = firstIndex + objects.length + problems.length
+      problems.push({
+        code: 'MODEL_NOT_AN_OBJECT',
+        severity: 'error',
+        object: {
+          kind: kind ?? 'Object',
+          name: name ?? `number ${index}`,
+          ...(namespace == null ? {} : { namespace }),
+        },
+        path: sizeError === undefined ? 'kind' : '',
+        message:
+          sizeError ?? 'expected an object with a kind; the items of a list response need the kind of their list',
+        fallback: 'this object is skipped',
+      })
+    }
+  }
+  return { objects, problems }
+}
+
+/** Returns the object with its `kind` set, its string maps normalized and its null fields removed. */
+export function normalizeObject(object: AnyObject): KubeObject {
+  const kind = kindOf(object)
+  const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
+  const paths = [...commonStringMaps, ...(stringMapsByKind.get(kind) ?? [])]
+  const clean = withoutNulls(paths.reduce<unknown>(withNormalizedMap, typed) as KubeObject)
+  return kind === 'NetworkPolicy' ? withIngressFromRestored(clean) : clean
+}
+
+/**
+ * Returns an object's kind. An item of a list from @kubernetes/client-node has no `kind`, so it is taken from the class
+ * name, such as `V1Service`.
+ */
+export function kindOf(object: AnyObject): string | undefined {
+  const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
+  return typeof kind === 'string' ? kind : undefined
+}
+
+/**
  * Removes the `null` fields that the API server sends for empty lists and unset times, down to the depth limit for
  * manifests. Null list items stay. Only the parts that change are copied, so a value without nulls is returned as is.
  */
@@ -65,31 +122,6 @@ export function whyTooLarge(root: object): string | undefined {
   return undefined
 }
 
-/** Reports whether an ingress-nginx annotation or ConfigMap key configures an IP allow list or authentication. */
-export function isAccessControlKey(key: string): boolean {
-  return /(?:^|\/)(?:(?:white|allow)list-source-range|auth-(?:type|secret|url|tls-secret|tls-match-cn)|global-auth-url)$/.test(
-    key,
-  )
-}
-
-/**
- * Returns an object's kind. An item of a list from @kubernetes/client-node has no `kind`, so it is taken from the class
- * name, such as `V1Service`.
- */
-export function kindOf(object: AnyObject): string | undefined {
-  const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
-  return typeof kind === 'string' ? kind : undefined
-}
-
-/** Returns the object with its `kind` set, its string maps normalized and its null fields removed. */
-export function normalizeObject(object: AnyObject): KubeObject {
-  const kind = kindOf(object)
-  const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
-  const paths = [...commonStringMaps, ...(stringMapsByKind.get(kind) ?? [])]
-  const clean = withoutNulls(paths.reduce<unknown>(withNormalizedMap, typed) as KubeObject)
-  return kind === 'NetworkPolicy' ? withIngressFromRestored(clean) : clean
-}
-
 /**
  * The paths of the string maps that an object of any kind may have. `stringMapsByKind` adds those of specific kinds.
  */
@@ -126,6 +158,13 @@ function normalizeStringMap(map: object): object {
   return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
+/** Reports whether an ingress-nginx annotation or ConfigMap key configures an IP allow list or authentication. */
+export function isAccessControlKey(key: string): boolean {
+  return /(?:^|\/)(?:(?:white|allow)list-source-range|auth-(?:type|secret|url|tls-secret|tls-match-cn)|global-auth-url)$/.test(
+    key,
+  )
+}
+
 /** Renames `_from` to `from` in a NetworkPolicy's ingress rules. @kubernetes/client-node uses the former name. */
 function withIngressFromRestored(policy: KubeObject): KubeObject {
   const { spec } = policy as { readonly spec?: { readonly ingress?: readonly { readonly _from?: unknown }[] } }
@@ -136,43 +175,4 @@ function withIngressFromRestored(policy: KubeObject): KubeObject {
     return from === undefined || rule.from !== undefined ? rawRule : { ...rule, from }
   })
   return { ...policy, spec: { ...spec, ingress } } as KubeObject
-}
-
-/**
- * Normalizes objects with `normalizeObject`, and returns an error for each one that has no kind or is too large. An
- * error identifies an unnamed object by its index, counted from `firstIndex`.
- */
-export function normalizeObjects(
-  rawObjects: Iterable<AnyObject>,
-  firstIndex = 0,
-): {
-  readonly objects: readonly KubeObject[]
-  readonly problems: readonly Problem[]
-} {
-  const objects: KubeObject[] = []
-  const problems: Problem[] = []
-  for (const item of rawObjects) {
-    const object = typeof item === 'object' && item !== null ? item : {}
-    const kind = kindOf(object)
-    const sizeError = whyTooLarge(object)
-    if (kind !== undefined && sizeError === undefined) objects.push(normalizeObject(object))
-    else {
-      const { name, namespace } = object.metadata ?? {}
-      const index = firstIndex + objects.length + problems.length
-      problems.push({
-        code: 'MODEL_NOT_AN_OBJECT',
-        severity: 'error',
-        object: {
-          kind: kind ?? 'Object',
-          name: name ?? `number ${index}`,
-          ...(namespace == null ? {} : { namespace }),
-        },
-        path: sizeError === undefined ? 'kind' : '',
-        message:
-          sizeError ?? 'expected an object with a kind; the items of a list response need the kind of their list',
-        fallback: 'this object is skipped',
-      })
-    }
-  }
-  return { objects, problems }
 }

@@ -137,8 +137,8 @@ const skippedErrorsKey: unique symbol = Symbol.for('kubewire.skippedObjects')
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`.
  *
  * Null fields are dropped, and the last of duplicate objects wins. Kinds that `GatewaySnapshot` lacks are ignored. An
- * object that has no `kind` or is too large is skipped; `skippedObjectErrors` returns the errors. Although the return type
- * does not show it, the result also has a collection for each Gateway API kind that occurs in the input.
+ * object that has no `kind` or is too large is skipped; `skippedObjectErrors` returns the errors. Although the return
+ * type does not show it, the result also has a collection for each Gateway API kind that occurs in the input.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const objectsByCollection = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()

@@ -1,4 +1,4 @@
-// Parses the source or destination of a simulated connection (a "place") into an IP and port. The user gives it as an
+// Parses the source or destination of a simulated connection into an IP and port. The user gives it as an
 // address or as an object's name, in the CLI's `--from` and `--to` flags or in a test assertion. Names are looked up in
 // a snapshot of the cluster's objects.
 
@@ -25,7 +25,8 @@ export interface ConnectionEnd {
  * or `node/NAME[:PORT]`. A Service's port is given by name or number, and defaults to its first. For short forms such
  * as `svc/tea`, call `resolveConnectionEnd` first.
  *
- * @throws PlaceError if the text has none of these forms, or the snapshot lacks the object, its address or its port
+ * @throws ConnectionEndError if the text has none of these forms, or the snapshot lacks the object, its address or its
+ * port
  */
 export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   const [, kind = '', rest = ''] = /^(pod|service|node)\/(.+)$/.exec(text) ?? []

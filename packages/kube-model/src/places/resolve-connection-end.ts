@@ -1,6 +1,7 @@
 // Expands a kubectl-style name for the source or destination of a connection, as given to `--from`, `--to` or a test
 // matcher. For example, `svc/tea` becomes `service/shop/tea`, and `deploy/shop/tea` the name of one of its Pods.
-// The caller passes the result to `parsePlace`, which finds its address in the snapshot (the objects, indexed by kind).
+// The caller passes the result to `parseConnectionEnd`, which finds its address in the snapshot (the objects, indexed
+// by kind).
 
 import { assumedPods } from '../infer/assume-pods.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
@@ -20,6 +21,22 @@ export interface ResolvedConnectionEnd {
   readonly notes: readonly string[]
   /** For a Pod or workload name, all Pods that it refers to. `expandedText` names the first, if there is any. */
   readonly pods?: readonly Pod[]
+}
+
+/** A name of the form `KIND/[NAMESPACE/]NAME[:PORT]`, split into its parts. */
+interface ParsedName {
+  /** The whole name, as the user wrote it. */
+  readonly text: string
+  /** The kind as the user wrote it, such as `svc`. */
+  readonly kindName: string
+  /** The kind as the API spells it, such as `Service`. */
+  readonly kind: string
+  readonly givenNamespace: string | undefined
+  /** The namespace to look in first: the given one, or else the preferred one, or else `default`. */
+  readonly namespace: string
+  readonly name: string
+  /** The port with its colon, such as `:80`, or empty. */
+  readonly portSuffix: string
 }
 
 /** The kinds by their singular, plural and short names in kubectl. */
@@ -44,60 +61,80 @@ const kindsByName: ReadonlyMap<string, string> = new Map([
  * `preferredNamespace` (or `default`), or else the only object of that name. Other text, such as an address, is
  * returned unchanged.
  *
- * @throws PlaceError if a name is ambiguous, or a workload is not in the input or has no Pod
+ * @throws ConnectionEndError if a name is ambiguous, or a workload is not in the input or has no Pod
  */
 export function resolveConnectionEnd(
-  expandedText: string,
+  text: string,
   input: { readonly objects: readonly AnyObject[]; readonly snapshot: ClusterSnapshot },
   preferredNamespace?: string,
 ): ResolvedConnectionEnd {
   const { snapshot } = input
-  // The form is `KIND/[NAMESPACE/]NAME[:PORT]`.
-  const [, kindName = '', givenNamespace, name = '', port = ''] =
-    /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(expandedText) ?? []
+  const parsed = parseName(text, preferredNamespace)
+  if (parsed === undefined) return { expandedText: text, snapshot, notes: [] }
+  if (parsed.kind === 'Service') return resolveService(parsed, snapshot)
+  return resolvePodOrWorkload(parsed, appliedObjects(input.objects), snapshot, preferredNamespace)
+}
+
+/** Returns `undefined` if the text does not name a Service, a Pod or a workload. */
+function parseName(text: string, preferredNamespace: string | undefined): ParsedName | undefined {
+  const [, kindName = '', givenNamespace, name = '', portSuffix = ''] =
+    /^(\w+)\/(?:([^/]+)\/)?([^/:]+)(:.*)?$/.exec(text) ?? []
   const kind = kindsByName.get(kindName.toLowerCase())
-  if (kind === undefined) return { expandedText, snapshot, notes: [] }
+  if (kind === undefined) return undefined
   const namespace = givenNamespace ?? (preferredNamespace || 'default')
-  // Picks the object in `namespace`. If the text names no namespace, any other will do as long as there is only one.
-  const chooseByNamespace = <T extends KubeObject>(all: readonly T[]): T | undefined => {
-    const inNamespace = all.find(({ metadata }) => metadata?.namespace === namespace)
-    if (inNamespace !== undefined || givenNamespace !== undefined) return inNamespace
-    const namespaces = new Set(all.map(({ metadata }) => metadata?.namespace))
-    if (namespaces.size > 1)
-      throw new ConnectionEndError(
-        `${expandedText} is in the namespaces ${[...namespaces].join(', ')}; write ${kindName}/NAMESPACE/${name}`,
-      )
-    return all[0]
-  }
-  // The key for a Service or Pod that is not found. That is not an error here: `parsePlace` reports it.
-  const defaultKey = `${namespace}/${name}`
-  if (kind === 'Service') {
-    const service = chooseByNamespace([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
-    return {
-      expandedText: `service/${service === undefined ? defaultKey : keyOf(service)}${port}`,
-      snapshot,
-      notes: [],
-    }
-  }
-  const objects = appliedObjects(input.objects)
+  return { text, kindName, kind, givenNamespace, namespace, name, portSuffix }
+}
+
+function resolveService(parsed: ParsedName, snapshot: ClusterSnapshot): ResolvedConnectionEnd {
+  const { namespace, name, portSuffix } = parsed
+  const candidates = [...snapshot.services].filter(({ metadata }) => metadata?.name === name)
+  const service = chooseByNamespace(candidates, parsed)
+  // A missing Service is not an error here: `parseConnectionEnd` reports it.
+  const key = service === undefined ? `${namespace}/${name}` : keyOf(service)
+  return { expandedText: `service/${key}${portSuffix}`, snapshot, notes: [] }
+}
+
+function resolvePodOrWorkload(
+  parsed: ParsedName,
+  objects: readonly KubeObject[],
+  snapshot: ClusterSnapshot,
+  preferredNamespace: string | undefined,
+): ResolvedConnectionEnd {
+  const { text, kind, givenNamespace, namespace, name, portSuffix } = parsed
   const candidates = findPodsByOwnerOrName(kind, name, objects)
-  const pod = chooseByNamespace(candidates)
+  const pod = chooseByNamespace(candidates, parsed)
   if (pod === undefined) {
     if (kind !== 'Pod')
       throw workloadNotFoundError({ kind, name, namespace: givenNamespace }, objects, preferredNamespace)
-    return { expandedText: `pod/${defaultKey}${port}`, snapshot, notes: [], pods: [] }
+    // A missing Pod is not an error here: `parseConnectionEnd` reports it.
+    return { expandedText: `pod/${namespace}/${name}${portSuffix}`, snapshot, notes: [], pods: [] }
   }
   const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod.metadata?.namespace)
-  const fullName = `pod/${keyOf(pod)}${port}`
+  const expandedText = `pod/${keyOf(pod)}${portSuffix}`
   const isInSnapshot = snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined
-  if (isInSnapshot) return { expandedText: fullName, snapshot, notes: [], pods }
-  // The snapshot lacks the Pod, as it does if the Pod is inferred from a workload. Add it, for `parsePlace` to find.
+  if (isInSnapshot) return { expandedText, snapshot, notes: [], pods }
+  // A Pod that is inferred from a workload is not in the snapshot. Add it, for `parseConnectionEnd` to find.
   return {
-    expandedText: fullName,
+    expandedText,
     snapshot: { ...snapshot, pods: snapshotOf([...snapshot.pods, pod]).pods },
-    notes: [`${expandedText} has no address yet; ${pod.status?.podIP} is assumed`],
+    notes: [`${text} has no address yet; ${pod.status?.podIP} is assumed`],
     pods,
   }
+}
+
+/** Picks the object in `namespace`. If the user gave no namespace, any other will do as long as there is only one. */
+function chooseByNamespace<T extends KubeObject>(
+  candidates: readonly T[],
+  { text, kindName, givenNamespace, namespace, name }: ParsedName,
+): T | undefined {
+  const inNamespace = candidates.find(({ metadata }) => metadata?.namespace === namespace)
+  if (inNamespace !== undefined || givenNamespace !== undefined) return inNamespace
+  const namespaces = new Set(candidates.map(({ metadata }) => metadata?.namespace))
+  if (namespaces.size > 1)
+    throw new ConnectionEndError(
+      `${text} is in the namespaces ${[...namespaces].join(', ')}; write ${kindName}/NAMESPACE/${name}`,
+    )
+  return candidates[0]
 }
 
 /** Builds the error for a workload without Pods in the input, suggesting the workload with the closest name. */
