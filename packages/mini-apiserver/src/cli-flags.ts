@@ -13,7 +13,7 @@ export interface CliOptions {
   readonly serviceCidrs: readonly string[]
   readonly adminToken: string | undefined
   /** Maps tokens to the names of unprivileged users. */
-  readonly usersByToken: { readonly [adminToken: string]: string }
+  readonly usersByToken: { readonly [token: string]: string }
   /** Whether the server generates EndpointSlices from Services and Pods. */
   readonly runsEndpointSlices: boolean
   /** Additional names and addresses for the server's TLS certificate. */

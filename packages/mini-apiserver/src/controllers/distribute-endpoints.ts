@@ -21,7 +21,7 @@ export function distributeEndpoints(
   endpoints: readonly JsonObject[],
 ): EndpointDistribution {
   const unassigned = new Map(endpoints.map((endpoint) => [identityOf(endpoint), endpoint]))
-  // Each existing slice keeps those of its endpoints that are still wanted. `isChanged` means that it lost some.
+  // Each existing slice keeps those of its endpoints that are still wanted.
   const assignments = slices.map((slice) => {
     const current = objectsAt(slice, 'endpoints')
     const endpoints: JsonObject[] = []
@@ -31,16 +31,16 @@ export function distributeEndpoints(
       unassigned.delete(identity)
       endpoints.push(endpoint)
     }
-    return { endpoints, isChanged: endpoints.length < current.length }
+    return { endpoints, hasLostEndpoints: endpoints.length < current.length }
   })
   const toAdd = [...unassigned.values()]
   // A slice that lost some but not all endpoints must be updated anyway, so it is filled up first.
-  for (const { endpoints, isChanged: hasLostEndpoints } of assignments) {
+  for (const { endpoints, hasLostEndpoints } of assignments) {
     if (hasLostEndpoints && endpoints.length > 0)
       endpoints.push(...toAdd.splice(0, maxEndpointsPerSlice - endpoints.length))
   }
-  // The endpoints still to add go into new slices of `maxEndpointsPerSlice` each. The remainder, such as 30 of 230, goes into
-  // the fullest existing slice with room for all of it, or else into one more new slice.
+  // The endpoints still to add go into new slices of `maxEndpointsPerSlice` each. The remainder, such as 30 of 230,
+  // goes into the fullest existing slice with room for all of it, or else into one more new slice.
   const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpointsPerSlice))
   const [fullestWithRoom] = assignments
     .filter((assignment) => assignment.endpoints.length + remainder.length <= maxEndpointsPerSlice)

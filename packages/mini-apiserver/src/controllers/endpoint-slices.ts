@@ -5,7 +5,6 @@
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
 import { type ApiObject, type JsonObject, objectAt, storageKeyOf } from '@kubewire/kube-model/internal/api'
 import type { ServerState } from '../server-state.ts'
-
 import { createObject } from '../verbs/create.ts'
 import { updateObject } from '../verbs/update.ts'
 import { createLabelIndex, type LabelIndex } from './label-index.ts'
@@ -109,7 +108,7 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
   return selectedPods.length
 }
 
-// Reports whether the stored slice (`existingSlice`) is up to date. This is much cheaper than an update that changes nothing.
+// Reports whether the stored slice is up to date. This is much cheaper than an update that changes nothing.
 function isUpToDate(service: ApiObject, { ports, endpoints, existingSlice }: DesiredSlice): boolean {
   return (
     existingSlice !== undefined &&

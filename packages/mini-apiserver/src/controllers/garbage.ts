@@ -11,33 +11,20 @@
 import { type ApiObject, type JsonObject, storageKey, storageKeyOf, textAt } from '@kubewire/kube-model/internal/api'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import type { ServerState } from '../server-state.ts'
-import type { StorageChange } from '../storage/collection.ts'
 import { deleteObject, foregroundFinalizer, orphanFinalizer, removeFromStorage } from '../verbs/delete.ts'
-
-/** Locates a stored object. `resource` is its collection, such as `pods`. `key` is `namespace/name` or `name`. */
-interface StorageRef {
-  readonly resource: string
-  readonly key: string
-}
-
-/** A change of one object. `before` is absent for a creation, and `after` for a deletion. */
-type ObjectChange = Omit<StorageChange, 'version'>
+import { createOwnerIndex, type StorageRef } from './owner-index.ts'
 
 /** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
-  // Maps an owner's uid to its dependents, which are keyed by resource and storage key.
-  const dependents = new Map<string, Map<string, StorageRef>>()
-  // The terminating owners that have an orphan or foreground finalizer, by uid.
-  const terminatingOwners = new Map<string, StorageRef>()
   // The uids of the deleted or terminating owners that are waiting to be processed. A zero-delay timer processes them.
   const queuedOwners = new Set<string>()
   let cancelTimer: (() => void) | undefined
 
   const processOwner = (uid: string): void => {
-    const dependentRefs = [...(dependents.get(uid)?.values() ?? [])]
-    const owner = terminatingOwners.get(uid)
+    const dependentRefs = owners.dependentsOf(uid)
+    const owner = owners.findTerminatingOwner(uid)
     if (owner) finalizeOwner(state, owner, uid, dependentRefs)
-    // A queued owner that is not in `terminatingOwners` is treated as deleted.
+    // A queued owner that is not waiting for its dependents is treated as deleted.
     else for (const ref of dependentRefs) deleteUnlessStillOwned(state, ref, uid)
   }
   const enqueueOwner = (uid: string): void => {
@@ -49,50 +36,21 @@ export function runGarbageCollector(state: ServerState): () => void {
       for (const ownerUid of uids) processOwner(ownerUid)
     })
   }
-  const trackAsDependent = (resource: string, { key, before, after }: ObjectChange): void => {
-    const ref = { resource, key }
-    for (const uid of ownerUidsOf(before)) {
-      dependents.get(uid)?.delete(`${resource} ${key}`)
-      if (dependents.get(uid)?.size === 0) dependents.delete(uid)
-      // A terminating owner may have been waiting for this dependent to be deleted.
-      if (!after && terminatingOwners.has(uid)) enqueueOwner(uid)
-    }
-    for (const uid of ownerUidsOf(after)) {
-      dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
-    }
-  }
-  const trackAsOwner = (resource: string, { key, before, after }: ObjectChange): void => {
-    const { uid = '', finalizers = [], deletionTimestamp } = (after ?? before)?.metadata ?? {}
-    const waitsForDependents = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
-    if (after && deletionTimestamp !== undefined && waitsForDependents) {
-      terminatingOwners.set(uid, { resource, key })
-      enqueueOwner(uid)
-    } else terminatingOwners.delete(uid)
-    if (!after && dependents.has(uid)) enqueueOwner(uid)
-  }
-  const trackChange = (resource: string, change: ObjectChange): void => {
-    trackAsDependent(resource, change)
-    trackAsOwner(resource, change)
-  }
-  // Rebuilds the maps from the stored objects, at startup and after a simulated etcd restore (a rollback).
-  const rebuildIndexes = (): void => {
-    dependents.clear()
-    terminatingOwners.clear()
+  const owners = createOwnerIndex(enqueueOwner)
+  // Rebuilds the index from the stored objects, at startup and after a simulated etcd restore (a rollback).
+  const rebuildIndex = (): void => {
+    owners.clear()
     for (const resource of new Set(state.kinds.all().map(({ collectionName }) => collectionName))) {
       const objects = state.storage.collection(resource).list()
-      for (const object of objects) trackChange(resource, { key: storageKeyOf(object), after: object })
+      for (const object of objects) owners.trackChange(resource, { key: storageKeyOf(object), after: object })
     }
   }
-  rebuildIndexes()
-  const stops = [state.storage.subscribe(trackChange), state.storage.onRollBack(rebuildIndexes)]
+  rebuildIndex()
+  const stops = [state.storage.subscribe(owners.trackChange), state.storage.onRollBack(rebuildIndex)]
   return () => {
     cancelTimer?.()
     for (const stop of stops) stop()
   }
-}
-
-function ownerUidsOf(object: ApiObject | undefined): string[] {
-  return (object?.metadata.ownerReferences ?? []).map((owner) => textAt(owner, 'uid'))
 }
 
 // Orphans or deletes the dependents of a terminating owner. Once none remain, it removes the owner's orphan or

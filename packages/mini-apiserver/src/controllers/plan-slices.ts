@@ -15,12 +15,12 @@ import { distributeEndpoints } from './distribute-endpoints.ts'
 
 /** The label that names the controller that manages a slice. */
 export const managedByLabel = 'endpointslice.kubernetes.io/managed-by'
-/** This controller's value for the `managedByLabel` label, the same as kube-controller-manager's. */
+/** This controller's value for `managedByLabel`, the same as kube-controller-manager's. */
 export const controllerName = 'endpointslice-controller.k8s.io'
 /** Label with the name of the Service that a slice belongs to. */
 export const serviceNameLabel = 'kubernetes.io/service-name'
 
-/** The desired content of a slice. `existingSlice` is the existing slice to update; without it, a new one is created. */
+/** The desired content of a slice. Without an `existingSlice` to update, a new one is created. */
 export interface DesiredSlice {
   readonly addressType: string
   readonly ports: readonly JsonObject[]
@@ -67,7 +67,6 @@ export function planSlices(
       const matchingSlices = [...unusedSlices].filter(
         (slice) => slice['addressType'] === addressType && deepEqual(slice['ports'] ?? [], ports),
       )
-      // `forExistingSlices` has the endpoints for each of `matchingSlices`, and `forNewSlices` those for each new slice.
       const { forExistingSlices, forNewSlices } = distributeEndpoints(matchingSlices, endpoints)
       for (const [at, existingSlice] of matchingSlices.entries()) {
         const sliceEndpoints = forExistingSlices[at] ?? []
@@ -205,7 +204,7 @@ function resolveEndpointPorts(pod: ApiObject, serviceSpec: JsonObject): JsonObje
 /** Returns the number of a Service port's target in a Pod. A name must match a container port of the same protocol. */
 function resolveTargetPort(pod: ApiObject, port: JsonObject, protocol: string): number | undefined {
   const target = port['targetPort'] ?? port['port']
-  // A `resolveTargetPort` of 0 means that it is unset.
+  // A `targetPort` of 0 means that it is unset.
   if (typeof target === 'number') return target === 0 ? numberAt(port, 'port') : target
   const podSpec = objectAt(pod, 'spec')
   const containers = [

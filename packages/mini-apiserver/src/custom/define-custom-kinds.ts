@@ -12,19 +12,10 @@ import {
   textAt,
   textsAt,
 } from '@kubewire/kube-model/internal/api'
-import {
-  type ApiKind,
-  ageColumn,
-  allVerbs,
-  nameColumn,
-  printAge,
-  type Subresource,
-  statusSubresource,
-  type TableColumn,
-} from '../kinds/define-kind.ts'
+import { type ApiKind, allVerbs, type Subresource, statusSubresource } from '../kinds/define-kind.ts'
 import { type DecodedObject, decodeAsGoType } from '../schema/decode-json.ts'
 import type { ServerState } from '../server-state.ts'
-import { readJsonPath } from './json-path.ts'
+import { printerColumnsOf, selectableFieldsOf } from './json-path-fields.ts'
 import { fillDefaults, type OpenApiSchema, pruneUnknownFields } from './structural-schema.ts'
 import { validateSchema } from './validate-schema.ts'
 
@@ -58,11 +49,6 @@ function buildCustomKind(spec: JsonObject, version: JsonObject): ApiKind {
   const plural = textAt(names, 'plural')
   const schema = objectAt(objectAt(version, 'schema'), 'openAPIV3Schema')
   const apiVersion = `${group}/${textAt(version, 'name')}`
-  // Pairs each name for field selectors (`spec.color` for the path `.spec.color`) with a function that reads the field.
-  const selectable = objectsAt(version, 'selectableFields').map(({ jsonPath }) => [
-    String(jsonPath).replace(/^\./, ''),
-    (object: ApiObject) => printValue(readJsonPath(object, String(jsonPath))),
-  ])
   return {
     group,
     version: textAt(version, 'name'),
@@ -82,11 +68,11 @@ function buildCustomKind(spec: JsonObject, version: JsonObject): ApiKind {
     // An object is stored in the version in which it was written, and converted when it is read.
     fromStorage: (object) => (object.apiVersion === apiVersion ? object : withApiVersion(object, apiVersion)),
     toStorage: (object) => object,
-    selectableFields: Object.fromEntries(selectable) as ApiKind['selectableFields'],
+    selectableFields: selectableFieldsOf(version),
     // Of kube-apiserver's two errors for an unsupported field selector, `own` selects "field label not supported".
     selectorErrorStyle: 'own',
     isNamespaceSelectable: true,
-    columns: columnsOf(version),
+    columns: printerColumnsOf(version),
     isCreatedByPut: false,
     requiresResourceVersion: true,
     deleteReturnsObject: false,
@@ -144,32 +130,4 @@ function subresourcesOf(declared: JsonObject): Subresource[] {
     scalePaths: objectAt(declared, 'scale'),
   }
   return [...(isObject(declared['status']) ? [statusSubresource] : []), ...(isObject(declared['scale']) ? [scale] : [])]
-}
-
-function columnsOf(version: JsonObject): readonly TableColumn[] {
-  const columns = objectsAt(version, 'additionalPrinterColumns')
-  if (columns.length === 0) return [nameColumn, ageColumn]
-  return [nameColumn, ...columns.map(columnOf)]
-}
-
-function columnOf(column: JsonObject): TableColumn {
-  const type = textAt(column, 'type')
-  const path = textAt(column, 'jsonPath')
-  return {
-    name: textAt(column, 'name'),
-    type,
-    ...(textAt(column, 'format') === '' ? {} : { format: textAt(column, 'format') }),
-    priority: typeof column['priority'] === 'number' ? column['priority'] : 0,
-    cell: (object, nowMs) => {
-      const value = readJsonPath(object, path)
-      if (type === 'date') return printAge(value, nowMs)
-      if (type === 'integer' || type === 'number' || type === 'boolean') return value ?? null
-      return value === undefined ? '' : printValue(value)
-    },
-  }
-}
-
-function printValue(value: Json | undefined): string {
-  if (value === undefined || value === null) return ''
-  return typeof value === 'object' ? JSON.stringify(value) : String(value)
 }
