@@ -13,10 +13,10 @@ export function translateArgoApplication(owner: ReleaseOwner, spec: UnvalidatedF
   const isLocalCluster = /^in-cluster$|kubernetes\.default\.svc/.test(clusterName ?? '')
   const cluster = isLocalCluster ? undefined : clusterName
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
-  // `origin` describes the sources, as in `apps/web of URL at main`, so that the `diff` command can report when they
-  // change. It omits a chart's version, which `diff` compares separately or sees in the rendered output. A source with
-  // neither a chart nor a path only supplies values files.
-  const origin = sources
+  // Describe the sources, as in `apps/web of URL at main`, so that the `diff` command can report when they change. This
+  // omits a chart's version, which `diff` compares separately or sees in the rendered output. A source with neither a
+  // chart nor a path only supplies values files.
+  const description = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
       chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
     )
@@ -27,8 +27,8 @@ export function translateArgoApplication(owner: ReleaseOwner, spec: UnvalidatedF
       ...translateSource(owner, source),
       namespace,
       cluster,
-      sourceDescription: cluster === undefined ? origin : `${origin} to ${cluster}`,
-      // Objects to add to the rendered ones. Only the first release has the Namespace, so that it appears once.
+      sourceDescription: cluster === undefined ? description : `${description} to ${cluster}`,
+      // Only the first release has the Namespace, so that it appears once.
       extraObjects: at === 0 ? managedNamespace(spec, namespace) : [],
     }))
 }
@@ -89,7 +89,6 @@ function translateSource({ ref, name }: ReleaseOwner, source: UnvalidatedFields)
     excludeGlob: textOf(exclude),
     kustomizeEdits: kustomizeEdits(kustomize),
     ignoresMissingFiles: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
-    // The reason why the release cannot be rendered, if any.
     whyNotRenderable: mayBeOtherRepository
       ? 'its path is the root, which may be that of another repository'
       : whyNotRenderable(source, inlineValues),

@@ -1,5 +1,5 @@
 // Lets a chart render without downloading its dependencies. Helm fails if a dependency is not in the chart's `charts`
-// directory, and few repositories commit them. start-release.ts therefore renders a copy without the remote ones.
+// directory, and few repositories commit them. start-chart.ts therefore renders a copy without the remote ones.
 import { cpSync, readdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
@@ -42,8 +42,8 @@ export function findUnvendoredDependencies(chart: string, root: string): readonl
 }
 
 /**
- * Copies the chart, adds the `unvendored` dependencies that are in the repository, and removes the others from Chart.yaml.
- * Returns the copy's path.
+ * Copies the chart, adds the `unvendored` dependencies that are in the repository, and removes the others from
+ * Chart.yaml. Returns the copy's path.
  */
 export function createOfflineChartCopy(
   workspace: Workspace,
@@ -70,7 +70,7 @@ export function createOfflineChartCopy(
  * would receive. `kubewire diff` compares these hashes between two revisions, to name the inputs that changed.
  *
  * Returns `undefined` if the dependency is disabled: its `condition`, such as `redis.enabled`, is false in the parent
- * chart's `values`, and no `--set` argument (`set`) mentions that condition.
+ * chart's `values`, and no `--set` argument mentions that condition.
  */
 export function digestDependencyInputs(
   { fields, name }: ChartDependency,

@@ -11,11 +11,15 @@ import { basename, dirname, join, relative, resolve } from 'node:path'
 import { listArgoOverrideFiles } from './argo-overrides.ts'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
 import { declaredPaths, type Environment, type RepositoryConfig } from './config.ts'
-import { stringsOf } from './fields.ts'
 import { isInside, type Kustomization } from './kustomizations.ts'
-import { createKustomizer } from './kustomizer.ts'
+import { createKustomizer, type Kustomizer } from './kustomizer.ts'
 import { isChart, isDirectory, memoized, readFileText } from './read-file.ts'
-import { parseReleases } from './releases.ts'
+import {
+  findReleasePathRefs,
+  type ReleasePathRefs,
+  releasePattern,
+  resolveReleasePathRefs,
+} from './release-path-refs.ts'
 import { findUnreadYamlFiles, type UnreadFile } from './unread-files.ts'
 import { createWorkspace } from './workspace.ts'
 
@@ -46,45 +50,8 @@ export function createFileIndex(config: RepositoryConfig): FileIndex {
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
   const filesAtOrBelow = memoized((path) => listFiles(path, []))
   const releasePathsIn = memoized((file) => findReleasePathRefs(readFileText(file), file))
-  const findInputFiles = (environment: Environment): ReadonlySet<string> => {
-    const files = new Set<string>()
-    const visited = new Set<string>()
-    // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
-    const addInputsAt = (path: string): void => {
-      if (visited.has(path) || !existsSync(path)) return
-      visited.add(path)
-      const isKustomization = isDirectory(path) && kustomizer.kustomizationAt(path) !== undefined
-      if (isKustomization) {
-        // `listArgoOverrideFiles` are Argo CD's .argocd-source*.yaml files.
-        for (const usedPath of [...kustomizer.inputPathsOf(path), ...listArgoOverrideFiles(path)]) addInputsAt(usedPath)
-        const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
-        if (!mayReadOtherFiles) return
-      }
-      for (const file of filesAtOrBelow(path)) {
-        files.add(file)
-        if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
-        // A chart's dependency has a `path` if it is elsewhere in the repository.
-        if (basename(file) === 'Chart.yaml')
-          for (const dependency of findUnvendoredDependencies(dirname(file), root))
-            if (dependency.localChartPath !== undefined) addInputsAt(dependency.localChartPath)
-      }
-    }
-    for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
-    const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
-    if (!hasReleases) return files
-    // Flux leaves out the files that match the patterns in .sourceignore.
-    addInputsAt(join(root, '.sourceignore'))
-    // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
-    // template or variable (`hasDynamicPath`), it could be any file of the repository.
-    let previousSize = 0
-    while (previousSize < files.size) {
-      previousSize = files.size
-      const named = [...files].filter(mayHaveManifests).map(releasePathsIn)
-      if (named.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
-      for (const path of resolveReleasePathRefs(named, root)) addInputsAt(path)
-    }
-    return files
-  }
+  const checkout: CachedCheckout = { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }
+  const findInputFiles = (environment: Environment): ReadonlySet<string> => collectInputFiles(checkout, environment)
   return {
     findInputFiles,
     fileHashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
@@ -98,17 +65,65 @@ export function createFileIndex(config: RepositoryConfig): FileIndex {
     },
     findUnreadFiles: (readPaths, isWanted) => {
       const absolutePaths = new Set(readPaths.map((path) => resolve(root, path)))
-      const readFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
-      // In `expandedFiles`, each directory of `named` is expanded to the files below it.
-      return findUnreadYamlFiles(config, { expandedFiles: readFiles, readPaths: absolutePaths }, textAt, isWanted)
+      const expandedFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
+      return findUnreadYamlFiles(config, { expandedFiles, readPaths: absolutePaths }, textAt, isWanted)
     },
   }
 }
 
-const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
+/** Reads the files of one checkout. Each function takes an absolute path, and caches its result. */
+interface CachedCheckout {
+  readonly root: string
+  readonly kustomizer: Kustomizer
+  readonly textAt: (file: string) => string
+  readonly filesAtOrBelow: (path: string) => readonly string[]
+  readonly releasePathsIn: (file: string) => ReleasePathRefs
+}
 
-/** Matches a text that may declare a release. */
-const releasePattern = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
+/** Starts from the paths that the environment declares, and follows each reference to another file. */
+function collectInputFiles(
+  { root, kustomizer, textAt, filesAtOrBelow, releasePathsIn }: CachedCheckout,
+  environment: Environment,
+): ReadonlySet<string> {
+  const files = new Set<string>()
+  const visited = new Set<string>()
+  // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
+  const addInputsAt = (path: string): void => {
+    if (visited.has(path) || !existsSync(path)) return
+    visited.add(path)
+    const isKustomization = isDirectory(path) && kustomizer.kustomizationAt(path) !== undefined
+    if (isKustomization) {
+      for (const usedPath of [...kustomizer.inputPathsOf(path), ...listArgoOverrideFiles(path)]) addInputsAt(usedPath)
+      const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.kustomizationAt(path))
+      if (!mayReadOtherFiles) return
+    }
+    for (const file of filesAtOrBelow(path)) {
+      files.add(file)
+      if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) addInputsAt(dirname(file))
+      // A chart's dependency may be elsewhere in the repository.
+      if (basename(file) === 'Chart.yaml')
+        for (const dependency of findUnvendoredDependencies(dirname(file), root))
+          if (dependency.localChartPath !== undefined) addInputsAt(dependency.localChartPath)
+    }
+  }
+  for (const path of declaredPaths(environment)) addInputsAt(resolve(path))
+  const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
+  if (!hasReleases) return files
+  // Flux leaves out the files that match the patterns in .sourceignore.
+  addInputsAt(join(root, '.sourceignore'))
+  // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
+  // template or variable (`hasDynamicPath`), it could be any file of the repository.
+  let previousSize = 0
+  while (previousSize < files.size) {
+    previousSize = files.size
+    const pathRefs = [...files].filter(mayHaveManifests).map(releasePathsIn)
+    if (pathRefs.some(({ hasDynamicPath }) => hasDynamicPath)) return new Set([...files, ...filesAtOrBelow(root)])
+    for (const path of resolveReleasePathRefs(pathRefs, root)) addInputsAt(path)
+  }
+  return files
+}
+
+const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
 
 /**
  * Reports whether a kustomization uses generator or transformer plugins, whose configuration may name any file next to
@@ -117,62 +132,6 @@ const releasePattern = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["
 function hasPlugins(kustomization: Kustomization | undefined): boolean {
   return (kustomization?.fields['generators'] ?? kustomization?.fields['transformers']) !== undefined
 }
-
-/** The paths in one file that a Flux or Argo CD release may read. */
-interface ReleasePathRefs {
-  /** Paths relative to the repository root, such as a release's source directory. */
-  readonly relativeToRoot: readonly string[]
-  /** Paths relative to a release's source directory, such as components and values files. */
-  readonly relativeToSource: readonly string[]
-  /** Whether a path may come from a template or variable. */
-  readonly hasDynamicPath: boolean
-}
-
-/** Returns the absolute paths inside the repository. Each `fromSource` path is tried in every source directory. */
-function resolveReleasePathRefs(pathRefs: readonly ReleasePathRefs[], root: string): readonly string[] {
-  const fromRoot = [...new Set(pathRefs.flatMap(({ relativeToRoot }) => relativeToRoot))]
-  const fromSource = pathRefs.flatMap(({ relativeToSource }) => relativeToSource)
-  const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
-  const inSources = sources.filter(isDirectory).flatMap((source) => fromSource.map((path) => resolve(source, path)))
-  return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
-}
-
-/** Finds the paths that a file may name for a release, either by declaring the release or by patching it. */
-function findReleasePathRefs(text: string, file: string): ReleasePathRefs {
-  // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
-  const isCrd = /^kind: CustomResourceDefinition/m.test(text)
-  const isRelease = !isCrd && releasePattern.test(text)
-  // A patch or replacement names the field that it changes, as in `/spec/path` or `spec.chart`.
-  const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
-  const releases = isRelease ? parseReleases(text, file) : []
-  // `helm.files` are a release's values files, and `kustomizeEdits` are the fields that it sets in its kustomization.yaml.
-  const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.valuesFiles ?? []].flat())
-  const components = releases.flatMap(({ kustomizeEdits }) => stringsOf(kustomizeEdits?.['components']))
-
-  // A patch is not a whole release, so `parseReleases` misses its paths. Also take any text that looks like a path.
-  const isKustomizationFile = (path: string): boolean => /kustomization\.ya?ml$/.test(path)
-  const possiblePaths = [...text.matchAll(possiblePathPattern)].map(([, value, fileName]) => value ?? fileName ?? '')
-  const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)
-  const parentPaths = mayNameParentPaths ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []
-
-  // A path is unknown if it is in a Helm template, has a variable, or may be changed by a patch or a replacement
-  // (`fieldPaths`) in a way that is not followed here.
-  const isTemplate = isRelease && file.includes('/templates/')
-  const hasVariable = [...releasePaths, ...components].some((path) => path.includes('$'))
-  const isIndirectPatch = isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)
-  return {
-    relativeToRoot: [...releasePaths, ...possiblePaths.filter((path) => !isKustomizationFile(path))],
-    relativeToSource: [...components, ...parentPaths],
-    hasDynamicPath: isTemplate || hasVariable || isIndirectPatch,
-  }
-}
-
-/**
- * Captures either the value of a key `path`, `chart` or `value` (`./apps` in `path: ./apps`), or the path of any YAML
- * file, without a leading reference to an Argo CD source (`prod.yaml` in `$values/prod.yaml`).
- */
-const possiblePathPattern =
-  /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g
 
 /**
  * Lists the files at or below a path, except in .git and node_modules, following symbolic links as helm does.

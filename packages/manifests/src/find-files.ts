@@ -7,23 +7,19 @@
 //
 // A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 
-import { type Dirent, readdirSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { ArgumentError, type Input, type ManifestFile, type Skipped } from '@kubewire/analysis'
-import { digestOf, leafDigests, parseYamlOrKeepText } from '@kubewire/analysis/internal'
-import { compareText, type Problem } from '@kubewire/kube-model'
-import ignore from 'ignore'
+import type { Problem } from '@kubewire/kube-model'
 import { createTemplateLocator, listChartTemplates } from './chart-output.ts'
-import { substituteVariables } from './flux.ts'
-import { findGeneratorSources } from './generator-sources.ts'
-import { findKustomizationFile, repositoryRoot } from './kustomizations.ts'
+import { substituteVariables } from './flux-variables.ts'
+import { repositoryRoot } from './kustomizations.ts'
 import { createKustomizer, sourcePositionsOf } from './kustomizer.ts'
-import { isChart, isDirectory, readFileText, unreadablePathError } from './read-file.ts'
-import { parseReleases } from './releases.ts'
+import { isChart, isDirectory, readFileText } from './read-file.ts'
 import { type HelmTemplateOptions, startHelmTemplate } from './render.ts'
 import { renderTree } from './render-repository.ts'
-import type { ManifestTree } from './start-release.ts'
-import { isChartTest, isReadByHelm, readChartValueKeys, valuesMatchScore } from './values-files.ts'
+import type { ManifestTree } from './repository.ts'
+import { scanDirectory } from './scan-directory.ts'
+import { findExtraValuesFiles } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
 /** The values of the command-line flags that select files. The inherited `values` is Helm's `--values`. */
@@ -170,109 +166,11 @@ function addRenderedTree(
   })
   // A values file that a Flux or Argo CD object passes to Helm is neither a manifest nor skipped input.
   const isNotUsedAsValues = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
-  const otherValues = tree.charts.flatMap((chart) => findExtraValuesFiles(chart, tree.directory))
+  const extraValuesFiles = tree.charts.flatMap((chart) => findExtraValuesFiles(chart, tree.directory))
   for (const file of files.filter(isNotUsedAsValues)) collected.files.push(file)
-  for (const entry of [...skipped, ...otherValues.filter(isNotUsedAsValues)]) collected.skipped.push(entry)
+  for (const entry of [...skipped, ...extraValuesFiles.filter(isNotUsedAsValues)]) collected.skipped.push(entry)
   collected.problems.push(...problems)
   for (const entry of templates) collected.templates.push(entry)
   for (const name of followedReleases) collected.followedReleases.add(name)
   for (const [id, origin] of origins) collected.origins.set(id, origin)
-}
-
-/**
- * Returns the extra values files in a chart, such as values-prod.yaml, as skipped input. Helm does not read them by
- * default, but a deployment that is not visible here may use them.
- */
-export function findExtraValuesFiles(chart: string, root: string): readonly Skipped[] {
-  const keys = readChartValueKeys(chart)
-  const yamlFilesIn = (directory: string): readonly string[] =>
-    readDirectoryEntries(directory).flatMap((entry) => {
-      const name = join(directory, entry.name)
-      const path = relative(chart, name) + (entry.isDirectory() ? '/' : '')
-      if (isReadByHelm(path) || isChartTest(path) || ['.git', 'node_modules'].includes(entry.name)) return []
-      if (entry.isDirectory()) return yamlFilesIn(name)
-      return /\.ya?ml$/.test(name) ? name : []
-    })
-  return yamlFilesIn(chart).flatMap((name) => {
-    const text = readFileText(name)
-    // A file counts as a values file if its path says so, or if its keys resemble those of the chart's values.
-    if (!relative(chart, name).includes('values') && valuesMatchScore(text, keys) === 0) return []
-    // A diff compares these hashes, one for each value, in place of rendered objects.
-    const values = leafDigests(parseYamlOrKeepText(text))
-    return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
-  })
-}
-
-/**
- * Lists the manifests, kustomizations and charts in a directory. Sources of other generators, such as Jsonnet, are
- * added to `collected.skipped`.
- */
-export function scanDirectory(
-  root: string,
-  flags: Pick<FileFlags, 'exclude' | 'recursive'>,
-  collected: Pick<CollectedManifests, 'skipped' | 'hasSkippedSubdirectories'>,
-): ManifestTree {
-  const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
-  const excluded = compileExclusions(root, flags.exclude ?? [])
-  const otherFiles: string[] = []
-  const visit = (directory: string): void => {
-    if (findKustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
-    for (const entry of readDirectoryEntries(directory)) {
-      const name = join(directory, entry.name)
-      if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
-      if (entry.isDirectory()) visitSubdirectory(name)
-      // These are the extensions that kubectl reads from a directory.
-      else if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(readDiscoveredFile(name, root))
-      else if (entry.isFile()) otherFiles.push(name)
-    }
-  }
-  const visitSubdirectory = (directory: string): void => {
-    if (!flags.recursive) collected.hasSkippedSubdirectories = true
-    else if (isChart(directory)) {
-      tree.charts.push(directory)
-      tree.files.push(
-        ...readReleaseManifests(directory, root).filter((file) => !excluded.ignores(relative(root, file.name))),
-      )
-    } else visit(directory)
-  }
-  visit(root)
-  for (const entry of findGeneratorSources(otherFiles, root)) collected.skipped.push(entry)
-  return tree
-}
-
-/**
- * Compiles `.gitignore` patterns for paths relative to `root`. A pattern may also start with `root` itself: for
- * `-f deploy`, `deploy/old` excludes `/old`.
- */
-function compileExclusions(root: string, patterns: readonly string[]): ReturnType<typeof ignore> {
-  const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
-  const prefix = join(root, '/')
-  for (const pattern of patterns.map((given) => given.replace(/^\.\//, '/'))) {
-    excluded.add([pattern])
-    // Keep the prefix's last slash, which anchors the pattern at the directory.
-    for (const start of [prefix, `/${prefix}`])
-      if (pattern.startsWith(start)) excluded.add([pattern.slice(start.length - 1)])
-  }
-  return excluded
-}
-
-/** Returns the YAML files next to a `Chart.yaml` that declare releases. Helm does not render them. */
-function readReleaseManifests(chart: string, root: string): readonly ManifestFile[] {
-  return readDirectoryEntries(chart)
-    .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
-    .map((entry) => readDiscoveredFile(join(chart, entry.name), root))
-    .filter(({ text, name }) => parseReleases(text, name).length > 0)
-}
-
-/** Reads a file that was found in a directory, as opposed to one that the user named. */
-function readDiscoveredFile(name: string, root: string): ManifestFile {
-  return { name, id: relative(root, name), text: readFileText(name), isDiscovered: true }
-}
-
-function readDirectoryEntries(directory: string): readonly Dirent[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true }).sort((a, b) => compareText(a.name, b.name))
-  } catch (cause) {
-    throw unreadablePathError(directory, cause)
-  }
 }

@@ -3,11 +3,11 @@ import { dirname, sep } from 'node:path'
 import { groupBy } from '@kubewire/kube-model'
 
 /**
- * Returns the root directory of each cluster. If the files of `rootKustomizations` are in several subdirectories of `clusters/`,
- * those are the roots. Otherwise the roots are inferred from Kustomizations with the same name, which must belong to
- * different clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
+ * Returns the root directory of each cluster. If the files of `rootKustomizations` are in several subdirectories of
+ * `clusters/`, those are the roots. Otherwise the roots are inferred from Kustomizations with the same name, which must
+ * belong to different clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
  *
- * @param entries - the Flux Kustomizations that nothing else deploys, with the absolute paths of their files
+ * @param rootKustomizations - the Flux Kustomizations that nothing else deploys, with the absolute paths of their files
  * @param root - the absolute path of the repository root
  * @returns an empty list if neither rule finds several clusters
  */

@@ -1,13 +1,13 @@
-// Converts Flux Kustomizations and HelmReleases into releases (the directories and charts to render, see release.ts),
-// and implements Flux's variable substitution.
-// `owner` is the Flux object itself, and `UnvalidatedFields` is a YAML mapping that has not been validated.
+// Converts Flux Kustomizations and HelmReleases into releases: a directory or chart to render, with its parameters.
+// releases.ts calls it with the object's identity (`ReleaseOwner`) and its unvalidated `spec`.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
-import { parseYamlOrKeepText } from '@kubewire/analysis/internal'
 import { fieldsOf, isEmpty, listOf, nonEmptyFields, textOf, type UnvalidatedFields } from './fields.ts'
 import { escapeCommas, isRootPath, type ObjectLookup, type Release, type ReleaseOwner } from './release.ts'
 
-/** Returns the release of a Flux Kustomization. `find` looks up the objects that it refers to. */
+export { substituteVariables } from './flux-variables.ts' // MOVED
+
+/** Returns the release of a Flux Kustomization. `findObject` looks up the objects that it refers to. */
 export function translateFluxKustomization(
   { ref, namespace }: ReleaseOwner,
   spec: UnvalidatedFields,
@@ -48,7 +48,7 @@ export function translateFluxKustomization(
   }
 }
 
-/** Returns the release of a HelmRelease. `find` looks up the objects that it refers to. */
+/** Returns the release of a HelmRelease. `findObject` looks up the objects that it refers to. */
 export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedFields, findObject: ObjectLookup): Release {
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec'])
   const { kind, name, namespace = owner.namespace } = fieldsOf(spec['chartRef'] ?? chart['sourceRef'])
@@ -75,7 +75,6 @@ export function translateHelmRelease(owner: ReleaseOwner, spec: UnvalidatedField
       .map(nonEmptyFields)
       .filter((fields) => fields !== undefined),
     ignoresMissingFiles: chart['ignoreMissingValuesFiles'] === true,
-    // The reason why the release cannot be rendered, if any.
     whyNotRenderable:
       valuesFrom.find(({ whyNotRenderable }) => whyNotRenderable)?.whyNotRenderable ??
       (valuesFiles.length > 0 && !isLocal ? 'it names values files of a remote chart' : undefined),
@@ -176,65 +175,3 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
   const entries = Object.entries(fieldsOf(data)).map(([key, value]) => [key, decode(value)])
   return { ...Object.fromEntries(entries), ...fieldsOf(stringData) }
 }
-
-/**
- * Applies Flux's `${name}` substitution to each YAML document that lacks the label or annotation
- * `kustomize.toolkit.fluxcd.io/substitute: disabled`. A variable without a value or default is left in place, so that
- * it is not mistaken for an empty string.
- *
- * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
- * @param userVariables - the user's variables, which also apply where no Kustomization substitutes
- */
-export function substituteVariables(
-  text: string,
-  fluxVariables: Release['variables'],
-  userVariables: Release['variables'] = {},
-): string {
-  if (fluxVariables === undefined && isEmpty(userVariables)) return text
-  const allVariables = { ...userVariables, ...fluxVariables }
-  // `$${name}` is Flux's escape for a literal `${name}`, so the pattern skips it.
-  const replace = (document: string): string =>
-    document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
-      const value = Object.hasOwn(allVariables, name) ? String(allVariables[name]) : undefined
-      // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
-      if (value === undefined && fluxVariables === undefined) return whole
-      return expandVariable(value, operation) ?? whole
-    })
-  const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
-  return text
-    .split(/^(?=---)/m)
-    .map((document) => (disablesSubstitution.test(document) ? document : replace(document)))
-    .join('')
-}
-
-/**
- * Evaluates the `operation` that follows the name in `${name…}`: a default (`:=text` or `:-text`), a substring
- * (`:start:length`) or a replacement (`/from/to`, or `//from/to` for all). Returns `undefined` for any other
- * operation, or if the variable has neither a value nor a default. An empty operation gives the value itself.
- */
-function expandVariable(value: string | undefined, operation: string): string | undefined {
-  const [, fallback] = /^:?[=-](.*)$/.exec(operation) ?? []
-  if (fallback !== undefined) return value || fallback
-  if (value === undefined || operation === '') return value
-  const [, start, length] = /^:(\d+)(?::(\d+))?$/.exec(operation) ?? []
-  if (start !== undefined) return value.slice(Number(start)).slice(0, Number(length ?? value.length))
-  const [, isGlobal, from, to = ''] = /^\/(\/?)([^/#%\\$][^/\\$]*)\/([^/\\$]*)$/.exec(operation) ?? []
-  if (from === undefined) return undefined
-  return isGlobal ? value.replaceAll(from, to) : value.replace(from, to)
-}
-
-/** Returns the names of the `${…}` variables that remain in the networking objects of a rendered text. */
-export function findUnresolvedVariables(text: string): readonly string[] {
-  // Skip snippet annotations, which use the same syntax for nginx variables.
-  const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
-  if (!text.includes('${')) return []
-  const names: string[] = []
-  for (const document of text.split(/^---/m)) {
-    if (!document.includes('${') || !networkingKind.test(document)) continue
-    const json = JSON.stringify(parseYamlOrKeepText(document), withoutSnippets)
-    for (const [, name = ''] of json.matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g)) names.push(name)
-  }
-  return names
-}
-
-const networkingKind = /^ {0,2}"?kind"?: *["']?(?:Service|Ingress|Gateway|\w+Route|NetworkPolicy)\b/m

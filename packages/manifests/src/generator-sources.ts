@@ -1,5 +1,5 @@
 // Recognizes the source files from which other tools (Jsonnet, CUE, Terraform, cdk8s, …) generate manifests. They are
-// not evaluated. find-files.ts records them as skipped, so that a diff can report when they change.
+// not evaluated. scan-directory.ts records them as skipped, so that a diff can report when they change.
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -11,8 +11,8 @@ interface Language {
   /** Patterns that must all occur in a file that generates networking objects. */
   readonly contentPatterns: readonly RegExp[]
   /**
-   * Whether a file commonly takes settings from other files. If so, one file that matches `contentPatterns` causes all files of
-   * the language to be reported, because any of them may hold a setting such as `public: true`.
+   * Whether a file commonly takes settings from other files. If so, one file that matches `contentPatterns` causes all
+   * files of the language to be reported, because any of them may hold a setting such as `public: true`.
    */
   readonly hasImports: boolean
 }
@@ -63,10 +63,10 @@ export function findGeneratorSources(paths: readonly string[], root: string): re
       .filter((name) => pathPattern.test(name))
       .map((name) => {
         const text = readFileText(name)
-        const hasMarkers = contentPatterns.every((marker) => marker.test(text))
-        return { name, hasMarkers, digest: hasMarkers || hasImports ? digestOf(text) : '' }
+        const matchesContent = contentPatterns.every((pattern) => pattern.test(text))
+        return { name, matchesContent, digest: matchesContent || hasImports ? digestOf(text) : '' }
       })
-    const generating = files.filter(({ hasMarkers }) => hasMarkers)
+    const generating = files.filter(({ matchesContent }) => matchesContent)
     const reported = hasImports && generating.length > 0 ? files : generating
     return reported.map(
       ({ name, digest }): Skipped => ({ name, id: relative(root, name), reason: 'not-manifest', digest }),

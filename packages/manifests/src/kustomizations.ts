@@ -88,6 +88,7 @@ export function buildKustomization(file: string, fields: UnvalidatedFields): Kus
   withoutRemotes['helmCharts'] = charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)
   const usesGenerators = ['generators', 'helmChartInflationGenerator'].some((key) => fields[key] !== undefined)
   // Only resources and charts can be omitted. A remote path in another field, such as a patch, cannot.
+  // Count them, because `otherRemotes` leaves out a URL that is a resource and also appears in another field.
   const hasOtherRemotePath = paths.filter(isRemote).length > remoteResources.length
   // `helmCharts` makes kubectl run with Helm enabled. A generator, which is not analysed, may then fetch a chart.
   const needsDownload = hasOtherRemotePath || (usesGenerators && charts.length > 0)

@@ -9,15 +9,16 @@ import { withoutUndefined } from '@kubewire/kube-model/internal'
 import ignore from 'ignore'
 import { configFileName, type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
 import type { EnvironmentSource } from './config-schema.ts'
-import { type ReadHooks, scanDirectory } from './find-files.ts'
-import { findUnresolvedVariables } from './flux.ts'
+import type { ReadHooks } from './find-files.ts'
+import { findUnresolvedVariables } from './flux-variables.ts'
 import { findKustomizationFile } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
 import { decodeCollectedManifests } from './load-files.ts'
 import { isChart, isDirectory } from './read-file.ts'
 import { escapeCommas, type Release } from './release.ts'
 import { renderSources } from './render-repository.ts'
-import type { Repository } from './start-release.ts'
+import type { Repository } from './repository.ts'
+import { scanDirectory } from './scan-directory.ts'
 import { createWorkspace } from './workspace.ts'
 
 /**
@@ -136,7 +137,9 @@ export function loadEnvironment(
 interface LazyTree extends Pick<Repository, 'tree' | 'filesByPath'> {
   /** Adds the files and kustomizations below a directory. Rendering calls it for each plain directory deployed. */
   readonly addDirectoryToTree: (directory: string) => void
-  /** The files that `addDirectoryToTree` has found and that another tool turns into manifests, such as Jsonnet files. */
+  /**
+   * The files that `addDirectoryToTree` has found and that another tool turns into manifests, such as Jsonnet files.
+   */
   readonly generatorSources: readonly Skipped[]
 }
 
@@ -148,7 +151,8 @@ function createLazyTree(config: RepositoryConfig, isExcluded: (path: string) => 
   const kustomizations: string[] = []
   const generatorSources: Skipped[] = []
   const addDirectoryToTree = (directory: string): void => {
-    // The last argument receives what `scanDirectory` skips. Its `hasSkippedSubdirectories` is unused in a recursive walk.
+    // The last argument receives what `scanDirectory` skips. Its `hasSkippedSubdirectories` is unused in a recursive
+    // scan.
     const subtree = scanDirectory(
       join(shownRoot, relative(root, directory)),
       { recursive: true },

@@ -4,11 +4,10 @@
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile } from '@kubewire/analysis'
 import { isFailingProblem } from '@kubewire/analysis/internal'
-import { compareText, groupBy } from '@kubewire/kube-model'
-import { type Environment, pathOfSource, type RepositoryConfig } from './config.ts'
+import { groupBy } from '@kubewire/kube-model'
+import type { Environment, RepositoryConfig } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { createFileIndex } from './environment-files.ts'
-import { findExtraValuesFiles, scanDirectory } from './find-files.ts'
 import {
   findKustomizationFile,
   isInside,
@@ -17,11 +16,13 @@ import {
   repositoryRoot,
 } from './kustomizations.ts'
 import { loadEnvironment, requireRenderedEnvironment } from './load-environment.ts'
+import { buildNamedEnvironments } from './name-environments.ts'
 import { isChart, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { fluxOrArgoPattern, parseReleases } from './releases.ts'
-import { type ManifestTree, resolveReleaseSource } from './start-release.ts'
-import { readChartValueKeys, valuesMatchScore } from './values-files.ts'
+import { type ManifestTree, resolveReleaseSource } from './repository.ts'
+import { scanDirectory } from './scan-directory.ts'
+import { findExtraValuesFiles, guessChartOfValuesFile, readChartValueKeys } from './values-files.ts'
 
 /**
  * `.gitignore` patterns for hidden directories, except two that often hold manifests, and for test or vendored files.
@@ -76,11 +77,27 @@ export function proposeEnvironments(
   }))
   for (const candidate of candidates.sort((a, b) => b.fileCount - a.fileCount)) selection.add(candidate)
 
-  // Charts come last, with one environment for each values file, inside or outside the chart. A chart that has such
-  // files gets one for its defaults too, if they render valid objects and no earlier source has read the chart.
+  // Charts come last. Any YAML file that is neither a manifest nor read by an earlier source may hold their values.
   const possibleValuesFiles = tree.files.filter(
     (file) => !manifests.includes(file) && !selection.hasRead(file.name) && /\.ya?ml$/.test(file.name),
   )
+  addChartSources(selection, tree, possibleValuesFiles, (source) => isDeployable(environmentOf(source), render))
+  return buildNamedEnvironments(selection.chosen.map(({ source }) => source))
+}
+
+/**
+ * Adds one source for each values file of each chart, inside or outside the chart, or one for its defaults if it has
+ * none. A chart with values files gets one for its defaults too, if they render valid objects and no earlier source has
+ * read the chart.
+ */
+function addChartSources(
+  selection: SourceSelection,
+  tree: ManifestTree,
+  possibleValuesFiles: readonly ManifestFile[],
+  rendersValidObjects: (source: EnvironmentSource) => boolean,
+): void {
+  const { directory } = tree
+  const relativePath = (path: string): string => relative(directory, path) || '.'
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
     (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
   )
@@ -93,14 +110,13 @@ export function proposeEnvironments(
     const defaults = { chart: relativePath(chart) }
     if (valuesFiles.length === 0) {
       selection.add({ source: defaults, definingFiles: [chart] })
-    } else if (!selection.hasRead(chart) && isDeployable(environmentOf(defaults), render)) {
+    } else if (!selection.hasRead(chart) && rendersValidObjects(defaults)) {
       // No `definingFiles`, because the sources with values files read the chart too, and would replace this one.
       selection.add({ source: defaults, definingFiles: [] })
     }
     for (const { name } of valuesFiles)
       selection.add({ source: { ...defaults, values: [relativePath(name)] }, definingFiles: [name] })
   }
-  return buildNamedEnvironments(selection.chosen.map(({ source }) => source))
 }
 
 /** The sources to propose. A source that another includes, as an overlay includes its base, is not among them. */
@@ -221,73 +237,4 @@ function isDeployable(environment: Environment, render: (environment: Environmen
 function isInInnerChart(path: string, chart: string): boolean {
   const parent = dirname(resolve(path))
   return parent !== resolve(chart) && (isChart(parent) || isInInnerChart(parent, chart))
-}
-
-/**
- * Guesses which chart a values file is for. The candidates are the charts that define more than half of its top-level
- * keys. One whose name is in the file's path wins. Otherwise the one that defines the most keys wins. Returns
- * `undefined` if there is no candidate, if there is a tie, or if the file seems to be for a remote chart.
- */
-function guessChartOfValuesFile(
-  { name, text }: ManifestFile,
-  keysByChart: ReadonlyMap<string, ReadonlySet<string>>,
-): string | undefined {
-  const matchingCharts = [...keysByChart]
-    .map(([chart, keys]) => ({ chart, knownKeys: valuesMatchScore(text, keys) }))
-    .filter(({ knownKeys }) => knownKeys > 0)
-    .sort((a, b) => b.knownKeys - a.knownKeys)
-  const [best, second] = matchingCharts
-  const chartNamedInPath = matchingCharts.find(({ chart }) => name.includes(basename(resolve(chart))))
-  if (chartNamedInPath !== undefined) return chartNamedInPath.chart
-  if (best === undefined || best.knownKeys === second?.knownKeys) return undefined
-  // If `apps/a` and `apps/b` are charts, each application evidently has its own directory. `apps/c/values.yaml` is then
-  // probably for a remote chart rather than for one of these.
-  const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
-  return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
-}
-
-/**
- * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
- * contains a chart's values.yaml joins that chart's environment. If no suffix is unique, a number is appended.
- */
-function buildNamedEnvironments(allSources: readonly EnvironmentSource[]): ProjectSettings['environments'] {
-  const companionDirectories = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
-    allSources.filter(({ directory }) => directory && join(directory, 'values.yaml') === values?.[0])
-  const allCompanions = allSources.flatMap(companionDirectories)
-  const sources = allSources.filter((one) => !allCompanions.includes(one))
-  const nameParts = sources.map(namePartsOf)
-  const entries = sources.map((source, index) => {
-    const parts = nameParts[index] ?? []
-    const name = shortestUniqueSuffix(parts, nameParts) ?? `${suffixOf(parts, 1)}-${index + 1}`
-    return [name, { sources: [source, ...companionDirectories(source)] }] as const
-  })
-  return Object.fromEntries(entries.sort(([a], [b]) => compareText(a, b)))
-}
-
-/** Splits a source's path into words for its name: `charts/web/values-prod.yaml` gives `charts`, `web` and `prod`. */
-function namePartsOf(source: EnvironmentSource): readonly string[] {
-  const path = source.values?.[0] ?? pathOfSource(source)
-  return path
-    .replace(/\.ya?ml$/, '')
-    .split('/')
-    .map((segment) => segment.replace(/[.-]?values[._-]?/, '').replaceAll(/^\W+|[^\w.-]/g, ''))
-    .filter(Boolean)
-}
-
-function suffixOf(parts: readonly string[], length: number): string {
-  return parts.slice(-length).join('-') || 'default'
-}
-
-function shortestUniqueSuffix(
-  parts: readonly string[],
-  allNameParts: readonly (readonly string[])[],
-): string | undefined {
-  const others = allNameParts.filter((other) => other !== parts)
-  // `['prod']` and `['eu', 'prod']` both give `prod` at length 1. Going one past the end lets the first keep that name,
-  // because at length 2 the second gives `eu-prod`.
-  for (let length = 1; length <= parts.length + 1; length++) {
-    const suffix = suffixOf(parts, length)
-    if (others.every((other) => suffixOf(other, length) !== suffix)) return suffix
-  }
-  return undefined
 }

@@ -1,8 +1,9 @@
 // File system helpers for reading manifests, with a size limit and user-facing errors.
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { type Dirent, existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { InputError } from '@kubewire/analysis/errors'
+import { compareText } from '@kubewire/kube-model'
 import { decodeText, manifestLimits } from '@kubewire/kube-model/manifest'
 
 /**
@@ -36,6 +37,15 @@ export function unreadablePathError(path: string, cause: unknown): InputError {
   if (code === 'ENOENT') why = 'it does not exist'
   if (code === 'EACCES') why = 'permission denied'
   return new InputError(`expected a readable file or directory at ${path}: ${why}`, { cause })
+}
+
+/** Returns a directory's entries, sorted by name. Throws an InputError if it cannot be read. */
+export function readDirectoryEntries(directory: string): readonly Dirent[] {
+  try {
+    return readdirSync(directory, { withFileTypes: true }).sort((a, b) => compareText(a.name, b.name))
+  } catch (cause) {
+    throw unreadablePathError(directory, cause)
+  }
 }
 
 /** Reports whether a path is a directory. `-` means standard input, so it never is. */

@@ -1,6 +1,6 @@
 // Kubewire renders what a Flux or Argo CD object deploys, but does not implement every field of its spec. This file
 // classifies the fields. A field is "handled" if rendering applies it, or "harmless" if it cannot affect networking.
-// Any other field is "unread", and the user is told that it was not evaluated.
+// Any other field is "unevaluated", and is reported to the user.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1, helm.toolkit.fluxcd.io/v2 and argoproj.io/v1alpha1.
 import { hasSyncOption } from './argo.ts'
 import { fieldsOf, isEmpty, listOf, stringsOf, type UnvalidatedFields } from './fields.ts'
@@ -11,7 +11,7 @@ interface KnownFields {
   readonly harmless: readonly string[]
 }
 
-/** Expands space-separated names: `paths('chart.', 'name version')` gives `chart.name` and `chart.version`. */
+/** Expands space-separated names: `fieldPaths('chart.', 'name version')` gives `chart.name` and `chart.version`. */
 const fieldPaths = (prefix: string, names: string): readonly string[] => names.split(' ').map((name) => prefix + name)
 /** Returns the paths of fields in an Argo CD source, both under `source` and under `sources`. */
 const argoSourcePaths = (prefix: string, names: string): readonly string[] =>
@@ -102,17 +102,17 @@ const mattersWhen: { readonly [path: string]: (value: unknown, spec: Unvalidated
 }
 
 /**
- * Reports whether the `unevaluatedFields` fields of a spec may change the deployed objects of `kind`. The list must not be empty.
- * `ignoreDifferences` is unread only if it names a networking kind, so on its own it counts only for those kinds. Any
- * other unread field may change every kind.
+ * Reports whether the unevaluated fields of a spec may change the deployed objects of `kind`. The list must not be
+ * empty. `ignoreDifferences` is unevaluated only if it names a networking kind, so on its own it counts only for those
+ * kinds. Any other unevaluated field may change every kind.
  */
 export function mayAlterKind(unevaluatedFields: readonly string[], kind: string): boolean {
   return networkingKind.test(kind) || unevaluatedFields.some((path) => path !== 'spec.ignoreDifferences')
 }
 
 /**
- * Classifies a spec's fields. `unevaluatedFields` has the paths of those that are set but neither handled nor harmless. `relevantSpec`
- * is the spec without the harmless and the empty fields.
+ * Classifies a spec's fields. `unevaluatedFields` has the paths of those that are set but neither handled nor harmless.
+ * `relevantSpec` is the spec without the harmless and the empty fields.
  */
 export function classifySpecFields(
   kind: string,
@@ -120,7 +120,7 @@ export function classifySpecFields(
 ): { readonly unevaluatedFields: readonly string[]; readonly relevantSpec: unknown } {
   const { handled = [], harmless = [] } = fieldsByKind[kind] ?? {}
   const unevaluatedFields = new Set<string>()
-  // Returns the relevant part of a value, and adds the paths of its unread fields to `unevaluatedFields`.
+  // Returns the relevant part of a value, and adds the paths of its unevaluated fields to `unevaluatedFields`.
   const visit = (value: unknown, path: string): unknown => {
     const isHarmless = harmless.includes(path) && !mattersWhen[path]?.(value, spec)
     if (isHarmless || isEmpty(value)) return undefined

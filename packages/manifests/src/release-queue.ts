@@ -13,9 +13,11 @@ export interface ReadyRelease {
 }
 
 // The releases with the lowest rank are rendered next. `firstRank` is for releases that modify other releases, and
-// `lastRank` for HelmReleases. Any other release ranks higher the more of its ConfigMaps and Secrets are still missing.
+// `lastRank` for HelmReleases. Any other release has the sum of the penalties for its missing ConfigMaps and Secrets.
 const firstRank = -1
 const lastRank = Number.MAX_VALUE
+const missingSecretPenalty = 1
+const missingConfigMapPenalty = 10
 
 /** A queued object, with the text that it was parsed from. */
 interface QueuedObject {
@@ -79,22 +81,21 @@ export class ReleaseQueue {
   }
 
   /**
-   * Converts an object to releases. `missingRefsPenalty` grows with each ConfigMap or Secret of theirs that is not known
-   * yet.
+   * Converts an object to releases. `missingRefsPenalty` grows with each ConfigMap or Secret of theirs that is not
+   * known yet.
    */
   #releasesOf({ object, file, definedIn }: QueuedObject): {
     readonly releases: ReadyRelease[]
     readonly missingRefsPenalty: number
   } {
     let missingRefsPenalty = 0
-    const find: ObjectLookup = (kind, name, namespace) => {
+    const findObject: ObjectLookup = (kind, name, namespace) => {
       const found = this.#findObject(`${kind} ${namespace}/${name}`, file.cluster)
-      // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
-      if (found === undefined && kind === 'Secret') missingRefsPenalty += 1
-      if (found === undefined && kind === 'ConfigMap') missingRefsPenalty += 10
+      if (found === undefined && kind === 'Secret') missingRefsPenalty += missingSecretPenalty
+      if (found === undefined && kind === 'ConfigMap') missingRefsPenalty += missingConfigMapPenalty
       return found
     }
-    const releases = translateToReleases(object, find).map((release) => ({
+    const releases = translateToReleases(object, findObject).map((release) => ({
       release: {
         ...release,
         cluster: release.cluster ?? file.cluster,
@@ -115,7 +116,10 @@ export class ReleaseQueue {
     return byCluster.get(cluster) ?? byCluster.get(undefined)
   }
 
-  /** Parses a file, records its objects for `#findObject`, and returns them. An object's namespace defaults to the file's. */
+  /**
+   * Parses a file, records its objects for `#findObject`, and returns them. An object's namespace defaults to the
+   * file's.
+   */
   #parseAndIndex({ text, name, namespace, cluster }: ManifestFile): readonly KubeObject[] {
     return parseManifests(text, name).objects.map((parsed) => {
       const object = namespace === undefined ? parsed : { ...parsed, metadata: { namespace, ...parsed.metadata } }

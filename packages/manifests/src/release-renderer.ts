@@ -13,24 +13,15 @@ import { digestOf, leafDigests } from '@kubewire/analysis/internal'
 import { groupBy, type KubeObject, type Problem } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { findUnvendoredDependencies } from './chart-dependencies.ts'
-import { substituteVariables } from './flux.ts'
+import { substituteVariables } from './flux-variables.ts'
 import { isInside } from './kustomizations.ts'
 import { isChart, isDirectory, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { mayAlterKind } from './release-fields.ts'
 import { type ReadyRelease, ReleaseQueue } from './release-queue.ts'
-import {
-  buildSourceIgnoreFilter,
-  displayPath,
-  listDeployedPaths,
-  pathIdOf,
-  type ReleasePart,
-  type Repository,
-  resolveReleaseSource,
-  startChartPart,
-  startKustomizationPart,
-  startRelease,
-} from './start-release.ts'
+import { displayPath, pathIdOf, type ReleasePart, type Repository, resolveReleaseSource } from './repository.ts'
+import { startChartPart } from './start-chart.ts'
+import { buildSourceIgnoreFilter, listDeployedPaths, startKustomizationPart, startRelease } from './start-release.ts'
 import { listSourceInputPaths, summarizeUnrenderedRelease } from './unrendered-content.ts'
 
 /** The result of rendering a repository. */
@@ -186,7 +177,6 @@ export class ReleaseRenderer {
 
   /** Reports whether a release's output may differ from the files of its directory as they are written. */
   #changesFiles(release: Release): boolean {
-    // `kustomizeEdits` are kustomization fields that the release sets, and `unevaluatedFields` the spec fields that rendering ignores.
     const { kustomizeEdits, variables, helm, unevaluatedFields = [] } = release
     const hasParameters = [kustomizeEdits, variables, helm].some((parameter) => parameter !== undefined)
     if (hasParameters || unevaluatedFields.length > 0) return true
@@ -209,8 +199,8 @@ export class ReleaseRenderer {
         this.#tryOrSkip(job, () => parts.map((part) => this.#collectPart(part, release, { isStandalone }))) ?? []
       const [firstFile] = files
       if (firstFile === undefined) continue
-      // `extraObjects` has the objects that Argo CD creates itself, such as the Namespace. They take the first file's name,
-      // but not its `sources`, the files in which a kustomization's objects are defined.
+      // `extraObjects` has the objects that Argo CD creates itself, such as the Namespace. They take the first file's
+      // name, but not its `sources`, the files in which a kustomization's objects are defined.
       for (const object of release.extraObjects ?? [])
         this.result.files.push({ ...firstFile, sources: [], text: JSON.stringify(object) })
       this.#reportUnevaluatedFields(job, files)
@@ -218,7 +208,7 @@ export class ReleaseRenderer {
   }
 
   /**
-   * Adds a skipped entry if the release sets spec fields that rendering ignores (`release.unevaluatedFields`). `files` is the
+   * Adds a skipped entry if the release sets spec fields that rendering ignores. `files` is the
    * release's output.
    */
   #reportUnevaluatedFields({ release, path }: RenderJob, files: readonly ManifestFile[]): void {
@@ -238,7 +228,8 @@ export class ReleaseRenderer {
   }
 
   /** Starts rendering a job. Each part of the result is one file, kustomization or chart to wait for. */
-  #startJob({ release, path, reason, isDeclaredInConfig }: RenderJob): readonly ReleasePart[] {
+  #startJob(job: RenderJob): readonly ReleasePart[] {
+    const { release, path, isDeclaredInConfig } = job
     if (this.#renderedReleases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
     // The source is not in the repository. `startRelease` renders a remote chart, and otherwise throws.
     if (path === undefined) return startRelease(this.#repository, release, path)
@@ -255,19 +246,24 @@ export class ReleaseRenderer {
     // With a kubewire.yaml, a directory's files are listed only once it turns out to be deployed.
     if (isPlainDirectory) this.#repository.addDirectoryToTree?.(path)
     if (isDeclaredInConfig) return startRelease(this.#repository, release, path)
+    return this.#startDiscoveredJob(job, path, isKustomization)
+  }
+
+  /** Starts a job that kubewire.yaml does not declare, and marks its paths so that they are not rendered again. */
+  #startDiscoveredJob({ release, reason }: RenderJob, path: string, isKustomization: boolean): readonly ReleasePart[] {
     // Without kubectl, the kustomization's files are read as plain manifests instead.
     if (reason === 'release' && isKustomization && !this.rendersKustomizations) return []
     this.#processedPaths.add(resolve(path))
     if (reason === 'chart') return [startChartPart(this.#repository, path, release)]
     if (reason === 'kustomization') return [startKustomizationPart(this.#repository, path, release)]
-    // Mark everything that the release covers as done. A file that it excludes or fails to render is not deployed as a
-    // plain manifest either.
+    // Mark everything that the release covers as processed. A file that it excludes or fails to render is not deployed
+    // as a plain manifest either.
     const coveredPaths = isKustomization ? [] : listDeployedPaths(this.#repository, path, release)
     for (const inputPath of [path, ...coveredPaths]) this.#markDeployedByRelease(inputPath)
     return startRelease(this.#repository, release, path)
   }
 
-  /** Marks a path as done, and discards the result of having read it on its own. */
+  /** Marks a path as processed, and discards the result of having read it on its own. */
   #markDeployedByRelease(path: string): void {
     this.#processedPaths.add(path)
     const standaloneFile = this.#standaloneFiles.get(path)
@@ -341,9 +337,9 @@ export class ReleaseRenderer {
 }
 
 /**
- * Returns the digests that `diff` compares for a release with fields that are not evaluated (`unevaluatedFields`). The empty key
- * has the digest of `relevantSpec`, the part of the spec that can affect networking. The other keys cover the objects that
- * the unevaluated fields may change.
+ * Returns the digests that `diff` compares for a release with fields that are not evaluated. The empty key
+ * has the digest of `relevantSpec`, the part of the spec that can affect networking. The other keys cover the objects
+ * that the unevaluated fields may change.
  */
 function unevaluatedDigests(
   { relevantSpec, unevaluatedFields = [] }: Release,

@@ -41,7 +41,7 @@ export function readAndParseFiles(files: readonly string[], root: string): Unval
 /**
  * Returns a hash for each of the release's values, spec fields, variables and source files, keyed by a path such as
  * `values.image.tag`. In the release, `relevantSpec` is the spec without the fields that cannot affect networking, and
- * `remote` is its chart if that is not in the repository.
+ * `remoteChart` is its chart if that is not in the repository.
  *
  * @param valueTexts - its values files and inline values, in order
  * @param files - the files of its chart or kustomization, if the repository has them
@@ -68,33 +68,37 @@ export function digestReleaseInputs(
 }
 
 /**
- * Returns the spec of a HelmRelease or Application without the values and chart version, which `digestReleaseInputs` covers
- * separately.
+ * Returns the spec of a HelmRelease or Application without the values and chart version, which `digestReleaseInputs`
+ * covers separately.
  */
-function withoutValuesAndVersion(spec: unknown, remote: Release['remoteChart']): UnvalidatedFields {
-  const sourceWithoutValues = (source: unknown): UnvalidatedFields => {
-    const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
-    // If an Argo CD source names a chart, `targetRevision` is the chart's version.
-    const isChart = fieldsOf(source)['chart'] !== undefined
-    return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
-  }
+function withoutValuesAndVersion(spec: unknown, remoteChart: Release['remoteChart']): UnvalidatedFields {
+  // `values`, `valuesFrom` and `chart` are fields of a HelmRelease. `source` and `sources` are those of an Application.
   const { values: _, valuesFrom, source, sources, ...rest } = fieldsOf(spec)
-  // Strip the content hash that kustomize appends to a ConfigMap's name, because it changes with every value.
-  const references = listOf(valuesFrom)
-    .map(fieldsOf)
-    .map((reference) =>
-      reference['kind'] === 'ConfigMap'
-        ? { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
-        : reference,
-    )
-  // `digestReleaseInputs` takes the chart version from `remote`. If `remote` has none, the version must stay in the spec.
+  // `digestReleaseInputs` takes the chart version from `remoteChart`. If that has none, it must stay in the spec.
   const { version, ...chartWithoutVersion } = fieldsOf(fieldsOf(rest['chart'])['spec'])
-  const chart = version !== undefined && remote?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
+  const chart =
+    version !== undefined && remoteChart?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
   return {
     ...rest,
     chart,
-    valuesFrom: references,
-    source: sourceWithoutValues(source),
-    sources: listOf(sources).map(sourceWithoutValues),
+    valuesFrom: listOf(valuesFrom).map(fieldsOf).map(withoutNameHash),
+    source: argoSourceWithoutValues(source),
+    sources: listOf(sources).map(argoSourceWithoutValues),
   }
+}
+
+/**
+ * Returns a `valuesFrom` entry without the content hash that kustomize appends to a ConfigMap's name, because the hash
+ * changes with every value.
+ */
+function withoutNameHash(reference: UnvalidatedFields): UnvalidatedFields {
+  if (reference['kind'] !== 'ConfigMap') return reference
+  return { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
+}
+
+function argoSourceWithoutValues(source: unknown): UnvalidatedFields {
+  const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
+  // If an Argo CD source names a chart, `targetRevision` is the chart's version.
+  const isChart = fieldsOf(source)['chart'] !== undefined
+  return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
 }

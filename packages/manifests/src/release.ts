@@ -1,5 +1,6 @@
 // Defines a "release": a directory or chart to render, with its parameters. Flux Kustomizations, HelmReleases, Argo CD
-// Applications and the sources of kubewire.yaml are all converted to this form.
+// Applications and the sources of kubewire.yaml are all converted to this form. A Helm release is
+// only one case of it.
 import type { KubeObject, Position } from '@kubewire/kube-model'
 import type { UnvalidatedFields } from './fields.ts'
 

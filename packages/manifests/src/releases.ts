@@ -17,8 +17,8 @@ export function parseReleases(text: string, name: string): readonly Release[] {
 }
 
 /**
- * Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none. `findObject`
- * looks up the ConfigMaps, Secrets and sources that a Flux object refers to.
+ * Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none.
+ * `findObject` looks up the ConfigMaps, Secrets and sources that a Flux object refers to.
  */
 export function translateToReleases(object: KubeObject, findObject: ObjectLookup): readonly Release[] {
   const { apiVersion = '', kind = '' } = object
@@ -37,7 +37,5 @@ export function translateToReleases(object: KubeObject, findObject: ObjectLookup
         return []
     }
   }
-  // `classifySpecFields` adds two properties. `relevant` is the spec without the fields that cannot affect networking.
-  // `unread` names the fields that may affect it, but that rendering does not implement.
   return releases().map((release) => ({ ...release, ...classifySpecFields(kind, spec) }))
 }

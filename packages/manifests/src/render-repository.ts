@@ -21,7 +21,7 @@ import {
   type Repository,
   resolveInRepository,
   resolveReleaseSource,
-} from './start-release.ts'
+} from './repository.ts'
 import type { Workspace } from './workspace.ts'
 
 /**
@@ -135,7 +135,8 @@ class RepositoryDiscovery {
     const unlistedFiles = unreferencedFiles.filter(([path]) => isUnlisted(path))
     const isIncluded = (path: string): boolean => referencedPaths.has(path) || this.#renderer.isProcessed(path)
 
-    this.#renderManifests(plainFiles, topLevelKustomizations)
+    this.#renderEntryPoints(plainFiles, topLevelKustomizations)
+    this.#renderRemaining(plainFiles, topLevelKustomizations)
     this.#fallBackToBases(topLevelKustomizations)
     // Render the charts that nothing has deployed, with their default values.
     this.#renderStandalone(
@@ -158,29 +159,35 @@ class RepositoryDiscovery {
     return this.#renderer.finalResult()
   }
 
-  /** Renders the plain manifests and the top-level kustomizations, and the releases that they deploy. */
-  #renderManifests(plainFiles: readonly FileEntry[], topLevelKustomizations: readonly string[]): void {
-    const isPending = (path: string): boolean => !this.#renderer.isProcessed(resolve(path))
-    const isPendingRoot = (path: string): boolean => isPending(path) && !this.#isInReleaseDirectory(resolve(path))
+  /** Renders the files and kustomizations that no Flux or Argo CD object deploys, and everything that they deploy. */
+  #renderEntryPoints(plainFiles: readonly FileEntry[], topLevelKustomizations: readonly string[]): void {
+    const isEntryPoint = (path: string): boolean => this.#isPending(path) && !this.#isInReleaseDirectory(resolve(path))
+    this.#addStandaloneFiles(plainFiles, isEntryPoint)
+    this.#renderStandalone(topLevelKustomizations.filter(isEntryPoint), 'kustomization')
+    this.#renderer.renderQueuedReleases()
+  }
+
+  /** Renders what lies in a directory that a Flux or Argo CD object names, but was not rendered through that object. */
+  #renderRemaining(plainFiles: readonly FileEntry[], topLevelKustomizations: readonly string[]): void {
+    const isPending = (path: string): boolean => this.#isPending(path)
     const containsReleases = (directory: string): boolean =>
       this.#repository.kustomizer.inputTextsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
-
-    // First render the files and kustomizations that no Flux or Argo CD object deploys, and everything that they
-    // deploy.
-    this.#addStandaloneFiles(plainFiles, isPendingRoot)
-    this.#renderStandalone(topLevelKustomizations.filter(isPendingRoot), 'kustomization')
-    this.#renderer.renderQueuedReleases()
-
-    // What remains lies in a directory that a Flux or Argo CD object names, but was not rendered through it.
-    // Kustomizations that contain such objects go one at a time, because each may deploy one of the others.
     this.#addStandaloneFiles(plainFiles, isPending)
+
+    // Kustomizations that contain Flux or Argo CD objects go one at a time, because each may deploy one of the others.
     for (const directory of topLevelKustomizations.filter(isPending).filter(containsReleases)) {
       this.#renderer.renderQueuedReleases()
       if (isPending(directory)) this.#renderStandalone([directory], 'kustomization')
     }
     this.#renderer.renderQueuedReleases()
+
+    // The others are rendered in parallel.
     this.#renderStandalone(topLevelKustomizations.filter(isPending), 'kustomization')
     this.#renderer.renderQueuedReleases()
+  }
+
+  #isPending(path: string): boolean {
+    return !this.#renderer.isProcessed(resolve(path))
   }
 
   /** Records the unlisted files as skipped, except those that a release has read or uses as Helm values. */

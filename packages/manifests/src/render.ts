@@ -20,6 +20,14 @@ export interface HelmTemplateOptions {
   readonly namespace?: string
 }
 
+/** The options for `kubectl kustomize`. */
+export interface KustomizeOptions {
+  readonly usesHelm: boolean
+  /** Whether a kustomization may read files outside its own directory. */
+  readonly allowsAnyPath: boolean
+  readonly allowsDownloads: boolean
+}
+
 /**
  * Starts `kubectl kustomize` on `target`, which is `directory` or a temporary copy of it. Errors name `directory`.
  *
@@ -29,7 +37,7 @@ export function startKustomize(
   workspace: Workspace,
   directory: string,
   target: string,
-  options: { readonly usesHelm: boolean; readonly allowsAnyPath: boolean; readonly allowsDownloads: boolean },
+  options: KustomizeOptions,
 ): WaitForOutput {
   const flags = [
     ...(options.usesHelm ? ['--enable-helm'] : []),

@@ -1,5 +1,5 @@
-// Lets kustomizer.ts render a kustomization whose remote resources were omitted. kustomize fails if a strategic merge
-// patch matches no object, unless the patch has a `target`.
+// Lets kustomize-copy.ts render a kustomization whose remote resources were omitted. kustomize fails if a strategic
+// merge patch matches no object, unless the patch has a `target`.
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'

@@ -61,6 +61,11 @@ export function findUnreadYamlFiles(
     if (readPaths.has(chart) || parentChart === undefined) return true
     return isInside(chart, join(parentChart, 'charts')) && isRendered(parentChart)
   }
+  // A file in a directory that was read counts as read. In a chart, Helm must also have read the file.
+  const wasRead = (file: string, chart: string | undefined): boolean => {
+    if (!expandedFiles.has(file)) return false
+    return chart === undefined || (isReadByHelm(relative(chart, file)) && isRendered(chart))
+  }
   // A file that is neither a test, a template nor a manifest may be values. Its name or its keys decide.
   const looksLikeValues = (file: string, text: string, chart: string | undefined): boolean => {
     const pathInChart = chart === undefined ? '' : relative(chart, file)
@@ -78,15 +83,13 @@ export function findUnreadYamlFiles(
   const unread: UnreadFile[] = []
   for (const file of candidates) {
     const chart = charts.find((directory) => isInside(file, directory))
-    // A file in a directory that was read counts as read. In a chart, Helm must also have read the file.
-    if (expandedFiles.has(file) && chart === undefined) continue
-    const isInReadChart = expandedFiles.has(file) && chart !== undefined
-    if (isInReadChart && isReadByHelm(relative(chart, file)) && isRendered(chart)) continue
+    if (wasRead(file, chart)) continue
     const id = relative(config.root, file)
     const text = textAt(file)
     if (isUnrelatedHiddenFile(id, text) || isExcluded(file)) continue
     const looksLikeHelmValues = (): boolean => looksLikeValues(file, text, chart)
     // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
+    const isInReadChart = expandedFiles.has(file) && chart !== undefined
     if (isInReadChart && isRendered(chart) && templatesUseDotFiles(chart) && !looksLikeHelmValues()) continue
     unread.push({ id, text, looksLikeHelmValues })
   }

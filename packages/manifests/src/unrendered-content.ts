@@ -6,7 +6,7 @@ import { digestOf, hostnamesInText } from '@kubewire/analysis/internal'
 import { listFilesAt, readTextsAt } from './read-file.ts'
 import type { Release } from './release.ts'
 import { digestReleaseInputs, readAndParseFiles } from './release-values.ts'
-import { type Repository, resolveInRepository } from './start-release.ts'
+import { type Repository, resolveInRepository } from './repository.ts'
 
 /**
  * Summarizes a release from the text of its inputs:

@@ -20,8 +20,8 @@ export interface ProgramRun {
 }
 
 /**
- * The result of `collectManifests`, with summaries for assertions. The temporary repository's root is removed from the paths
- * in `files`, `skipped`, `problems`, `runs`, `progress` and `skips`.
+ * The result of `collectManifests`, with summaries for assertions. The temporary repository's root is removed from the
+ * paths in `files`, `skipped`, `problems`, `runs`, `progress` and `skipSummaries`.
  */
 export interface FakeCollectResult extends CollectedManifests {
   readonly runs: readonly ProgramRun[]
@@ -39,8 +39,8 @@ export interface FakeCollectResult extends CollectedManifests {
 /**
  * Writes `files` to a temporary repository, and reads it as the command line does with `--recursive --filename .`.
  *
- * @param values - command-line flags that override or add to these
- * @param missing - the programs that act as if not installed
+ * @param flags - command-line flags that override or add to these
+ * @param missingPrograms - the programs that act as if not installed
  */
 export function collectWithFakePrograms(
   files: FilesByPath,
