@@ -1,7 +1,7 @@
 // Builds the kubectl and Node.js commands that `explain --probe` runs to test a connection in a live cluster. Commands
 // are argument lists that no shell parses; `printCommand` quotes them for display.
 
-import { escapeLine } from '@kubewire/kube-model'
+import { escapeLine, joinHostPort } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import { quoteShellArg } from '../report/escape.ts'
 
@@ -11,7 +11,7 @@ export const checkTimeoutSeconds = 6
 /** How much of one check's output is read. It is enough to detect response headers larger than 32 KiB. */
 export const maxOutputBytes = 36_000
 
-/** One DNS lookup, TCP connection or HTTP request to attempt. `host` is the Host header. */
+/** One DNS lookup, TCP connection or HTTP request to attempt. */
 export interface ProbeCheck {
   readonly kind: 'resolve' | 'tcp' | 'http' | 'https'
   readonly address: string
@@ -19,8 +19,8 @@ export interface ProbeCheck {
   readonly hostHeader: string
   readonly path: string
   /**
-   * The TLS server name, if it differs from `host`. An IP address is checked against the certificate but not sent as
-   * SNI.
+   * The TLS server name, if it differs from `hostHeader`. An IP address is checked against the certificate but not sent
+   * as SNI.
    */
   readonly tlsServerName?: string | undefined
 }
@@ -172,6 +172,14 @@ export function printCommand(options: ProbeOptions, { kubectlArgs: args, node }:
   if (args) programs.push(['kubectl', ...args])
   if (node) programs.push(['node', ...node()])
   return programs.map((argv) => argv.map(quote).join(' ')).join(' & ')
+}
+
+/** Describes a check for a message, such as `a connection to 10.0.0.1:80`. */
+export function printCheck({ kind, address, port, hostHeader, path }: ProbeCheck): string {
+  const hostPort = joinHostPort(address, port)
+  if (kind === 'tcp') return `a connection to ${hostPort}`
+  const urlShowsAddress = hostHeader === hostPort || (hostHeader === address && port === (kind === 'https' ? 443 : 80))
+  return `a request for ${kind}://${hostHeader}${path}${urlShowsAddress ? '' : ` to ${hostPort}`}`
 }
 
 /** Returns the host of a Host header, without its port or IPv6 brackets. */

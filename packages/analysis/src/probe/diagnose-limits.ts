@@ -17,15 +17,16 @@ export interface BackendReply {
 
 /**
  * Returns a failing hop (one step of the explained connection) if one of the limits explains the controller's reply,
- * and undefined otherwise. `controllerName` names the controller in the message, and `route` is the object whose annotation
- * should change. The third argument is the controller's reply, and the fourth has the backend's.
+ * and undefined otherwise. `route` is the object whose annotation should change.
  */
 export function diagnoseResponseLimits(
   controllerName: string,
   route: ObjectRef | undefined,
-  { status, outcome }: ProbeReply,
-  { reply, limits }: BackendReply,
+  controllerReply: ProbeReply,
+  backend: BackendReply,
 ): Hop | undefined {
+  const { status, outcome } = controllerReply
+  const { reply, limits } = backend
   // If the controller passed the backend's own status on, no limit was hit.
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
@@ -43,8 +44,8 @@ export function diagnoseResponseLimits(
       // Round up to a power of two, in KiB.
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  // The backend answered within the `checkTimeoutSeconds` that the probe waits, so only a shorter timeout can be the cause.
-  // nginx retries after a timeout, so the probe may stop waiting before the 504 arrives (the outcome `silent`).
+  // The backend answered within the `checkTimeoutSeconds` that the probe waits, so only a shorter timeout can be the
+  // cause. nginx retries after a timeout, so the probe may stop waiting before the 504 arrives (the outcome `silent`).
   if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkTimeoutSeconds)
     return limitExceededHop(
       'proxy-read-timeout',

@@ -1,8 +1,8 @@
 // `kubewire explain --probe` tests a real connection from a client. This file decides whether its DNS lookup worked
-// and, if not, why. The result is a hop, one step of the report, built with `passingHop`, `failingHop` or `unknownHop`.
+// and, if not, why. The result is a hop, one step of the report.
 //
 // In `PathObservations`, `clientPath` holds the planned checks and the addresses that the name should resolve to.
-// `lookup` is the result of a separate DNS lookup, and `exchanges` are the client's request and its redirects.
+// `lookupResult` is the result of a separate DNS lookup, and `exchanges` are the client's request and its redirects.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -31,42 +31,7 @@ export function diagnoseDnsLookup(context: ExplainContext, observations: PathObs
       what: `${name} does not resolve on this machine`,
       fix: `add a DNS record${clientPath.controller?.publishedAddresses[0] ? ` for ${clientPath.controller.publishedAddresses[0]}` : ''}, or pass --resolve ${name}:${clientPath.lookupCheck?.port}:ADDRESS`,
     })
-  const { nameservers = [], searchDomains = [] } = lookupResult ?? {}
-  const object = clientPath.client?.ref
-  const servers = `nameserver ${nameservers.join(', ') || 'unknown'}`
-  const what = isTimeout
-    ? `the lookup of ${name} gets no answer from ${servers}`
-    : `${name} does not resolve with ${servers}`
-  const dnsIp = context.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
-  // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
-  const usesOtherServer = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
-  // Addresses are predicted only for a name that the cluster DNS should resolve.
-  const isClusterName = clientPath.expectedAddresses.length > 0
-  if (isClusterName && dnsIp !== undefined && usesOtherServer)
-    return failingHop('dns', {
-      what: `${what}; the cluster's DNS is ${dnsIp}`,
-      object,
-      field: 'spec.dnsPolicy',
-      fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
-    })
-  // A short name such as `tea.shop` resolves only through a search domain such as `svc.cluster.local` in resolv.conf.
-  const needsSearchList = isClusterName && !name.includes('.svc.')
-  const lacksClusterDomains = !searchDomains.some((domain) => domain.startsWith('svc.'))
-  if (!isTimeout && needsSearchList && lacksClusterDomains)
-    return failingHop('dns', {
-      what: `${what}, since the search list (${searchDomains.join(' ') || 'empty'}) lacks the cluster's domains`,
-      object,
-      field: 'spec.dnsConfig',
-      fix: "use the Service's full name, or correct the search list",
-    })
-  return failingHop('dns', {
-    what: `${what}${isConnected(clusterIpReply) ? ", although the Service's address accepts connections" : ''}`,
-    object: { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' },
-    fix:
-      isClusterName || isTimeout
-        ? `the cause is beyond what was seen: check the logs of the DNS Pods, and that port 53 is open from ${object ? printRef(object) : 'the client'}`
-        : "check the name, and the resolvers to which the cluster's DNS forwards",
-  })
+  return diagnoseFailedLookupInPod(context, observations, name, isTimeout)
 }
 
 /** Reports whether a name outside the cluster DNS resolves to none of its ingress controller's published addresses. */
@@ -107,4 +72,49 @@ function diagnoseAddresses(name: string, addresses: readonly string[], observati
       fix: 'point the name at the controller',
     })
   return passingHop('dns', what)
+}
+
+/** Explains why a Pod could not resolve `name`: another name server, a wrong search list, or else the cluster DNS. */
+function diagnoseFailedLookupInPod(
+  context: ExplainContext,
+  { clientPath, lookupResult, clusterIpReply }: PathObservations,
+  name: string,
+  isTimeout: boolean,
+): Hop {
+  const { nameservers = [], searchDomains = [] } = lookupResult ?? {}
+  const object = clientPath.client === 'here' ? undefined : clientPath.client?.ref
+  const servers = `nameserver ${nameservers.join(', ') || 'unknown'}`
+  const what = isTimeout
+    ? `the lookup of ${name} gets no answer from ${servers}`
+    : `${name} does not resolve with ${servers}`
+  const dnsIp = context.snapshot.services.get('kube-dns', 'kube-system')?.spec?.clusterIP
+  // A link-local name server is NodeLocal DNSCache, which counts as the cluster DNS.
+  const usesOtherServer = nameservers.some((one) => one !== dnsIp && !one.startsWith('169.254.'))
+  // Addresses are predicted only for a name that the cluster DNS should resolve.
+  const isClusterName = clientPath.expectedAddresses.length > 0
+  if (isClusterName && dnsIp !== undefined && usesOtherServer)
+    return failingHop('dns', {
+      what: `${what}; the cluster's DNS is ${dnsIp}`,
+      object,
+      field: 'spec.dnsPolicy',
+      fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
+    })
+  // A short name such as `tea.shop` resolves only through a search domain such as `svc.cluster.local` in resolv.conf.
+  const needsSearchList = isClusterName && !name.includes('.svc.')
+  const lacksClusterDomains = !searchDomains.some((domain) => domain.startsWith('svc.'))
+  if (!isTimeout && needsSearchList && lacksClusterDomains)
+    return failingHop('dns', {
+      what: `${what}, since the search list (${searchDomains.join(' ') || 'empty'}) lacks the cluster's domains`,
+      object,
+      field: 'spec.dnsConfig',
+      fix: "use the Service's full name, or correct the search list",
+    })
+  return failingHop('dns', {
+    what: `${what}${isConnected(clusterIpReply) ? ", although the Service's address accepts connections" : ''}`,
+    object: { kind: 'Service', namespace: 'kube-system', name: 'kube-dns' },
+    fix:
+      isClusterName || isTimeout
+        ? `the cause is beyond what was seen: check the logs of the DNS Pods, and that port 53 is open from ${object ? printRef(object) : 'the client'}`
+        : "check the name, and the resolvers to which the cluster's DNS forwards",
+  })
 }

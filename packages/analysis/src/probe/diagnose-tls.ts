@@ -10,8 +10,9 @@ import type { ProbeExchange } from './observe.ts'
 
 /**
  * Returns a hop (a reported step of the connection) for the first certificate that the client rejected, or undefined if
- * it accepted them all. In an exchange, `check` is the request that was sent, and `reply.certificateProblem` is the reason why
- * the client rejected the certificate. `route` is the Ingress or Gateway API route that serves the request, if any.
+ * it accepted them all. In an exchange, `check` is the request that was sent, and `reply.certificateProblem` is the
+ * reason why the client rejected the certificate. `route` is the Ingress or Gateway API route that serves the request,
+ * if any.
  */
 export function diagnoseCertificate(
   context: ExplainContext,
@@ -23,7 +24,7 @@ export function diagnoseCertificate(
   const host = hostNameOf(check.hostHeader)
   const stage = route ? 'route' : 'service'
   const what = `the client does not accept the certificate of ${check.tlsServerName ?? host}: ${reply.certificateProblem}`
-  // An application may trust its own CA, so an unknown issuer gives the verdict `unknownHop`. A wrong name or an expired
+  // An application may trust its own CA, so an unknown issuer gives the verdict `unknown`. A wrong name or an expired
   // certificate fails for every client, and so does a default certificate, which is not issued for the host.
   const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificateProblem)
     ? failingHop

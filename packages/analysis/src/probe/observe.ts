@@ -1,34 +1,28 @@
-// Runs the checks with which `kubewire explain --probe` tests a connection in a live cluster, or prints them for
-// `--dry-run`. It first connects from the clients and lists the backends' sockets, and then investigates failures
-// through port-forwards. The diagnose*.ts files interpret the results.
+// Runs the checks with which `kubewire explain --probe` tests a connection in a live cluster. It first connects from
+// the clients and lists the backends' sockets, and then investigates failures through port-forwards. The diagnose-*.ts
+// files interpret the results.
 //
-// A "check" is one DNS lookup, TCP connection or HTTP request. Its "origin" is where it runs: a Pod, or `here` for this
-// machine. The "caller" is the Pod that connects to the backends: the ingress controller, or else the client. A
-// `ClientPath` holds the checks for one client's way to the backends.
+// A check is one DNS lookup, TCP connection or HTTP request. Its origin is where it runs: a Pod, or `here` for this
+// machine. A `ClientPath` holds the checks for one client's path to the backends.
 
 import type { KnownPod } from '../input/pod-index.ts'
+import type { ProbeCheck } from './commands.ts'
+import { type ObservedLookup, parseLookup } from './parse-lookup.ts'
+import type { ListeningSocket } from './parse-sockets.ts'
+import type { ProbeBackend } from './plan-backends.ts'
+import type { ClientPath, ProbePlan } from './plan-probe.ts'
 import {
-  ephemeralContainerCommands,
-  execCommand,
-  listSocketsCommand,
-  localCommand,
-  type ProbeCheck,
-  type ProbeCommand,
-  portForwardCommand,
-  printCommand,
-  printScriptVariables,
-} from './commands.ts'
-import type { ClientPath, ProbeBackend, ProbePlan } from './plan-probe.ts'
-import {
-  isSuccess,
-  type ListeningSocket,
-  type ObservedLookup,
-  type ProbeReply,
-  parseLookup,
-  parseReply,
-} from './read-output.ts'
+  distinctBackends,
+  groupChecksByOrigin,
+  maxRedirects,
+  withLocalhostHeader,
+  withOtherScheme,
+} from './planned-checks.ts'
+import { isSuccess, type ProbeReply, parseReply } from './read-output.ts'
 import { classifyRedirect, isSameRequest } from './redirects.ts'
-import { hasRestrictedPodSecurity, type ProbeSession } from './session.ts'
+import type { ProbeSession } from './session.ts'
+
+export { printProbeScript } from './print-probe-script.ts' // MOVED
 
 /** A request or connection attempt, with its result. */
 export interface ProbeExchange {
@@ -70,8 +64,6 @@ export interface ProbeObservations {
   readonly pathObservations: readonly PathObservations[]
   readonly backendObservations: ReadonlyMap<ProbeBackend, BackendObservations>
 }
-
-const maxRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function runProbeChecks({ clientPaths }: ProbePlan, session: ProbeSession): Promise<ProbeObservations> {
@@ -134,94 +126,6 @@ async function observePath(
   }
 }
 
-/** Prints the commands of a plan as a shell script, for `--dry-run`. */
-export function printProbeScript(plan: ProbePlan): string {
-  const { settings, clientPaths } = plan
-  const batches = [...groupChecksByOrigin(clientPaths)]
-  const backendPods = distinctBackends(clientPaths).flatMap(({ pod }) => pod ?? [])
-  const pods = new Set([...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)), ...backendPods])
-  // `section` prints commands that always run. `conditional` prints commands that may run, commented out.
-  const section = (title: string, commands: readonly ProbeCommand[]): string =>
-    commands.length === 0
-      ? ''
-      : `\n# ${title}\n${commands.map((command) => `${printCommand(settings, command)}\n`).join('')}`
-  const conditional = (title: string, commands: readonly ProbeCommand[]): string =>
-    section(title, commands).replaceAll(/^(?=[^#\n])/gm, '# ')
-  return [
-    printScriptVariables(settings),
-    section(
-      `The name and the connections. At most ${maxRedirects} redirects within the host are followed in the same way.`,
-      batches.flatMap(([origin, checks]) =>
-        origin === 'here'
-          ? checks.map((check) => localCommand(settings, check))
-          : execCommand(settings, origin, checks),
-      ),
-    ),
-    section(
-      'The listening sockets.',
-      backendPods.map((pod) => listSocketsCommand(settings, pod)),
-    ),
-    conditional(
-      'Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.',
-      possiblePortForwards(plan),
-    ),
-    conditional(
-      'Only for at most two Pods that lack a program; their command is then repeated there. The container stays in the spec.',
-      (settings.image ? [...pods] : []).flatMap((pod) => {
-        const { add, wait } = ephemeralContainerCommands(settings, pod, hasRestrictedPodSecurity(plan, pod))
-        return [add, wait]
-      }),
-    ),
-  ].join('')
-}
-
-/** Returns every port-forward that a probe may need: to controllers, for readiness probes, and then to backends. */
-function possiblePortForwards({ settings, clientPaths }: ProbePlan): readonly ProbeCommand[] {
-  const commands: ProbeCommand[] = []
-  const add = (pod: KnownPod | undefined, check: ProbeCheck | undefined): void => {
-    if (pod && check) commands.push(portForwardCommand(settings, pod, check))
-  }
-  const backends = distinctBackends(clientPaths)
-  for (const { controller } of clientPaths) add(controller?.pod, controller?.check)
-  for (const { pod, failingReadinessProbe } of backends) add(pod, failingReadinessProbe?.check)
-  for (const { pod, check, skipsRequest } of backends) {
-    if (skipsRequest) continue
-    const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withLocalhostHeader(check)]
-    for (const variant of variants) add(pod, variant)
-  }
-  return commands
-}
-
-/**
- * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The key `here` stands for this
- * machine.
- *
- * A shell script runs a Pod's batch with the programs that the Pod has. To limit memory use, it falls back to Node.js
- * only for the first check, so the request to the destination comes first.
- */
-function groupChecksByOrigin(
-  clientPaths: readonly ClientPath[],
-): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
-  const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
-  const add = (origin: ClientPath['client'], checks: readonly (ProbeCheck | undefined)[]): void => {
-    if (origin === undefined) return
-    const all = new Set([...(batches.get(origin) ?? []), ...checks.filter((check) => check !== undefined)])
-    if (all.size > 0) batches.set(origin, [...all])
-  }
-  for (const { client, destinationCheck, lookupCheck, clusterIpCheck, backendCallerPod, backends } of clientPaths) {
-    add(client, [destinationCheck, lookupCheck, clusterIpCheck])
-    add(
-      backendCallerPod,
-      backends.filter(({ skipsRequest }) => !skipsRequest).map(({ check }) => check),
-    )
-  }
-  return batches
-}
-
-function distinctBackends(clientPaths: readonly ClientPath[]): readonly ProbeBackend[] {
-  return [...new Set(clientPaths.flatMap(({ backends }) => backends))]
-}
-
 async function followRedirects(
   session: ProbeSession,
   clientPath: ClientPath,
@@ -256,26 +160,42 @@ async function observeBackend(
   if (pod === undefined) return {}
   // Listing the sockets may need an ephemeral container, which cannot be removed from the Pod. The first attempt adds
   // none. It is repeated with one only if it fails and the list turns out to be needed.
-  const listSockets = ({ mayAddContainer }: { mayAddContainer: boolean }) => session.listSockets(pod, mayAddContainer)
-  const [knownSockets, direct] = await Promise.all([listSockets({ mayAddContainer: false }), directReplies])
-  if (skipsRequest) {
-    const sockets = knownSockets ?? (await listSockets({ mayAddContainer: true }))
-    const mayListen = sockets?.some(({ port }) => port === failingReadinessProbe?.port) ?? true
-    return {
-      sockets,
-      readinessReply:
-        mayListen && failingReadinessProbe?.check
-          ? await session.checkViaPortForward(pod, failingReadinessProbe.check)
-          : undefined,
-    }
-  }
+  const mayAddContainer = false
+  const [knownSockets, direct] = await Promise.all([session.listSockets(pod, mayAddContainer), directReplies])
+  if (skipsRequest) return observeWithoutRequest(session, pod, failingReadinessProbe, knownSockets)
   const isHttp = check.kind !== 'tcp'
   const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
   // A port-forward shows no more than the socket list if the check is plain TCP, or if nothing listens on the port.
   const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
   const isDecidedBySockets = knownSockets !== undefined && (!isHttp || !isListening)
   if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }
-  const failedHttpReply = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
+  return observeViaPortForward(session, pod, check, direct, knownSockets)
+}
+
+/** Lists the sockets of a backend that gets no client request, and repeats its failing readiness probe, if any. */
+async function observeWithoutRequest(
+  session: ProbeSession,
+  pod: KnownPod,
+  readinessProbe: ProbeBackend['failingReadinessProbe'],
+  knownSockets: BackendObservations['sockets'],
+): Promise<BackendObservations> {
+  const mayAddContainer = true
+  const sockets = knownSockets ?? (await session.listSockets(pod, mayAddContainer))
+  const mayListen = sockets?.some(({ port }) => port === readinessProbe?.port) ?? true
+  const readinessReply =
+    mayListen && readinessProbe?.check ? await session.checkViaPortForward(pod, readinessProbe.check) : undefined
+  return { sockets, readinessReply }
+}
+
+/** Sends the request through a port-forward, and then the variants of it that may explain a failure. */
+async function observeViaPortForward(
+  session: ProbeSession,
+  pod: KnownPod,
+  check: ProbeCheck,
+  directReplies: readonly (ProbeReply | undefined)[],
+  knownSockets: BackendObservations['sockets'],
+): Promise<BackendObservations> {
+  const failedHttpReply = directReplies.find((reply) => reply?.status !== undefined && !isSuccess(reply))
   // An HTTP error from a direct connection already shows how the backend answers, so it is not repeated.
   const portForwardReply = failedHttpReply ? undefined : await session.checkViaPortForward(pod, check)
   const { outcome, status = 0, peerProtocol, rejectsHost } = failedHttpReply ?? portForwardReply ?? {}
@@ -284,19 +204,12 @@ async function observeBackend(
   const mayBeWrongScheme =
     (outcome === 'closed' || outcome === 'silent' || status === 400) && peerProtocol === undefined
   const mayBeWrongHost = [400, 403, 404, 421].includes(status) && peerProtocol === undefined && !rejectsHost
-  const isRefused = [...direct, portForwardReply].some((reply) => reply?.outcome === 'refused')
+  const isRefused = [...directReplies, portForwardReply].some((reply) => reply?.outcome === 'refused')
+  const mayAddContainer = true
   const [otherSchemeReply, otherHostReply, sockets] = await Promise.all([
     mayBeWrongScheme ? session.checkViaPortForward(pod, withOtherScheme(check)) : undefined,
     mayBeWrongHost ? session.checkViaPortForward(pod, withLocalhostHeader(check)) : undefined,
-    knownSockets ?? (isRefused ? listSockets({ mayAddContainer: true }) : undefined),
+    knownSockets ?? (isRefused ? session.listSockets(pod, mayAddContainer) : undefined),
   ])
   return { sockets, portForwardReply, otherSchemeReply, otherHostReply }
-}
-
-function withOtherScheme(check: ProbeCheck): ProbeCheck {
-  return { ...check, kind: check.kind === 'http' ? 'https' : 'http' }
-}
-
-function withLocalhostHeader(check: ProbeCheck): ProbeCheck {
-  return { ...check, hostHeader: 'localhost', tlsServerName: undefined }
 }

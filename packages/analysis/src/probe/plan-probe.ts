@@ -1,14 +1,14 @@
 // Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends behind it.
-// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step has its kind in `stepName`,
-// and its arguments in `stepInput`. These kinds matter here:
+// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step has its kind in
+// `stepName`, and its arguments in `stepInput`. These kinds matter here:
 // - `name`, `address`, `namedService`: the client `from` connects to a DNS name, an IP address or `svc/NAME`.
 // - `service`: the connection passes a Service.
 // - `route`: the `controller` Pod of an Ingress class or Gateway (`entryPoint`) routes the request.
-// - `policy`, `endpoint`: NetworkPolicy is checked for a Pod-to-Pod connection (`flow`), which then arrives.
+// - `endpoint`: a Pod-to-Pod connection (`flow`) arrives.
 //
 // A "check" is one DNS lookup, TCP connection or HTTP request to attempt. A "call" is a connection to a Service.
 
-import { type Ip, joinHostPort, type ObjectRef, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
+import { parseIp, quoteFound, type Service } from '@kubewire/kube-model'
 import { followConnection } from '../engine/diagnosis.ts'
 import {
   createExplainContext,
@@ -16,8 +16,8 @@ import {
   type ExplainOptions,
   externalAddresses,
 } from '../engine/explain-context.ts'
-import type { PendingStep, ResponseLimits, ServiceCall, StepInputs } from '../engine/plan.ts'
-import { buildWebRequest, planBeyondEndpoint } from '../engine/proxy-service.ts'
+import type { ServiceCall, StepInputs } from '../engine/plan.ts'
+import { buildWebRequest } from '../engine/proxy-service.ts'
 import { type ConnectionTarget, parseConnectionTarget, type Question } from '../engine/read-question.ts'
 import { findServiceEndpoints, knownOrInferredSlices } from '../engine/service-endpoints.ts'
 import { findFrontingService } from '../engine/web-request.ts'
@@ -26,31 +26,7 @@ import type { Input } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { FlowEnd } from '../policy/network-policy.ts'
 import { meshSidecarNames, type ProbeCheck, type ProbeOptions, type ProbeSettings } from './commands.ts'
-import { isLoopback } from './read-output.ts'
-import { findFailingReadinessProbe, type ReadinessProbe } from './readiness.ts'
-
-/** An endpoint to probe, with the request that it should receive. */
-export interface ProbeBackend {
-  readonly pod: KnownPod | undefined
-  readonly ip: Ip
-  readonly protocol: string
-  readonly check: ProbeCheck
-  readonly serviceCall: ServiceCall | undefined
-  /**
-   * True if the controller's handling of the request is not fully simulated, so that it may really send a different
-   * path or protocol.
-   */
-  readonly isRequestGuessed: boolean
-  /**
-   * True if the request is not sent to this endpoint: the protocol is not TCP, the Pod is not ready, or the address is
-   * the client's own loopback.
-   */
-  readonly skipsRequest: boolean
-  /** The controller's limits on responses, if the controller is simulated. */
-  readonly responseLimits?: ResponseLimits | undefined
-  /** The failing readiness probe, if the Pod is not ready. */
-  readonly failingReadinessProbe?: ReadinessProbe | undefined
-}
+import { type AnyStep, type ProbeBackend, planBackends, realPod } from './plan-backends.ts'
 
 /** The ingress controller or Gateway on a client's path. */
 export interface FrontController {
@@ -172,24 +148,6 @@ export function hasMeshSidecar({ spec }: KnownPod): boolean {
   return containers.some(({ name = '' }) => meshSidecarNames.includes(name))
 }
 
-/**
- * Returns the object and field that determine a backend's port: the Service and its `targetPort`, or else the Pod
- * without a field.
- */
-export function backendPortSource({ serviceCall, pod }: ProbeBackend): {
-  readonly object: ObjectRef | undefined
-  readonly field: string
-} {
-  const ports = serviceCall?.service.spec?.ports ?? []
-  const index = ports.findIndex(
-    ({ port, protocol }) => port === serviceCall?.port && (protocol ?? 'TCP') === serviceCall?.protocol,
-  )
-  if (serviceCall === undefined || index < 0) return { object: pod?.ref, field: '' }
-  return { object: refOf(serviceCall.service, 'Service'), field: `spec.ports[${index}].targetPort` }
-}
-
-type AnyStep = { [Name in keyof StepInputs]: PendingStep<Name> }[keyof StepInputs]
-
 /** Groups the steps of the offline prediction by client, omitting the steps of its DNS query. */
 function groupStepsByClient(steps: readonly AnyStep[]): ReadonlyMap<FlowEnd, readonly AnyStep[]> {
   const clients = new Map<FlowEnd, AnyStep[]>()
@@ -224,7 +182,7 @@ function planClientPath(
   const routeIndex = steps.findIndex(({ stepName }) => stepName === 'route')
   const stepsBeforeRoute = routeIndex < 0 ? steps : steps.slice(0, routeIndex)
   const call = stepsBeforeRoute.find((step) => step.stepName === 'service')?.stepInput
-  const route = steps.find((step) => step.stepName === 'route')?.stepInput
+  const routeStep = steps.find((step) => step.stepName === 'route')?.stepInput
   const port = target.isServiceReference ? (call?.port ?? 0) : Number(target.port)
   const request: ProbeCheck = {
     kind: target.request?.scheme ?? 'tcp',
@@ -237,13 +195,11 @@ function planClientPath(
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isServiceReference && target.ip === undefined
   const clusterHostPort = call?.via === 'clusterIP' && client !== 'here' ? clusterIpHostPort(call) : undefined
-  // A `svc/…` destination is not an address. A Pod connects to the cluster IP instead, and this machine to the load
-  // balancer or node port.
-  const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterHostPort
-  const serviceRequest = serviceHostPort && { ...request, ...serviceHostPort }
-  const destination = target.isServiceReference ? serviceRequest : request
+  const destination = target.isServiceReference
+    ? requestToService(context, request, client, call, clusterHostPort)
+    : request
   const backends = planBackends(context, request, steps)
-  const caller = backends.length === 0 ? undefined : realPod(route ? route.controller : from)
+  const caller = backends.length === 0 ? undefined : realPod(routeStep ? routeStep.controller : from)
   const expectedAddresses = stepsBeforeRoute.flatMap((step) =>
     step.stepName === 'address' ? step.stepInput.ip.text : [],
   )
@@ -254,19 +210,29 @@ function planClientPath(
     destinationCheck: isTcp ? destination : undefined,
     service: call?.service,
     clusterIpCheck: isTcp && isName && clusterHostPort ? { ...request, ...clusterHostPort, kind: 'tcp' } : undefined,
-    controller: route && planFrontController(context, route, request, stepsBeforeRoute),
+    controller: routeStep && planFrontController(context, routeStep, request, stepsBeforeRoute),
     backendCallerPod: caller && !hasMeshSidecar(caller) ? caller : undefined,
     backends,
     totalBackendCount: backends.length,
   }
 }
 
-/** Returns the peer's Pod if it is a Pod object, in any phase, rather than one inferred from a workload. */
-function realPod(peer: FlowEnd): KnownPod | undefined {
-  return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
-}
-
 type HostPort = Pick<ProbeCheck, 'address' | 'port'>
+
+/**
+ * Addresses a request whose destination is `svc/…`, which is not an address. A Pod connects to the cluster IP instead,
+ * and this machine to the load balancer or node port.
+ */
+function requestToService(
+  context: ExplainContext,
+  request: ProbeCheck,
+  client: ClientPath['client'],
+  call: ServiceCall | undefined,
+  clusterHostPort: HostPort | undefined,
+): ProbeCheck | undefined {
+  const hostPort = client === 'here' && call ? externalHostPort(context, call) : clusterHostPort
+  return hostPort && { ...request, ...hostPort }
+}
 
 function clusterIpHostPort({ service, port }: ServiceCall): HostPort | undefined {
   const ip = parseIp(service.spec?.clusterIP ?? '')
@@ -288,11 +254,11 @@ function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: 
 /** Describes the controller that routes the request. Its Pod gets a check of its own only for an HTTP(S) request. */
 function planFrontController(
   context: ExplainContext,
-  route: StepInputs['route'],
+  routeStep: StepInputs['route'],
   request: ProbeCheck,
   stepsBeforeRoute: readonly AnyStep[],
 ): FrontController {
-  const { entryPoint, controller } = route
+  const { entryPoint, controller } = routeStep
   const pod = realPod(controller)
   const service = pod && findFrontingService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
@@ -309,115 +275,4 @@ function planFrontController(
     check: request.kind === 'tcp' ? undefined : { ...request, port },
     publishedAddresses: entryPoint.addresses,
   }
-}
-
-/**
- * Returns the final backends of a path. Includes those that a NetworkPolicy is predicted to block, because the network
- * plugin may not enforce it.
- */
-function planBackends(
-  context: ExplainContext,
-  request: ProbeCheck,
-  steps: readonly AnyStep[],
-): readonly ProbeBackend[] {
-  const backends = new Map<string, ProbeBackend>()
-  // The controller that the path has passed so far, if any.
-  let route: StepInputs['route'] | undefined
-  // Set while the path leads from a Pod to its own loopback address.
-  let loopback: Ip | undefined
-  for (const step of steps) {
-    if (step.stepName === 'route') route = step.stepInput
-    if (step.stepName === 'address')
-      loopback = isLoopback(step.stepInput.ip) && step.stepInput.from.kind === 'pod' ? step.stepInput.ip : undefined
-    // Backends are taken from the NetworkPolicy steps. A step that checks only egress leads to a DNS Pod or a
-    // controller, not to a backend.
-    if (step.stepName !== 'policy' || step.stepInput.directions.join() === 'egress') continue
-    const { flow, call: serviceCall } = step.stepInput
-    const { to, port, protocol } = flow
-    const pod = realPod(to)
-    const isPodOrEndpoint = pod !== undefined || serviceCall !== undefined
-    if (to.ip === undefined || !isPodOrEndpoint) continue
-    // Skip an endpoint that is not the final destination, such as an ingress controller.
-    if (planBeyondEndpoint(context, pod, serviceCall?.endpointRole)) continue
-    const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
-    if (backends.has(key)) continue
-    const { check, isRequestGuessed, responseLimits } = predictBackendRequest(request, route, serviceCall)
-    backends.set(key, {
-      pod,
-      ip: loopback ?? to.ip,
-      protocol,
-      check: { ...check, address: to.ip.text, port },
-      serviceCall,
-      isRequestGuessed,
-      skipsRequest: protocol !== 'TCP' || loopback !== undefined,
-      responseLimits,
-    })
-  }
-  // A path that ends at a Service without reaching an endpoint may have unready Pods to examine.
-  const lastCall = steps.findLast((step) => step.stepName === 'service')?.stepInput
-  return backends.size === 0 && lastCall ? planUnreadyBackend(context, request, lastCall) : [...backends.values()]
-}
-
-/** Returns the client's request as a backend receives it, after the rewrites of the controller (`route`), if any. */
-function predictBackendRequest(
-  request: ProbeCheck,
-  route: StepInputs['route'] | undefined,
-  call: ServiceCall | undefined,
-): Pick<ProbeBackend, 'check' | 'isRequestGuessed' | 'responseLimits'> {
-  if (route === undefined) return { check: request, isRequestGuessed: false }
-  const { entryPoint } = route
-  // The kind `requests` means that the controller routes HTTP requests, rather than forwarding whole connections.
-  const terminatesHttp = entryPoint.trafficKind === 'requests'
-  // A controller that terminates HTTP does not pass the client's TLS server name on.
-  const serverNameOverride = terminatesHttp && { tlsServerName: undefined }
-  if (request.kind === 'tcp') return { check: { ...request, ...serverNameOverride }, isRequestGuessed: false }
-  // Simulate the routing again, to get the request that the controller `backendRequestFor` to this Service.
-  const routeResult = entryPoint.route(route.controller, route.request)
-  const sent = call && routeResult?.backendRequestFor?.(call.service)
-  // If it is not known what the controller sends, guess plain HTTP.
-  const guess = terminatesHttp ? { kind: 'http' as const } : {}
-  return {
-    check: { ...request, ...(sent ?? guess), ...serverNameOverride },
-    isRequestGuessed: sent === undefined || entryPoint.hasOtherController === true,
-    responseLimits: routeResult?.responseLimits,
-  }
-}
-
-/**
- * Picks one unready Pod of a Service that has no ready endpoint. Its sockets, or its reply to the readiness probe, show
- * why it is not ready.
- */
-function planUnreadyBackend(
-  context: ExplainContext,
-  request: ProbeCheck,
-  serviceCall: ServiceCall,
-): readonly ProbeBackend[] {
-  const { service, protocol } = serviceCall
-  const servicePort = service.spec?.ports?.find(
-    (one) => one.port === serviceCall.port && (one.protocol ?? 'TCP') === protocol,
-  )
-  if (servicePort === undefined) return []
-  // Mark every endpoint as ready, so that `findServiceEndpoints` returns the unready ones too.
-  const slices = knownOrInferredSlices(context, service).map((slice) => ({
-    ...slice,
-    endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),
-  }))
-  for (const { peer, ip, port } of findServiceEndpoints(context, slices, servicePort)) {
-    const pod = realPod(peer)
-    if (pod?.isReady !== false) continue
-    const check = { ...request, address: ip.text, port }
-    return [
-      {
-        pod,
-        ip,
-        protocol,
-        check,
-        serviceCall,
-        isRequestGuessed: false,
-        skipsRequest: true,
-        failingReadinessProbe: findFailingReadinessProbe(pod, ip),
-      },
-    ]
-  }
-  return []
 }

@@ -1,13 +1,13 @@
-// Parses the output of `explain --probe`, which tests a real connection with a shell script (using curl, bash, nc,
-// openssl and getent) or a Node.js script. Response bodies are only searched for known messages, and never kept.
+// Parses the result of a connection that `explain --probe` attempted, with a shell script (using curl, bash, nc or
+// openssl) or a Node.js script. Response bodies are only searched for known messages, and never kept.
 //
 // The scripts add lines of their own to the tools' output:
 // - `no tool`: the container lacks a program for the check.
 // - `exit N` or `timed out`: how the program ended.
 // - `cut N`: N more bytes of the previous line were dropped.
-// - `proxy except LIST`: an HTTP proxy is configured, and LIST is the value of NO_PROXY.
 
-import { type Ip, ipOf, parseIp } from '@kubewire/kube-model'
+export { parseLookup } from './parse-lookup.ts' // MOVED
+export { parseSockets } from './parse-sockets.ts' // MOVED
 
 /** The result of one connection attempt. */
 export interface ProbeReply {
@@ -27,27 +27,6 @@ export interface ProbeReply {
   readonly certificateProblem?: string
   /** True if the response says that the Host header is not allowed. */
   readonly rejectsHost?: boolean
-}
-
-/** The result of a DNS lookup on a client, with the client's resolver and proxy settings. */
-export interface ObservedLookup {
-  /**
-   * `missing` means that the name was not found, and `silent` that the lookup timed out. Absent if the client has no
-   * lookup tool.
-   */
-  readonly outcome?: 'found' | 'missing' | 'silent'
-  readonly addresses: readonly string[]
-  readonly nameservers: readonly string[]
-  readonly searchDomains: readonly string[]
-  /** The entries of NO_PROXY. Present only if the container has an HTTP proxy configured. */
-  readonly noProxy?: readonly string[]
-}
-
-/** A listening socket. */
-export interface ListeningSocket {
-  readonly protocol: string
-  readonly ip: Ip
-  readonly port: number
 }
 
 /** Extracts the output of one check. The shell script prefixes each line with the check's index. */
@@ -92,7 +71,12 @@ const rejectedHostPattern =
 
 /**
  * Parses the output of a connection check whose `kind` is `tcp`, `http` or `https`. Returns undefined if it shows
- * neither a connection nor a known error.
+ * neither a connection nor a known error. For example, this output of curl is `answered`, with a status and location:
+ *
+ *     * Connected to api (10.96.0.80) port 80
+ *     < HTTP/1.1 302 Found
+ *     < Location: /login
+ *     <
  */
 export function parseReply(output: string, kind: string): ProbeReply | undefined {
   const text = output.replaceAll('\r', '')
@@ -169,53 +153,6 @@ function certificateError(text: string): string | undefined {
   return errors.find((why) => /mismatch|expired/.test(why ?? '')) ?? errors[0]
 }
 
-/** Parses the output of a lookup check: resolv.conf, followed by the output of `getent ahosts`. */
-export function parseLookup(text: string): ObservedLookup {
-  const captures = (pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, token = '']) => token)
-  const addresses = [...new Set(captures(/^(\S+)\s+STREAM/gm).flatMap((token) => parseIp(token)?.text ?? []))]
-  let outcome: ObservedLookup['outcome']
-  if (addresses.length > 0) outcome = 'found'
-  // `getent` exits with 2 if the name is not found.
-  else if (/^exit 2$/m.test(text)) outcome = 'missing'
-  else if (/^timed out$/m.test(text)) outcome = 'silent'
-  const [noProxy] = captures(/^proxy except (.*)/gm)
-  return {
-    ...(outcome && { outcome }),
-    addresses,
-    nameservers: captures(/^nameserver\s+(\S+)/gm),
-    searchDomains:
-      captures(/^search\s+(.*\S)/gm)
-        .at(-1)
-        ?.split(/\s+/) ?? [],
-    ...(noProxy !== undefined && { noProxy: noProxy.split(/[\s,]+/).filter(Boolean) }),
-  }
-}
-
-/**
- * Parses the listening sockets from /proc/net/{tcp,tcp6,udp,udp6}, with each line prefixed by its file name. Returns
- * undefined if the TCP table is missing.
- */
-export function parseSockets(text: string): readonly ListeningSocket[] | undefined {
-  if (!/^\/proc\/net\/tcp:.*local_address/m.test(text)) return undefined
-  // Captures the protocol, local address, local port and state of each socket that has no remote address.
-  const rows = text.matchAll(
-    /^\/proc\/net\/(tcp|udp)6?: *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) 0+:0000 (0[A7]) /gm,
-  )
-  return (
-    [...rows]
-      // State 0A is a listening TCP socket, and 07 an unconnected UDP socket.
-      .filter(([, protocol, , , state]) => state === (protocol === 'tcp' ? '0A' : '07'))
-      .map(([, protocol = '', hexAddress = '', port = '']) => {
-        // The kernel prints each 32-bit word in host byte order, which is assumed to be little-endian.
-        const value = BigInt(`0x${hexAddress.replaceAll(/(..)(..)(..)(..)/g, '$4$3$2$1')}`)
-        // Treat an IPv4-mapped IPv6 address as IPv4.
-        const isIpv4 = hexAddress.length === 8 || value >> 32n === 0xffffn
-        const ip = isIpv4 ? ipOf(4, value & 0xffff_ffffn) : ipOf(6, value)
-        return { protocol: protocol.toUpperCase(), ip, port: Number.parseInt(port, 16) }
-      })
-  )
-}
-
 /** Reports whether the peer accepted the connection. */
 export function isConnected(reply: ProbeReply | undefined): boolean {
   return reply !== undefined && ['open', 'silent', 'closed', 'answered'].includes(reply.outcome)
@@ -239,9 +176,4 @@ const outcomePhrases = {
 /** Describes a reply as a verb phrase, such as `is refused` or `gets 302 to /login`. */
 export function printReply({ outcome, status, location }: ProbeReply): string {
   return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomePhrases[outcome]
-}
-
-/** Reports whether an address is in 127.0.0.0/8 or is ::1. */
-export function isLoopback({ family, value }: Ip): boolean {
-  return family === 4 ? value >> 24n === 127n : value === 1n
 }

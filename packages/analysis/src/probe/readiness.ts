@@ -5,7 +5,8 @@ import { type Ip, joinHostPort, printRef } from '@kubewire/kube-model'
 import { failingHop, type Hop, unknownHop } from '../engine/hop.ts'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { checkTimeoutSeconds, type ProbeCheck } from './commands.ts'
-import { isSuccess, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
+import type { ListeningSocket } from './parse-sockets.ts'
+import { isSuccess, type ProbeReply, printReply } from './read-output.ts'
 
 /** The readiness probe of a container that is running but not ready. */
 export interface ReadinessProbe {

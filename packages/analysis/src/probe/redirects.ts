@@ -1,6 +1,6 @@
 // `kubewire explain --probe` sends real requests to the destination that the user named. This file decides which HTTP
 // redirects it follows: only those that stay at that destination. A `ProbeCheck` describes one request. Its `kind` is
-// the scheme, `host` is the Host header, and `port` is the port to connect to.
+// the scheme, and `port` is the port to connect to.
 
 import type { ProbeCheck } from './commands.ts'
 
@@ -23,8 +23,8 @@ export function classifyRedirect(check: ProbeCheck, location: string): ProbeRedi
   const [from, to] = [new URL(base), new URL(location, base)]
   if (to.hostname !== from.hostname || !/^https?:$/.test(to.protocol)) return { kind: 'away' }
   const path = `${to.pathname}${to.search}`
-  // `tlsServerName` is a TLS server name that differs from the Host header. A relative redirect keeps it. An absolute one
-  // names the host itself, so it is dropped.
+  // `tlsServerName` is a TLS server name that differs from the Host header. A relative redirect keeps it. An absolute
+  // one names the host itself, so it is dropped.
   const followed = { ...check, path, tlsServerName: URL.canParse(location) ? undefined : check.tlsServerName }
   if (to.origin === from.origin) return { kind: 'follow', check: followed }
   if (to.port !== '') return { kind: 'port' }
