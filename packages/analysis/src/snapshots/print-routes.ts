@@ -12,15 +12,13 @@ import {
   type KubeObject,
   keyOf,
   printRef,
-  refOf,
   type Service,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { type GatewayRoute, type GatewaySnapshot, parentKey, type RouteRule } from '@kubewire/kube-model/gateway'
+import type { GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
 import { simulateIngressesOnly } from '@kubewire/nginx-gen/internal'
-import { withSortedKeys } from '../diff/report/flatten-value.ts'
 import { printFlowYaml } from '../engine/edit.ts'
 import { type IngressPathRule, listIngressPathRules } from '../engine/ingress-rules.ts'
 import { sampleUrl } from '../engine/publications.ts'
@@ -37,8 +35,12 @@ import { placeholderPattern } from '../input/repository-files.ts'
 import { resolveOtherGateways, specMandatedErrors } from '../input/spec-gateways.ts'
 import { isVendorNetworking, trafficAnnotations } from '../input/vendor-objects.ts'
 import { parseRequestArguments } from '../layers/http-request.ts'
+import { fieldLines, routeLines } from './spec-lines.ts'
 
 type Section = readonly [title: string, lines: readonly string[]]
+
+/** `rejected`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests. */
+type IngressRefusal = 'rejected' | 'denied'
 
 /**
  * Prints a section for each Ingress, Gateway, route, related ConfigMap, exposed Service, workload with host ports, and
@@ -48,25 +50,9 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const { objects, skipped = [] } = input
   const snapshot: GatewaySnapshot = input.snapshot
   const controllers = inferControllers(input, options)
-  const { value: model } = controllers[0].translation
-  // The errors that ingress-ts (Kubewire's ingress controller) reports for its own Gateways and, for the Gateways of
-  // other controllers, those that every conformant implementation would report.
-  const routeErrors = [
-    ...gatewayFaults(model),
-    ...(gatewayRoutesOf(snapshot).length === 0
-      ? []
-      : specMandatedErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
-  ]
-  const errorsOf = (object: KubeObject): readonly string[] => [
-    ...new Set(
-      routeErrors
-        // Omit missing backends, which may be defined in other files.
-        .filter((error) => printRef(error.object) === printObjectRef(object) && error.reason !== 'BackendNotFound')
-        .map(({ reason, path = 'spec' }) => `${reason}: ${path}`),
-    ),
-  ]
+  const errorsOf = createGatewayErrorLister(snapshot, controllers[0])
   const servedPathsOf = createServedPathLister(input, options)
-  const rejectedIngresses = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
+  const refusalOf = createRefusalFinder(controllers, servedPathsOf)
   // Prints an object's spec or data as declared.
   const declaredSection = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
@@ -74,11 +60,6 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
       printObjectRef(object),
       [...fieldLines(spec ?? data ?? {}), ...printAnnotations(object), ...errorsOf(object)],
     ]
-  }
-  // `rejectedIngresses`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests.
-  const refusalOf = (ingress: Ingress): 'rejected' | 'denied' | undefined => {
-    if (rejectedIngresses.has(printObjectRef(ingress))) return 'rejected'
-    return controllers.some((controller) => isDenied(controller, servedPathsOf(ingress))) ? 'denied' : undefined
   }
   const configMaps = new Set([
     ...controllerConfigMaps(snapshot),
@@ -110,6 +91,43 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     .toSorted(([a], [b]) => compareText(a, b))
     .map(([title, lines]) => [`${title}\n`, ...lines.map((line) => `  ${line}\n`)].join(''))
     .join('')
+}
+
+/**
+ * Returns a function that lists the errors of a Gateway or route, each as `Reason: field path`. These are the errors
+ * that ingress-ts (Kubewire's ingress controller) reports for its own Gateways and, for the Gateways of other
+ * controllers, those that every conformant implementation would report.
+ */
+function createGatewayErrorLister(
+  snapshot: GatewaySnapshot,
+  controller: InferredController,
+): (object: KubeObject) => readonly string[] {
+  const { value: model } = controller.translation
+  const errors = [
+    ...gatewayFaults(model),
+    ...(gatewayRoutesOf(snapshot).length === 0
+      ? []
+      : specMandatedErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
+  ]
+  return (object) => {
+    const lines = errors
+      // Omit missing backends, which may be defined in other files.
+      .filter((error) => printRef(error.object) === printObjectRef(object) && error.reason !== 'BackendNotFound')
+      .map(({ reason, path = 'spec' }) => `${reason}: ${path}`)
+    return [...new Set(lines)]
+  }
+}
+
+/** Returns a function that determines whether any of the controllers rejects an Ingress or denies its requests. */
+function createRefusalFinder(
+  controllers: readonly InferredController[],
+  servedPathsOf: (ingress: Ingress) => readonly ServedPath[],
+): (ingress: Ingress) => IngressRefusal | undefined {
+  const rejectedIngresses = new Set(controllers.flatMap(({ translation }) => translation.refused.map(printRef)))
+  return (ingress) => {
+    if (rejectedIngresses.has(printObjectRef(ingress))) return 'rejected'
+    return controllers.some((controller) => isDenied(controller, servedPathsOf(ingress))) ? 'denied' : undefined
+  }
 }
 
 interface WithParameters {
@@ -162,15 +180,6 @@ function isDenied(
   return simulateIngressesOnly(model, request, denyingProblems).decision.kind === 'denied'
 }
 
-/** Prints one line for each field that is set. A list of objects gets one line for each item. */
-function fieldLines(value: object): readonly string[] {
-  return Object.entries(withSortedKeys(value)).flatMap(([key, part]: [string, unknown]) => {
-    if (part === undefined) return []
-    const items = Array.isArray(part) && typeof part[0] === 'object' ? part : [part]
-    return items.map((item) => `${key}: ${printFlowYaml(item)}`)
-  })
-}
-
 /** Prints the annotations that may affect traffic, such as those of ingress controllers and external-dns. */
 function printAnnotations(object: KubeObject): readonly string[] {
   return fieldLines(trafficAnnotations(object))
@@ -179,7 +188,7 @@ function printAnnotations(object: KubeObject): readonly string[] {
 function ingressSection(
   ingress: Ingress,
   servedIngressPaths: readonly ServedPath[],
-  refusal: 'rejected' | 'denied' | undefined,
+  refusal: IngressRefusal | undefined,
 ): Section {
   const hostPathOf = ({ host, path }: Pick<IngressPathRule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(servedIngressPaths, ({ field }) => field)
@@ -196,39 +205,6 @@ function ingressSection(
   return [
     `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${refusal ? `, ${refusal} by the controller` : ''}`,
     [...paths.sort(), ...fieldLines({ tls: ingress.spec?.tls }), ...printAnnotations(ingress)],
-  ]
-}
-
-function routeLines(route: GatewayRoute): readonly string[] {
-  const { parentRefs = [], hostnames = ['*'], rules = [], ...rest } = route.spec ?? {}
-  const parents = parentRefs.map((parentRef) => {
-    // `parentKey` is `Kind namespace/name`, or empty for a parent of another API group.
-    const parent = parentKey(refOf(route), parentRef) || `${parentRef.kind} ${parentRef.name}`
-    return [parent, parentRef.sectionName ?? [], parentRef.port ?? []].flat().join(' ')
-  })
-  return [
-    ...parents.map((parent) => `on ${parent}`),
-    `hosts: ${hostnames.toSorted().join(', ')}`,
-    ...rules.flatMap(ruleLines),
-    ...fieldLines(rest),
-  ]
-}
-
-/** Prints a route rule as `MATCHES → BACKENDS`, followed by its other fields, indented. */
-function ruleLines({ matches = [{}], backendRefs = [], ...settings }: RouteRule): readonly string[] {
-  const backends = backendRefs.map(({ kind = 'Service', group: _, namespace, name, port, weight = 1, ...more }) =>
-    [
-      `${kind} ${namespace ? `${namespace}/` : ''}${name}:${port}`,
-      ...(backendRefs.length > 1 || weight === 0 ? [`weight ${weight}`] : []),
-      ...fieldLines(more),
-    ].join(' '),
-  )
-  const conditions = matches.map(({ path, ...more }) =>
-    [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fieldLines(more)].join(' '),
-  )
-  return [
-    `${conditions.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
-    ...fieldLines(settings).map((line) => `  ${line}`),
   ]
 }
 

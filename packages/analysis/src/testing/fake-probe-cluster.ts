@@ -61,7 +61,7 @@ export async function probeFakeCluster(
     ...Array.from({ length: replicas }, (_, index) => pod(`api-${index + 1}`, `10.244.1.${index + 1}`)),
     service('api', { clusterIP: '10.96.0.80' }),
   ]
-  // An object of the fixture replaces the usual one of the same kind and name.
+  // An object of the fixture replaces the default one of the same kind and name.
   const byName = new Map([...defaultObjects, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
   const input = { ...runningCluster([...byName.values()]), ...(fixture.partial && { partial: fixture.partial }) }
   const question = { from: 'pod/client', to: 'http://api', ...fixture }
@@ -79,7 +79,7 @@ function fakeCommandResult(fixture: ProbeFixture, { kubectlArgs = [], node }: Pr
   const stderr = firstMatch(fixture.errors, kubectlArgs.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
-  // A command with `node` runs the Node.js script on this machine, through a port-forward if it also has `kubectl`.
+  // A command with `node` runs the Node.js script on this machine, through a port-forward if it also has `kubectlArgs`.
   if (node) {
     const origin = kubectlArgs.length > 0 ? 'forward' : 'here'
     const anyLocalPort = '1'
@@ -101,9 +101,9 @@ function socketsOutput({ sockets = ['tcp 00000000:1F90'] }: ProbeFixture): strin
 }
 
 /** Fakes the shell script that `kubectl exec` runs in a Pod. It prefixes each line with the index of its check. */
-function shellScriptOutput(fixture: ProbeFixture, kubectl: readonly string[]): string {
-  const podName = kubectl.find((arg) => arg.startsWith('pod/'))?.slice('pod/'.length) ?? ''
-  const [_scriptName, _method, _headers, ...args] = kubectl.slice(kubectl.indexOf('kubewire-probe'))
+function shellScriptOutput(fixture: ProbeFixture, kubectlArgs: readonly string[]): string {
+  const podName = kubectlArgs.find((arg) => arg.startsWith('pod/'))?.slice('pod/'.length) ?? ''
+  const [_scriptName, _method, _headers, ...args] = kubectlArgs.slice(kubectlArgs.indexOf('kubewire-probe'))
   const argsPerCheck = 6
   const outputs = Array.from({ length: args.length / argsPerCheck }, (_, index) => {
     const checkArgs = args.slice(index * argsPerCheck, (index + 1) * argsPerCheck)

@@ -1,4 +1,10 @@
-// Runs table-driven tests of `explain`. Each row has objects, a connection and the expected result.
+// Runs table-driven tests of `explain`. Each row has objects, a connection and the expected result. For example:
+//
+//   itAnswers([deployment('client')], { from: 'deploy/client' }, [
+//     // Title, further objects, destination, expected outcome, further expectations.
+//     ['reaches a Service by name', app('web'), 'web:80', 'reaches web', { backends: ['Deployment web:8080'] }],
+//   ])
+
 import { type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
 import { accountForUnreadInput, buildDiagnosis, followConnection } from '../engine/diagnosis.ts'

@@ -1,7 +1,6 @@
 // Builds small nginx.conf files for the tests of `ingress compare`. They imitate the layout of ingress-nginx 1.8.5,
 // 1.11.8 and 1.14.5: tab indentation, values aligned with spaces, and, before 1.12, inline Lua with one field on each
-// line. The `minorVersion` parameter selects the version: 8, 11 or 14. In the function names, "upstream" means the
-// ingress-nginx project, not nginx's `upstream` block.
+// line. The `minorVersion` parameter selects the version: 8, 11 or 14.
 
 /** Turns a comma-separated list into directives, one on each line, with the values aligned. */
 const alignedDirectives = (list: string, prefix = ''): string =>

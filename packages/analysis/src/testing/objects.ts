@@ -161,8 +161,8 @@ export function endpointSlice(key: string, endpoints: readonly (string | object)
 
 export const configMap = (key: string, data: object): KubeObject => object('v1 ConfigMap', key, undefined, {}, { data })
 
-export const ingressClass = (name: string, controllerDeployment = 'k8s.io/ingress-nginx'): KubeObject =>
-  object('networking.k8s.io/v1 IngressClass', name, { controller: controllerDeployment })
+export const ingressClass = (name: string, controller = 'k8s.io/ingress-nginx'): KubeObject =>
+  object('networking.k8s.io/v1 IngressClass', name, { controller })
 
 export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObject =>
   object('gateway.networking.k8s.io/v1 GatewayClass', name, { controllerName })

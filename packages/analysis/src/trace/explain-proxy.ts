@@ -2,6 +2,7 @@
 // against rules generated from manifests, or against rules saved from a node.
 
 import { buildNftTable, buildRuleset, isNftRuleset, type Packet, type Trace } from '@kubewire/iptables-gen'
+import type { Input } from '../input/input.ts'
 import { readInstalledRules } from '../input/installed-rules.ts'
 import { nftOptionsOf, readInstalledTable, usesNftables } from '../input/nft-input.ts'
 import { checkNodeName, type ProxySettings, selectedNodeOf, withAssumedPodAddress } from '../input/proxy-input.ts'
@@ -27,16 +28,59 @@ export interface Connection extends ProxySettings, NodeDetails {
   readonly namespace?: string
 }
 
+/** A connection whose source, destination and node have been resolved. */
+interface ResolvedConnection {
+  /** The input, plus any Pods that were inferred for the source and destination. */
+  readonly inputWithEnds: Input
+  /** The connection, with its node and any assumed Pod address filled in. */
+  readonly settings: ProxySettings
+  readonly packet: Packet
+  /** The choices and assumptions that were made for the user. */
+  readonly notes: readonly string[]
+}
+
 /**
  * Traces the first packet of a connection through kube-proxy's rules on one node. The explanation also says why a
  * packet does not reach an endpoint, and whether a NetworkPolicy denies it.
  */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
   const input = toInput(source)
-  // `rules`, if given, holds the iptables or nftables rules saved from a node.
-  const { protocol = '', rules } = connection
+  const { inputWithEnds, settings, packet, notes } = resolveConnection(input, connection)
+  const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
+  const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
+  const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
+  const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
+  // The hints are derived from the manifests, so they do not apply to saved rules.
+  const hasSavedRules = connection.rules !== undefined
+  const failureHints = alwaysReachesEndpoint || hasSavedRules ? [] : packetHints(inputWithEnds, settings, packet)
+  // If a NetworkPolicy denies, or may deny, the packets that kube-proxy accepts, this is one step that says so. Its
+  // text then starts the summary (`what`).
+  const policySteps = networkPolicyHints(
+    input,
+    packet,
+    accepted.map((one) => one.packet),
+  )
+  const [firstPolicyStep] = policySteps
+  return {
+    trace,
+    explanation: {
+      ...explanation,
+      what:
+        firstPolicyStep === undefined
+          ? explanation.what
+          : `${firstPolicyStep.what}; by the Service rules alone it ${explanation.what}`,
+      steps: [...(explanation.steps ?? []), ...failureHints, ...policySteps],
+    },
+    problems: [...input.problems, ...problems],
+    notes,
+  }
+}
+
+/** Resolves the source and destination, selects the node, and builds the connection's first packet. */
+function resolveConnection(input: Input, connection: Connection): ResolvedConnection {
+  const { protocol = '' } = connection
   const namespace = connection.namespace || input.namespace
-  // Each end is normalized to a `text` that `buildPacket` can parse; a workload, for example, becomes one of its Pods. If
+  // Each end is normalized to text that `buildPacket` can parse; a workload, for example, becomes one of its Pods. If
   // that Pod had to be inferred, it is added to the returned `snapshot`, and `notes` says so.
   const from = resolveClientOrDestination(connection.from, input, namespace)
   const to = resolveClientOrDestination(connection.to, { ...input, snapshot: from.snapshot }, namespace)
@@ -51,35 +95,14 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   // kube-proxy treat the source address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.expandedText, snapshot).length > 0
   const settings = isSourceAssumed ? withAssumedPodAddress(connectionOnNode, node, packet.source) : connectionOnNode
-  const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
-  const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
-  const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
-  const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
-  // The hints are derived from the manifests, so they do not apply to saved rules.
-  const failureHints = alwaysReachesEndpoint || rules !== undefined ? [] : packetHints(inputWithEnds, settings, packet)
-  // If a NetworkPolicy denies, or may deny, the packets that kube-proxy accepts, this is one step that says so. Its
-  // text then starts the summary (`what`).
-  const policySteps = networkPolicyHints(
-    input,
-    packet,
-    accepted.map((one) => one.packet),
-  )
-  const [firstPolicyStep] = policySteps
   // If the user named no node, a note says which one was used. `settings.node` is then the node of the packet's source
   // or destination. If it is empty, the first Node is used, which needs a note only if there are several.
   const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
   const isNodeAutoSelected = !connection.node && hadChoice
   return {
-    trace,
-    explanation: {
-      ...explanation,
-      what:
-        firstPolicyStep === undefined
-          ? explanation.what
-          : `${firstPolicyStep.what}; by the Service rules alone it ${explanation.what}`,
-      steps: [...(explanation.steps ?? []), ...failureHints, ...policySteps],
-    },
-    problems: [...input.problems, ...problems],
+    inputWithEnds,
+    settings,
+    packet,
     notes: [
       ...(isNodeAutoSelected ? [`using the rules of node ${node?.metadata?.name} (--node selects another)`] : []),
       ...[from, to].flatMap(({ expandedText, notes }) => [...notes, ...assumedAddressNote(expandedText, snapshot)]),
@@ -92,7 +115,7 @@ export function explainProxy(source: Source, connection: Connection): Explained 
  * Traces the packet through the saved rules if there are any, and otherwise through rules generated from the manifests.
  */
 function traceRules(
-  input: ReturnType<typeof toInput>,
+  input: Input,
   connection: Connection,
   packet: Packet,
 ): Omit<Explained, 'notes'> & { readonly trace: Trace } {

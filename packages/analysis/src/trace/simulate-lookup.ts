@@ -119,7 +119,6 @@ function checkName(name: string): void {
     throw new ArgumentError(`expected no empty label, found ${JSON.stringify(name)}`)
 }
 
-// Adds the trailing dot if it is missing.
 function withTrailingDot(name: string): string {
   return name.endsWith('.') ? name : `${name}.`
 }

@@ -2,17 +2,17 @@
 // node, and states the assumptions made for the rest.
 
 import {
+  presumptions as assumptionTexts,
   explainPacket,
   listingToSave,
   type Machine,
   type Packet,
   parseIpSets,
-  presumptions,
   type Ruleset,
   simulatePacket,
   type Trace,
 } from '@kubewire/iptables-gen'
-import type { Explanation, Node, WithProblems } from '@kubewire/kube-model'
+import type { Explanation, Node, Problem, WithProblems } from '@kubewire/kube-model'
 import { parseNodeAddress, preparePacketOnNode } from '../layers/packet-on-node.ts'
 
 /** Details of a node that manifests do not contain. */
@@ -30,8 +30,11 @@ export interface NodeDetails {
   readonly ipSets?: string
 }
 
+/** The names of the conditions that the simulator assumes. */
+type AssumptionNames = NonNullable<Machine['presumes']>
+
 /**
- * Traces the packet `sentPacket` through the ruleset, and explains the result. If the rules were saved from a node
+ * Traces the packet through the ruleset, and explains the result. If the rules were saved from a node
  * (`details.rules`), the explanation's summary line (`what`) also lists the assumptions. `problems` are the lines of
  * those rules that could not be read.
  */
@@ -43,10 +46,10 @@ export function traceIptablesOnNode(
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
   const { packet, localAddresses: nodeCidrs } = preparePacketOnNode(sentPacket, node, details)
-  // Saved rules may test conditions that the packet does not determine, such as a rate limit. `presumptions` maps the
-  // name of each such condition to a description of its usual case. The simulator assumes those listed in `presumes`.
-  const presumes = rules === undefined ? [] : [...presumptions.keys()]
-  const machine: Machine = { localAddresses: nodeCidrs, ipSets: parseIpSets(ipSets), presumes }
+  // Saved rules may test conditions that the packet does not determine, such as a rate limit. `assumptionTexts` maps
+  // the name of each such condition to a description of its usual case, which the simulator then assumes.
+  const assumptions = rules === undefined ? [] : [...assumptionTexts.keys()]
+  const machine: Machine = { localAddresses: nodeCidrs, ipSets: parseIpSets(ipSets), presumes: assumptions }
   const trace = simulatePacket(ruleset, packet, machine)
   const explanation = explainPacket(trace)
   if (rules === undefined) return { trace, explanation }
@@ -59,19 +62,36 @@ export function traceIptablesOnNode(
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
-  // Mention the assumptions without which the result changes. If they matter only in combination, mention them all.
-  const resultDiffersAssuming = (names: typeof presumes): boolean =>
+  const resultDiffersAssuming = (names: AssumptionNames): boolean =>
     explainPacket(simulatePacket(ruleset, packet, { ...machine, presumes: names })).what !== explanation.what
-  if (resultDiffersAssuming([])) {
-    const decisive = presumes.filter((name) => resultDiffersAssuming(presumes.filter((other) => other !== name)))
-    const mentioned = decisive.length > 0 ? decisive : presumes
-    parts.push(`assuming ${mentioned.map((name) => presumptions.get(name)).join(' and ')}`)
-  }
-  if (/^# Warning: ip6?tables-legacy tables present/m.test(rules.text))
+  parts.push(...decisiveAssumptions(assumptions, resultDiffersAssuming))
+  parts.push(...assumptionsAboutUnseenRules(rules.text, ruleset, problems))
+  return { trace, explanation: { ...explanation, what: parts.join('; ') } }
+}
+
+/** Describes the assumptions without which the result changes. If they matter only in combination, describes all. */
+function decisiveAssumptions(
+  assumptions: AssumptionNames,
+  resultDiffersAssuming: (names: AssumptionNames) => boolean,
+): readonly string[] {
+  if (!resultDiffersAssuming([])) return []
+  const decisive = assumptions.filter((name) => resultDiffersAssuming(assumptions.filter((other) => other !== name)))
+  const mentioned = decisive.length > 0 ? decisive : assumptions
+  return [`assuming ${mentioned.map((name) => assumptionTexts.get(name)).join(' and ')}`]
+}
+
+/** Describes the rules that the node may have, but that the saved text lacks or that could not be read. */
+function assumptionsAboutUnseenRules(
+  savedText: string,
+  ruleset: Ruleset,
+  problems: readonly Problem[],
+): readonly string[] {
+  const parts: string[] = []
+  if (/^# Warning: ip6?tables-legacy tables present/m.test(savedText))
     parts.push('assuming that the iptables-legacy rules of this node do not apply')
   if (problems.length > 0) parts.push('assuming that the unreadable lines do not apply')
   // `listingToSave` returns a value only for the output of `iptables -S`, which may cover only some tables.
-  if (listingToSave(rules.text) !== undefined)
+  if (listingToSave(savedText) !== undefined)
     parts.push(`assuming no tables other than ${Object.keys(ruleset.tables).join(', ')}`)
-  return { trace, explanation: { ...explanation, what: parts.join('; ') } }
+  return parts
 }

@@ -13,8 +13,9 @@ import { applicableVersionChanges, type RunningVersion } from './running-version
 import type { VersionChange } from './version-changes.ts'
 
 /**
- * Returns the relevant changes, each with the Ingresses that need its setting. The list is empty if that cannot be
- * tested. Skips a change whose setting no Ingress needs, or is already set, whatever the value.
+ * Returns the relevant changes, each with the Ingresses that need its setting. A change that cannot be tested
+ * for each Ingress has an empty list. Skips a change whose setting no Ingress needs, or is already set, whatever the
+ * value.
  */
 export function findIngressVersionChanges(
   input: Input,
@@ -33,7 +34,7 @@ export function findIngressVersionChanges(
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
   const isConfigured = (change: VersionChange): boolean => {
-    const isKeySet = Object.hasOwn(data, change.setting?.[0] ?? '')
+    const isKeySet = Object.hasOwn(data, settingNameOf(change))
     // A flag shows as a controller option.
     return isKeySet || Object.keys(flagOptionsOf([change])).some((name) => name in options)
   }
@@ -79,7 +80,7 @@ function createSettingTester(
   const remaining = new Set(problemsWith(testable).map(problemKey))
   return (change) => {
     // This setting affects only the admission webhook, so the translation does not show it.
-    if (change.setting?.[0] === 'strict-validate-path-type')
+    if (settingNameOf(change) === 'strict-validate-path-type')
       return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
     const added = problemsWith(testable.filter((one) => one !== change)).filter(
       (one) => one.effect && !remaining.has(problemKey(one)),
@@ -99,8 +100,7 @@ export function controllerWithSettings(
 ): InferredController {
   const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
   const [namespace = '', name = ''] = configMap.split('/')
-  // A `setting` is a name and a value. The name of a flag starts with `--`.
-  const configMapEntries = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))
+  const configMapEntries = changes.flatMap(({ setting }) => (setting && !isFlag(setting) ? [setting] : []))
   const data = { ...Object.fromEntries(configMapEntries), ...configMapNamed(input.snapshot, configMap)?.data }
   const extendedConfigMap: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
   const { configMaps } = snapshotOf([...input.snapshot.configMaps, extendedConfigMap])
@@ -112,5 +112,17 @@ export function controllerWithSettings(
 
 /** Returns the controller options for the settings that are flags. The parser ignores the ConfigMap keys among them. */
 function flagOptionsOf(changes: readonly VersionChange[]): IngressOptions {
+  // Each setting becomes the argument `name=value`.
   return controllerOptionsOfArgs(changes.map(({ setting = [] }) => setting.join('=')))
+}
+
+/** Returns the ConfigMap key or flag of a change's setting, or an empty string if it has none. */
+function settingNameOf({ setting }: VersionChange): string {
+  const [name = ''] = setting ?? []
+  return name
+}
+
+/** Reports whether a setting is a command-line flag rather than a ConfigMap key. */
+function isFlag([name]: readonly [name: string, value: string]): boolean {
+  return name.startsWith('--')
 }

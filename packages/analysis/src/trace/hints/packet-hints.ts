@@ -31,8 +31,8 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   const port = findPortByNumber(call.service, call.port, call.protocol)
   const endpoints =
     port === undefined ? [] : findServiceEndpoints(context, knownOrInferredSlices(context, call.service), port)
-  // `runPlan` checks the connection against the objects, in stages, beginning at the Service. `explainFirstFailure` reports the
-  // first problem at one of the given stages.
+  // `runPlan` checks the connection against the objects, in stages, beginning at the Service. `explainFirstFailure`
+  // reports the first problem at one of the given stages.
   const hops = runPlan(context, [nextStep('service', { ...call, node })])
   const causeSteps =
     endpoints.length === 0 ? explainFirstFailure(hops, 'service', 'backend') : explainFirstFailure(hops, 'service')

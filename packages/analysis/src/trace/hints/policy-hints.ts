@@ -12,8 +12,8 @@ import type { Input } from '../../input/input.ts'
 /**
  * Returns a step for the printed trace if a policy denies the packet or might, and an empty list otherwise.
  *
- * @param sent - The packet as the client sent it.
- * @param arrived - The packet after NAT, for each outcome that the rules accept.
+ * @param sentPacket - The packet as the client sent it.
+ * @param packetsAfterNat - One packet for each outcome that the rules accept.
  */
 export function networkPolicyHints(
   input: Input,

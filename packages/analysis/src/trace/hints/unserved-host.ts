@@ -2,8 +2,8 @@
 // its use of the host.
 //
 // A `Translation` is what the controller made of the cluster: its model of the nginx configuration (`value`), the
-// Ingresses that it `accepted`, and the `problems` that it found. `listHostClaims` lists the host names and patterns that an
-// Ingress uses, each with its field path.
+// Ingresses that it `accepted`, and the `problems` that it found. `listHostClaims` lists the host names and patterns
+// that an Ingress uses, each with its field path.
 
 import {
   type ClusterSnapshot,
