@@ -121,7 +121,7 @@ interface LogEntry {
   readonly processId: number
 }
 
-const printLine: { readonly [F in LogOptions['format']]: (line: LogEntry) => string } = {
+const printLine: { readonly [F in LogOptions['format']]: (entry: LogEntry) => string } = {
   // The format of CoreDNS's plugin/pkg/log, which has no timestamp: `[WARNING] plugin/kubernetes: text`.
   coredns: ({ level, message, fields, name }) => {
     const label = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]

@@ -116,31 +116,22 @@ export function runCommand(
     if (child === undefined) return
     // Why this function killed the program. It is thrown once the program has exited.
     let killError: CommandError | undefined
-    const kill = (code: CommandError['code'], reason: string): void => {
+    const overflow = (): void => kill('KIT_COMMAND_OUTPUT', `wrote more than ${maxOutputBytes} bytes and was killed`)
+    const stdout = options.onOutputLine
+      ? passLines(child.stdout, options.onOutputLine)
+      : collectOutput(child.stdout, maxOutputBytes, overflow)
+    const stderr = collectOutput(child.stderr, maxOutputBytes, overflow)
+    const kill: Kill = (code, reason) => {
       killError ??= new CommandError(code, `${program} ${reason}`, command, stderr.text())
       child.kill('SIGKILL')
     }
-    const overflow = (): void => kill('KIT_COMMAND_OUTPUT', `wrote more than ${maxOutputBytes} bytes and was killed`)
     const resultOf = (exitCode?: number, exitSignal?: string): CommandResult => ({
       exitCode,
       signal: exitSignal,
       stdout: stdout.text(),
       stderr: stderr.text(),
     })
-    const stdout = options.onOutputLine
-      ? passLines(child.stdout, options.onOutputLine)
-      : collectOutput(child.stdout, maxOutputBytes, overflow)
-    const stderr = collectOutput(child.stderr, maxOutputBytes, overflow)
-    const abort = (): void => kill('KIT_COMMAND_ABORTED', 'was cancelled and killed')
-    const timer = setTimeout(
-      () => kill('KIT_COMMAND_TIMEOUT', `timed out after ${timeoutMs} ms and was killed`),
-      timeoutMs,
-    )
-    signal?.addEventListener('abort', abort)
-    const cleanUp = (): void => {
-      clearTimeout(timer)
-      signal?.removeEventListener('abort', abort)
-    }
+    const cleanUp = killOnTimeoutOrAbort(kill, timeoutMs, signal)
     child.on('close', (exitCode, exitSignal) => {
       cleanUp()
       if (killError) reject(killError)
@@ -156,6 +147,23 @@ export function runCommand(
       reject(error)
     })
   })
+}
+
+/** Kills the program, and records why. `reason` follows the program's name in the error message. */
+type Kill = (code: CommandError['code'], reason: string) => void
+
+/** Calls `kill` after `timeoutMs`, or when `signal` aborts. Returns a function that cancels both. */
+function killOnTimeoutOrAbort(kill: Kill, timeoutMs: number, signal: AbortSignal | undefined): () => void {
+  const abort = (): void => kill('KIT_COMMAND_ABORTED', 'was cancelled and killed')
+  const timer = setTimeout(
+    () => kill('KIT_COMMAND_TIMEOUT', `timed out after ${timeoutMs} ms and was killed`),
+    timeoutMs,
+  )
+  signal?.addEventListener('abort', abort)
+  return () => {
+    clearTimeout(timer)
+    signal?.removeEventListener('abort', abort)
+  }
 }
 
 /** Writes the input once `after` has resolved, respecting backpressure, and then closes standard input. */
