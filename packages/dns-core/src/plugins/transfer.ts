@@ -137,7 +137,7 @@ function splitIntoMessages(records: readonly DnsRecord[]): DnsRecord[][] {
   let message: DnsRecord[] = []
   let messageBytes = 0
   for (const record of records) {
-    // `offsets: undefined` disables name compression, so this is the most space that the record can need.
+    // `nameOffsets: undefined` disables name compression, so this is the most space that the record can need.
     const recordBytes = writeRecord({ bytes: scratch, limit: scratch.length, nameOffsets: undefined }, 0, record)
     if (message.length > 0 && messageBytes + recordBytes > maxMessageBytes) {
       fullMessages.push(message)

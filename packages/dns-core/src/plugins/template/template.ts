@@ -1,55 +1,31 @@
 // The `template` plugin: answers queries whose name matches a regular expression, with records rendered from Go
-// templates. The rules are tried in order. A rule's `var` and `expr` lines (template-expressions.ts) compute variables
-// for the templates, and conditions that the query must meet. COMPAT marks behaviour that exists only to match CoreDNS.
+// templates. Each directive is one rule, and the rules are tried in order. For example:
+//
+//   template IN A example.org {
+//     match ^host-(?P<n>[0-9]+)[.]example[.]org[.]$
+//     answer "{{ .Name }} 60 IN A 192.0.2.{{ .Group.n }}"
+//     fallthrough
+//   }
+//
+// A rule's `var` lines compute variables for the templates, and its `expr` lines are conditions that the query must
+// meet. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import type { Context } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
-import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
-import { compileGoRegexp, type GoRegexp, mustCompile } from '../../go/regexp/go-regexp.ts'
-import { type CompiledGoTemplate, compileTemplate } from '../../go/template/go-template.ts'
+import type { Directive } from '../../corefile/directive.ts'
 import type { TemplateObject } from '../../go/template/go-template-values.ts'
 import { foldName, isAnyZoneAtOrBelow, longestMatchingZone, type Name } from '../../message/name.ts'
 import { type Eventually, failOutcome, next, type Outcome, replyOutcome, whenResolved } from '../../message/outcome.ts'
 import { type Query, withQuestion } from '../../message/query.ts'
 import { type DnsRecord, targetOf } from '../../message/record.ts'
-import { className, rcode, rrClass, rrType, typeName } from '../../message/record-types.ts'
+import { rcode, rrClass, rrType } from '../../message/record-types.ts'
 import { emptyReply, extendedErrorFields, type Reply } from '../../message/reply.ts'
 import { parseRecord } from '../../zone/parse-record.ts'
-import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/mnemonics.ts'
-import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlockDefault } from '../shared/zone-arguments.ts'
-import {
-  compileTemplateExpressions,
-  evaluateTemplateExpressions,
-  type TemplateExpressions,
-} from './template-expressions.ts'
-
-/** The compiled template of one `answer`, `additional` or `authority` record, and its source text. */
-interface RecordTemplate {
-  readonly text: string
-  readonly render: CompiledGoTemplate
-}
-
-/** A compiled `match` pattern and its source text. */
-interface Pattern {
-  readonly text: string
-  readonly compiled: GoRegexp
-}
-
-/** One template directive. */
-interface TemplateRule {
-  readonly class: number
-  readonly type: number
-  readonly zones: readonly Name[]
-  readonly patterns: readonly Pattern[]
-  readonly answer: readonly RecordTemplate[]
-  readonly additional: readonly RecordTemplate[]
-  readonly authority: readonly RecordTemplate[]
-  readonly rcode: number
-  readonly extendedError?: { readonly code: number; readonly text: string }
-  readonly fallthrough: readonly Name[]
-  readonly expressions: TemplateExpressions
-}
+import { fallsThrough } from '../shared/zone-arguments.ts'
+import { configureRule, type Pattern, type TemplateRule } from './template-config.ts'
+import { buildTemplateData, type Match } from './template-data.ts'
+import { evaluateTemplateExpressions } from './template-expressions.ts'
 
 const unlimited = Number.POSITIVE_INFINITY
 
@@ -87,7 +63,11 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   },
   // `validateProperty` validates the properties, so that the error messages are those of CoreDNS.
   checksItself: true,
-  configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
+  configure: (input) =>
+    input.directives.map((directive) => {
+      for (const line of directive.block ?? []) validateProperty(input, line)
+      return configureRule(input, directive)
+    }),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
     // The server may answer a repeated query from a stored response, without running the plugins. These two members
@@ -101,40 +81,6 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   }),
 })
 
-function configureRule(input: ConfigureInput, directive: Directive): TemplateRule {
-  // `input.fail` reports a problem without throwing, so an invalid value is replaced with a default below.
-  const [classText, typeText, ...zones] = directive.args
-  for (const line of directive.block ?? []) validateProperty(input, line)
-  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
-  const argumentsOf = (name: string): DirectiveToken[] => linesNamed(name).flatMap((line) => line.args)
-  const classValue = parseClassMnemonic(classText?.text ?? '')
-  if (classValue === undefined) input.fail(`invalid query class ${classText?.text}`, classText ?? directive.end)
-  else if (classText !== undefined && typeText === undefined) {
-    input.fail(`Wrong argument count or unexpected line ending after '${classText.text}'`, classText)
-  }
-  const typeValue = parseTypeMnemonic(typeText?.text ?? '')
-  // CoreDNS's message says "class" although the type is invalid.
-  if (typeValue === undefined && typeText !== undefined) input.fail(`invalid RR class ${typeText.text}`, typeText)
-  const patterns = argumentsOf('match').map((token) => compilePattern(input, token))
-  const code = argumentsOf('rcode').pop()
-  const rcodeValue = code === undefined ? rcode.NOERROR : parseRcodeMnemonic(code.text)
-  if (rcodeValue === undefined && code !== undefined) input.fail(`unknown rcode ${code.text}`, code)
-  const ederrorLine = linesNamed('ederror').pop()
-  return {
-    class: classValue ?? rrClass.IN,
-    type: typeValue ?? rrType.ANY,
-    zones: zonesOrBlockDefault(input, zones),
-    patterns: patterns.length === 0 ? [{ text: '.*', compiled: mustCompile('.*') }] : patterns,
-    answer: argumentsOf('answer').map((token) => compileRecordTemplate(input, token, 'answer')),
-    additional: argumentsOf('additional').map((token) => compileRecordTemplate(input, token, 'additional')),
-    authority: argumentsOf('authority').map((token) => compileRecordTemplate(input, token, 'authority')),
-    rcode: rcodeValue ?? rcode.NOERROR,
-    ...(ederrorLine === undefined ? {} : { extendedError: readExtendedError(input, ederrorLine) }),
-    fallthrough: linesNamed('fallthrough').flatMap((line) => fallthroughZones(line)),
-    expressions: compileTemplateExpressions(input, directive.block ?? []),
-  }
-}
-
 /** Validates a property. COMPAT: an unknown one is reported as a wrong argument count. */
 function validateProperty(input: ConfigureInput, { name, args, end }: Directive): void {
   const spec = Object.hasOwn(template.properties ?? {}, name.text) ? template.properties?.[name.text] : undefined
@@ -142,30 +88,6 @@ function validateProperty(input: ConfigureInput, { name, args, end }: Directive)
   // Report the unknown name, the first surplus argument, or the end of a line that has too few.
   const at = spec === undefined ? name : (args[spec.max] ?? end)
   input.fail(`Wrong argument count or unexpected line ending after '${at.text}'`, at)
-}
-
-function readExtendedError(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
-  const [code, text] = args
-  // The code is an unsigned 16-bit integer. A string result is the error message of Go's `ParseUint`.
-  const parsed = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
-  if (typeof parsed === 'string') input.fail(`error parsing extended DNS error code ${code?.text}, ${parsed}`, end)
-  return { code: Number(parsed), text: text?.text ?? '' }
-}
-
-function compilePattern(input: ConfigureInput, token: DirectiveToken): Pattern {
-  const { text } = token
-  const compiled = compileGoRegexp(text)
-  if (!('error' in compiled)) return { text, compiled }
-  input.fail(`could not parse regex: ${text}, ${compiled.error}`, token)
-  // The error has been reported, so the pattern is only a placeholder.
-  return { text, compiled: mustCompile('$^') }
-}
-
-function compileRecordTemplate(input: ConfigureInput, token: DirectiveToken, section: string): RecordTemplate {
-  const render = compileTemplate(token.text)
-  if (typeof render === 'function') return { text: token.text, render }
-  input.fail(`could not compile template: ${token.text}, template: ${section}:1: ${render.error}`, token)
-  return { text: token.text, render: () => '' }
 }
 
 function answerFromRules(
@@ -186,7 +108,7 @@ function answerFromRules(
     }
     const data = buildTemplateData(rule, query, zone, match, context)
     const variables = evaluateTemplateExpressions(rule.expressions, query, context.metadata, data)
-    // `failOutcome` means that an expression threw, and `unmet` that a condition is false.
+    // `'failed'` means that an expression threw, and `'unmet'` that a condition is false.
     if (variables === 'failed') return failOutcome(rcode.SERVFAIL)
     if (variables === 'unmet') {
       if (!fallsThrough(rule.fallthrough, name)) return failOutcome(rcode.SERVFAIL)
@@ -215,73 +137,12 @@ function skipsQuery(rule: TemplateRule, query: Query): boolean {
   return fallsThrough(rule.fallthrough, name) && firstMatch(rule.patterns, name) === undefined
 }
 
-interface Match {
-  readonly pattern: Pattern
-  readonly groups: readonly string[]
-}
-
 function firstMatch(patterns: readonly Pattern[], name: Name): Match | undefined {
   for (const pattern of patterns) {
     const groups = pattern.compiled.exec(name)
     if (groups) return { pattern, groups }
   }
   return undefined
-}
-
-/** Returns the value of `.` in templates. `isStructure` marks a Go struct, in which a missing field is an error. */
-function buildTemplateData(
-  rule: TemplateRule,
-  query: Query,
-  zone: Name,
-  match: Match,
-  context: Context,
-): TemplateObject {
-  const { groups, pattern } = match
-  const numbered = Object.fromEntries(groups.map((text, i) => [String(i), text]))
-  const named = Object.fromEntries(
-    Object.entries(pattern.compiled.namedGroups).map(([key, i]) => [key, groups[i] ?? '']),
-  )
-  const question = { isStructure: true, Name: query.name, Qtype: query.type, Qclass: query.class }
-  return {
-    isStructure: true,
-    Name: foldName(query.name),
-    Zone: zone,
-    Type: mnemonicOrEmpty(typeName(query.type === rrType.ANY ? rule.type : query.type)),
-    Class: mnemonicOrEmpty(className(query.class === rrClass.ANY ? rule.class : query.class)),
-    Match: groups,
-    Group: { ...numbered, ...named },
-    Remote: query.client.address,
-    Question: question,
-    Regex: match.pattern.text,
-    Message: messageData(query, question),
-    Meta: (label) => context.metadata.get(String(label))?.() ?? '',
-  }
-}
-
-/** COMPAT: a type or class without a name is rendered as an empty string. */
-function mnemonicOrEmpty(name: string): string {
-  return /^(?:TYPE|CLASS)[0-9]/.test(name) ? '' : name
-}
-
-/** Returns the value of `.Message`: the fields of the query message that templates are likely to use. */
-function messageData(query: Query, question: TemplateObject): TemplateObject {
-  return {
-    isStructure: true,
-    Id: query.id,
-    Response: false,
-    Opcode: query.opcode,
-    Authoritative: false,
-    Truncated: false,
-    RecursionDesired: query.recursionDesired,
-    RecursionAvailable: false,
-    Zero: false,
-    AuthenticatedData: query.authenticData,
-    CheckingDisabled: query.checkingDisabled,
-    Rcode: 0,
-    Question: [question],
-    Answer: [],
-    Ns: [],
-  }
 }
 
 type TemplateFailure = 'coredns_template_template_failures_total' | 'coredns_template_rr_failures_total'
