@@ -11,10 +11,10 @@ import type { Name } from '../message/name.ts'
 import { type Eventually, type Outcome, whenResolved } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { targetOf } from '../message/record.ts'
-import { rcode, rcodeName, rrType, typeName } from '../message/record-types.ts'
-import type { Reply } from '../message/reply.ts'
-import { printRecord } from '../zone/print-record.ts'
-import type { Answer, Listener } from './dns-server.ts'
+import { rcode, rcodeName, rrType } from '../message/record-types.ts'
+import type { Answer } from './answer-query.ts'
+import type { Listener } from './dns-server.ts'
+import { answerText, forwardedText, outcomeText, questionText } from './explain-text.ts'
 
 /** How a query was handled: each plugin that ran, and the result. */
 export interface QueryExplanation extends Explanation {
@@ -41,11 +41,14 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
   readonly steps: PendingStep[]
 }
 
-/**
- * The steps that ended in SERVFAIL. Each maps to the upstreams that it could not reach, or to `undefined` if it failed
- * for another reason. This is not stored in the steps, because those are returned to the caller.
- */
-type FailedSteps = Map<PendingStep, readonly string[] | undefined>
+/** Why a step ended in SERVFAIL. */
+interface StepFailure {
+  /** The upstreams that it could not reach, or `undefined` if it failed for another reason. */
+  readonly unreachedUpstreams: readonly string[] | undefined
+}
+
+/** The steps that ended in SERVFAIL. This is not stored in the steps, because those are returned to the caller. */
+type FailedSteps = Map<PendingStep, StepFailure>
 
 /** What has been observed of one query. `root` is the step of the server block, which contains those of its plugins. */
 interface Trace {
@@ -79,7 +82,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
     const upstreams = isServerFailure(answer) ? nestedUnreachedUpstreams(root, trace.failedSteps) : undefined
     const why = reasonOf(trace, answer)
-    const openAlias = unresolvedCnameTarget(query, answer)
+    const cnameTarget = unresolvedCnameTarget(query, answer)
     return {
       ...root,
       where: zone === undefined ? root.where : blockName(listener, zone),
@@ -87,7 +90,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       ...(why === undefined ? {} : { why }),
       outcome: upstreams === undefined ? classifyAnswer(answer) : 'forwarded',
       ...(zone === undefined ? {} : { zone }),
-      ...(openAlias === undefined ? {} : { openAlias }),
+      ...(cnameTarget === undefined ? {} : { openAlias: cnameTarget }),
     }
   })
 }
@@ -111,9 +114,11 @@ function createTraceObserver(trace: Trace, query: Query): ChainObserver {
       if (step === undefined) return
       step.result = stepResultOf(outcome)
       // A plugin that only passes on the SERVFAIL of a plugin that it called inherits that plugin's upstreams.
-      if (isServerFailure(outcome))
-        failedSteps.set(step, unreachedUpstreamsOf(outcome) ?? nestedUnreachedUpstreams(step, failedSteps))
-      const upstreams = failedSteps.get(step)
+      if (isServerFailure(outcome)) {
+        const unreachedUpstreams = unreachedUpstreamsOf(outcome) ?? nestedUnreachedUpstreams(step, failedSteps)
+        failedSteps.set(step, { unreachedUpstreams })
+      }
+      const upstreams = failedSteps.get(step)?.unreachedUpstreams
       step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)
     },
     abort(cause) {
@@ -151,11 +156,7 @@ function unreachedUpstreamsOf(outcome: Outcome): readonly string[] | undefined {
 /** Returns the upstreams that the last failed step inside a step could not reach. */
 function nestedUnreachedUpstreams({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
   const last = steps.findLast((step) => failedSteps.has(step))
-  return last === undefined ? undefined : failedSteps.get(last)
-}
-
-function forwardedText(upstreams: readonly string[]): string {
-  return `forwarded to ${upstreams.join(' or ')}, the response is not known offline`
+  return last === undefined ? undefined : failedSteps.get(last)?.unreachedUpstreams
 }
 
 function unresolvedCnameTarget({ type }: Query, answer: Answer): string | undefined {
@@ -164,6 +165,7 @@ function unresolvedCnameTarget({ type }: Query, answer: Answer): string | undefi
   return last?.type === rrType.CNAME ? targetOf(last) : undefined
 }
 
+/** Returns the summary word of an explanation. Its field is named `outcome`, but is not a plugin's `Outcome`. */
 function classifyAnswer(answer: Answer): QueryExplanation['outcome'] {
   if (answer.kind === 'stream') return 'transfer'
   if (answer.kind === 'none') return 'no reply'
@@ -171,44 +173,7 @@ function classifyAnswer(answer: Answer): QueryExplanation['outcome'] {
   return answer.reply.answer.length > 0 ? 'records' : 'no records'
 }
 
-function questionText(query: Query): string {
-  return `${typeName(query.type)} ${query.name}`
-}
-
-function answerText(answer: Answer): string {
-  switch (answer.kind) {
-    case 'none':
-      return 'no reply'
-    case 'stream':
-      return `${answer.replies.reduce((sum, reply) => sum + reply.answer.length, 0)} records in ${answer.replies.length} messages`
-    case 'reply':
-      return replyText(answer.reply)
-  }
-}
-
 function stepResultOf(outcome: Outcome): string {
   if (outcome.kind === 'reply') return rcodeName(outcome.reply.rcode)
   return outcome.kind === 'fail' ? rcodeName(outcome.rcode) : outcome.kind
-}
-
-function outcomeText(outcome: Outcome): string {
-  switch (outcome.kind) {
-    case 'next':
-      return 'passes the query on'
-    case 'drop':
-      return 'drops the query'
-    case 'fail':
-      return `${rcodeName(outcome.rcode)}${outcome.error === undefined ? '' : `: ${outcome.error}`}`
-    case 'stream':
-      return `sends ${outcome.replies.length} messages`
-    case 'reply':
-      return replyText(outcome.reply)
-  }
-}
-
-function replyText(reply: Reply): string {
-  const records = reply.answer.map((record) => printRecord(record))
-  const code = rcodeName(reply.rcode)
-  if (records.length > 0) return `${code}, ${records.join(' | ')}`
-  return reply.rcode === rcode.NOERROR ? 'NODATA (the name exists, the type has no records)' : code
 }

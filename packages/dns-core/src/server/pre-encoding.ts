@@ -2,9 +2,8 @@
 // resent; see hot/. Such a response bypasses the plugin chain, so every plugin that runs before the answering one must
 // allow that.
 //
-// Each exported function returns one field of the block's `ServerFacts`, or `{}` if pre-encoding is not possible: `hot`
-// for the replies of the kubernetes plugin, `searched` for the queries that `autopath` generates, and `cached` for the
-// replies of the cache. In each, `skipped` combines the plugins that are bypassed.
+// Each exported function returns an object that dns-server.ts spreads into the block's `ServerFacts`, the information
+// about the block that accompanies each query. The object has one field, or none if pre-encoding is not possible.
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -13,7 +12,7 @@ import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
 /**
- * Returns what the server needs to pre-encode the kubernetes plugin's replies, or `{}` if that is not possible.
+ * Returns, as the field `hot`, what the server needs to pre-encode the kubernetes plugin's replies.
  * `plugins` are the block's plugins in chain order, and `blockZones` are the zones of all blocks of the listener.
  */
 export function kubernetesPreEncoding(
@@ -29,15 +28,22 @@ export function kubernetesPreEncoding(
   const { options } = kubernetesPlugin.config
   const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
   if (zones.length === 0) return {}
-  const skipped = combineBypassedPlugins(bypassed, blockZones)
+  const combined = combineBypassedPlugins(bypassed, blockZones)
   return {
-    hot: { index: kubernetesPlugin.index, options, isShuffled: hasLoadbalance(bypassed), nowMs, zones, skipped },
+    hot: {
+      index: kubernetesPlugin.index,
+      options,
+      isShuffled: hasLoadbalance(bypassed),
+      nowMs,
+      zones,
+      skipped: combined,
+    },
   }
 }
 
 /**
- * Like `kubernetesPreEncoding`, but considers only the plugins after `autopath`. `autopath` and the cache use the
- * result to recognize which names formed from a client's DNS search list cannot exist.
+ * Returns, as the field `searched`, the result of `kubernetesPreEncoding` for the plugins after `autopath`. `autopath`
+ * and the cache use it to recognize which names formed from a client's DNS search list cannot exist.
  */
 export function autopathPreEncoding(
   plugins: readonly NamedPlugin[],
@@ -50,7 +56,7 @@ export function autopathPreEncoding(
   return preEncoding === undefined ? {} : { searched: preEncoding }
 }
 
-/** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
+/** Returns, as the field `cached`, the conditions for pre-encoding the cache's replies. */
 export function cachePreEncoding(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
@@ -90,8 +96,10 @@ function hasLoadbalance(bypassed: readonly NamedPlugin[]): boolean {
 }
 
 /**
- * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin. A
- * missing `ignores` counts as true, because that plugin is transparent. A missing `treatsAlike` counts as false.
+ * Combines the bypassed plugins into one. Two of its methods return true only if they do for every plugin:
+ * - `ignores(query)`: the query passes through unchanged. A plugin without this method is transparent, so it agrees.
+ * - `treatsAlike(suffix)`: all names below `suffix` are handled the same way, so that one stored NXDOMAIN may answer
+ *   them all. A plugin without this method disagrees.
  */
 function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = bypassed.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
@@ -102,8 +110,7 @@ function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: re
       for (const { plugin } of bypassed) plugin.onChange?.(listener)
     },
     ignores: (query) => bypassed.every(({ plugin }) => plugin.ignores?.(query) ?? true),
-    // `treatsAlike` reports whether all names below `suffix` are handled the same way, so that one NXDOMAIN may cover
-    // them. They are not if another server block serves some of them.
+    // The names are not handled the same way if another server block serves some of them.
     treatsAlike: (suffix) =>
       !isAnyZoneAtOrBelow(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {

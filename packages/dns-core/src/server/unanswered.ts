@@ -40,7 +40,7 @@ export function findRecordlessCandidates(
   const services = changedObjects(previous?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(previous?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
   const gone = new Set([...services.removed, ...slices.removed])
-  // A changed object is in both `gone` and `added`, so it is examined again.
+  // A changed object is in both `removed` and `added`, so it is examined again.
   const unchanged = <T extends KubeObject>(earlier: readonly T[] = []): T[] => earlier.filter((item) => !gone.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
     !isAddress(spec?.clusterIP ?? '') || isMissingOrInvalid(spec?.clusterIPs)

@@ -55,10 +55,11 @@ function addressesOf(name: string, objects: readonly KubeObject[]): readonly str
     pods = [],
   } = resolveConnectionEnd(name, { objects, snapshot: snapshotOf(manifestObjects(objects)) })
   if (pods.length > 0) return pods.flatMap(({ status }) => status?.podIPs ?? []).flatMap(({ ip }) => ip ?? [])
-  // `text` is the resolved name, such as `service/shop/api:80`.
+  // `expandedText` is the resolved name, such as `service/shop/api:80`.
   const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(expandedText) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
-  // Unless the Service is headless, `parseConnectionEnd` finds the object's primary IP. `clusterIPs` adds a second IP family.
+  // Unless the Service is headless, `parseConnectionEnd` finds the object's primary IP. `clusterIPs` adds the address
+  // of a second IP family.
   if (clusterIP !== 'None') return [...new Set([parseConnectionEnd(expandedText, snapshot).ip.text, ...clusterIPs])]
   return [...snapshot.endpointSlices]
     .filter(({ metadata }) => metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === service)

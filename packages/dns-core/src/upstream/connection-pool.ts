@@ -6,7 +6,10 @@
 //
 // An "exchange" is one query and the wait for its response. It takes an idle connection or dials a new one. If the
 // limits allow neither, it waits in a queue. By default, one timeout covers the whole exchange. If the caller limits
-// concurrent handshakes (`maxHandshakes`), the queue, the handshake and the response each have their own timeout.
+// concurrent handshakes (`maxHandshakes`), the exchange's timer restarts for each of these phases:
+// 1. The wait in the queue, limited by the exchange's `timeoutMs`.
+// 2. The handshake of a new connection, limited by the option `handshakeTimeoutMs` if that is set, else by `timeoutMs`.
+// 3. The wait for the response, limited by `timeoutMs`.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
@@ -166,6 +169,7 @@ export class ConnectionPool {
       connection.exchange = exchange
       connection.lastUsedMs = this.ports.nowMs()
       exchange.connection = connection
+      // The handshake phase begins.
       if (this.handshaking.has(connection)) this.restartTimer(exchange, this.options.handshakeTimeoutMs)
       connection.socket.send(message)
     } catch (cause) {
@@ -179,7 +183,8 @@ export class ConnectionPool {
       if (!this.hasCapacity()) return
       this.queued.delete(exchange)
       // The time spent in the queue does not count against the handshake or the response.
-      if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
+      const hasPhaseTimeouts = this.ports.maxHandshakes !== undefined
+      if (hasPhaseTimeouts) this.restartTimer(exchange)
       this.start(exchange)
     }
   }
@@ -206,6 +211,7 @@ export class ConnectionPool {
       onError: (cause) => this.fail(connection, cause),
       onConnected: () => {
         this.handshaking.delete(connection)
+        // The response phase begins.
         this.restartTimer(connection.exchange)
         this.startQueued()
       },
