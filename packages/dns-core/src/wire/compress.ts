@@ -13,6 +13,11 @@ const pointerOffsetLimit = 16384
 const dotCode = 46
 const backslashCode = 92
 
+/** Writes an absolute name in full, and returns the offset after it, or -1 if it is invalid or does not fit. */
+export function writeUncompressedName(bytes: Uint8Array, start: number, name: string): number {
+  return writeName(bytes, start, bytes.length, name, undefined, false)
+}
+
 /**
  * Writes an absolute name and returns the offset after it. Returns -1 if it would exceed `limit`, or a label is empty
  * or too long.

@@ -74,7 +74,7 @@ function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arriv
   const question = message?.questions[0]
   if (!message || !question) return rejectWithQuestion(bytes)
   const { edns } = message
-  // The uncompressed size, for logs and metrics. `estimateQuerySizeBytes` counts the header, the question and any OPT record.
+  // The uncompressed size, for logs and metrics. The estimate covers the header, the question and any OPT record.
   const sizeBytes =
     estimateQuerySizeBytes(edns === undefined ? question : { name: question.name, edns }) +
     uncompressedRecordsSize(message)

@@ -2,7 +2,7 @@
 
 import { estimateQuerySizeBytes, type Query } from '../message/query.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
-import { writeName } from './compress.ts'
+import { writeUncompressedName } from './compress.ts'
 import { writeOpt } from './edns.ts'
 import {
   additionalCountOffset,
@@ -41,8 +41,7 @@ export function borrowEncodedQuery(query: Parameters<typeof encodeQuery>[0]): Ui
     (query.recursionDesired ? rdFlag : 0) | (query.authenticData ? adFlag : 0) | (query.checkingDisabled ? cdFlag : 0)
   writeUint16(bytes, flagsOffset, (query.opcode << opcodeShift) | queryFlags)
   writeUint16(bytes, questionCountOffset, 1)
-  // The last two arguments disable name compression.
-  let at = writeName(bytes, headerBytes, bytes.length, query.name, undefined, false)
+  let at = writeUncompressedName(bytes, headerBytes, query.name)
   if (at < 0) throw new Error(`expected a name that fits on the wire, got ${query.name}`)
   writeUint16(bytes, at, query.type)
   writeUint16(bytes, at + 2, query.class)

@@ -3,6 +3,7 @@
 // compressed, and whole records are written in section order until the next would not fit.
 
 import { maxReplyBytesOf, type Query } from '../message/query.ts'
+import type { DnsRecord } from '../message/record.ts'
 import type { EncodedRecords, Reply } from '../message/reply.ts'
 import type { NameOffsets } from './compress.ts'
 import { writeName } from './compress.ts'
@@ -64,7 +65,7 @@ export function borrowEncodedReply(
 ): Uint8Array {
   const { length } =
     form === 'compressed'
-      ? writeSections(query, withDecodedRecords(reply), maxReplyBytesOf(query), new Map())
+      ? writeSections(query, withDecodedRecords(reply), maxReplyBytesOf(query), 'compressed')
       : writeReply(query, reply)
   return scratch.subarray(0, length)
 }
@@ -94,12 +95,12 @@ function writeReply(query: Query, reply: Reply): WrittenMessage {
   if (reply.encoded !== undefined) {
     return writeRelayedReply(query, reply, reply.encoded, limit) ?? writeReply(query, withDecodedRecords(reply))
   }
-  const uncompressed = writeSections(query, reply, scratch.length, undefined)
+  const uncompressed = writeSections(query, reply, scratch.length, 'uncompressed')
   const family = query.client.address.includes(':') ? 6 : 4
   const fits = !uncompressed.truncated && uncompressed.length <= limit
   const wouldFragment = query.transport === 'udp' && uncompressed.length > fragmentThresholdBytes[family]
   if (fits && !wouldFragment) return uncompressed
-  return writeSections(query, reply, limit, new Map())
+  return writeSections(query, reply, limit, 'compressed')
 }
 
 /**
@@ -125,16 +126,15 @@ function writeRelayedReply(
   return { length, answersWritten, authoritiesWritten, additionalsWritten: 0, truncated: false }
 }
 
-/**
- * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. To compress
- * names, pass an empty map as `nameOffsets`, in which the positions of the written names are then collected.
- */
+/** Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. */
 function writeSections(
   query: Query,
   reply: Reply,
   limit: number,
-  nameOffsets: NameOffsets | undefined,
+  names: 'compressed' | 'uncompressed',
 ): WrittenMessage {
+  // For compression, the offsets of the names written so far are collected, so that later names can point to them.
+  const nameOffsets: NameOffsets | undefined = names === 'compressed' ? new Map() : undefined
   const opt = negotiateOpt(query, reply)
   const budget = limit - optLength(opt)
   let at = headerBytes
@@ -147,32 +147,31 @@ function writeSections(
     at += typeAndClassBytes
   }
   const target = { bytes: scratch, limit: budget, nameOffsets }
-  const counts = [0, 0, 0]
-  let isFull = at >= budget
-  for (let section = 0; section < 3; section++) {
-    for (const record of recordsOfSection(reply, section)) {
-      if (isFull) break
-      const end = writeRecord(target, at, record)
-      if (end < 0) isFull = true
-      else {
-        at = end
-        counts[section] = (counts[section] ?? 0) + 1
-      }
-    }
-  }
-  const [answersWritten = 0, authoritiesWritten = 0, additionalsWritten = 0] = counts
   const totalRecords = reply.answer.length + reply.authority.length + reply.additional.length
-  const hasDroppedRecords = answersWritten + authoritiesWritten + additionalsWritten < totalRecords
+  const hasRoomForRecords = at < budget
+  let recordsWritten = 0
+  while (hasRoomForRecords && recordsWritten < totalRecords) {
+    const end = writeRecord(target, at, recordAt(reply, recordsWritten))
+    if (end < 0) break
+    at = end
+    recordsWritten++
+  }
+  const answersWritten = Math.min(recordsWritten, reply.answer.length)
+  const authoritiesWritten = Math.min(recordsWritten - answersWritten, reply.authority.length)
+  const additionalsWritten = recordsWritten - answersWritten - authoritiesWritten
+  const hasDroppedRecords = recordsWritten < totalRecords
   if (opt !== undefined) at = writeOpt(scratch, at, opt)
   const additionalCount = additionalsWritten + (opt === undefined ? 0 : 1)
   writeHeader(query, reply, reply.truncated || hasDroppedRecords, [answersWritten, authoritiesWritten, additionalCount])
   return { length: at, answersWritten, authoritiesWritten, additionalsWritten, truncated: hasDroppedRecords }
 }
 
-/** Returns the answer (0), authority (1) or additional (2) section. */
-function recordsOfSection(reply: Reply, section: number): Reply['answer'] {
-  if (section === 0) return reply.answer
-  return section === 1 ? reply.authority : reply.additional
+/** Returns the record at `index`, counting through the answer, authority and additional sections. It must exist. */
+function recordAt({ answer, authority, additional }: Reply, index: number): DnsRecord {
+  if (index < answer.length) return answer[index] as DnsRecord
+  const indexAfterAnswer = index - answer.length
+  if (indexAfterAnswer < authority.length) return authority[indexAfterAnswer] as DnsRecord
+  return additional[indexAfterAnswer - authority.length] as DnsRecord
 }
 
 /** Writes the header into `scratch`. `counts` are the numbers of answer, authority and additional records. */

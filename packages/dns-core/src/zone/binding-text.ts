@@ -1,14 +1,15 @@
-// Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record.ts and print-record.ts (RFC 9460 §2,
-// and RFC 9461 for `dohpath`). The text is `PRIORITY TARGET [KEY=VALUE...]`, such as `1 . alpn="h2,h3" port=443`.
+// Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record-data.ts and print-record.ts
+// (RFC 9460 §2, and RFC 9461 for `dohpath`). The text is `PRIORITY TARGET [KEY=VALUE...]`, such as
+// `1 . alpn="h2,h3" port=443`.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseGoIp } from '../kube/go-ip.ts'
 import type { Name } from '../message/name.ts'
 import { readIpv4, readIpv6, writeIpv4, writeIpv6 } from '../wire/address-bytes.ts'
 import { Buffer } from '../wire/buffer.ts'
-import { writeName } from '../wire/compress.ts'
+import { writeUncompressedName } from '../wire/compress.ts'
 import { readName, readUint16 } from '../wire/reader.ts'
-import { escapeText, unescapeText } from './split-zone-text.ts'
+import { escapeText, unescapeText } from './zone-escapes.ts'
 
 /** The parameter names, indexed by key number. Other keys are written as `keyNNNNN`. */
 const parameterNames = [
@@ -43,11 +44,11 @@ export function parseSvcbText(
     if (bytes === undefined || parameters.has(key)) return undefined
     parameters.set(key, bytes)
   }
-  // The buffer has room for the 2-byte priority and the longest target name, which is written uncompressed.
+  // The buffer has room for the 2-byte priority and the longest target name.
   const priorityAndTarget = new Uint8Array(258)
   priorityAndTarget[0] = Number(priority) >> 8
   priorityAndTarget[1] = Number(priority) & 255
-  const end = writeName(priorityAndTarget, 2, priorityAndTarget.length, target, undefined, false)
+  const end = writeUncompressedName(priorityAndTarget, 2, target)
   // The wire format requires parameters in ascending order of their keys.
   const sortedParameters = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([

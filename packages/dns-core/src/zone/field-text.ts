@@ -1,13 +1,13 @@
-// Parses and prints the zone-file text of record types whose data is a simple sequence of fields, for parse-record.ts
-// and print-record.ts. The `layouts` table describes each type (RFC 1183, 2163, 2230, 4398, 4701, 5155, 6742, 7043,
-// 7553, 7929).
+// Parses and prints the zone-file text of record types whose data is a simple sequence of fields, for
+// parse-record-data.ts and print-record.ts. The `layouts` table describes each type (RFC 1183, 2163, 2230, 4398, 4701,
+// 5155, 6742, 7043, 7553, 7929).
 
 import type { Name } from '../message/name.ts'
 import { rrType, typeNumber } from '../message/record-types.ts'
 import { Buffer } from '../wire/buffer.ts'
-import { writeName } from '../wire/compress.ts'
+import { writeUncompressedName } from '../wire/compress.ts'
 import { readName } from '../wire/reader.ts'
-import { escapeText, unescapeText } from './split-zone-text.ts'
+import { escapeText, unescapeText } from './zone-escapes.ts'
 
 /**
  * The kind of a field:
@@ -83,8 +83,8 @@ function encodeField(
       const name = toAbsolute(token)
       if (name === undefined) return undefined
       const bytes = new Uint8Array(256)
-      // `writeName` returns the end offset. Its last two arguments disable name compression.
-      return bytes.subarray(0, writeName(bytes, 0, bytes.length, name, undefined, false))
+      const end = writeUncompressedName(bytes, 0, name)
+      return bytes.subarray(0, end)
     }
     case 'base64':
       return token.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(token) ? Buffer.from(token, 'base64') : undefined

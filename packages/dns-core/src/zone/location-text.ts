@@ -1,4 +1,4 @@
-// Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record.ts and print-record.ts.
+// Parses and prints the zone-file text of LOC records (RFC 1876), for parse-record-data.ts and print-record.ts.
 //
 // The text is `LATITUDE LONGITUDE ALTITUDE [SIZE [HORIZONTAL_PRECISION [VERTICAL_PRECISION]]]`, such as
 // `52 22 23.000 N 4 53 32.000 E -2m 1m`. The data has 16 bytes: the version (0), one byte each for the size and the two

@@ -6,7 +6,7 @@ import { printSvcbText } from './binding-text.ts'
 import { printFieldSequenceText } from './field-text.ts'
 import { printLocationText } from './location-text.ts'
 import { printRareRecordText } from './rare-text.ts'
-import { escapeText } from './split-zone-text.ts'
+import { escapeText } from './zone-escapes.ts'
 
 /** Prints a record as a line of a zone file, such as `tea.shop.svc.cluster.local. 5 IN A 10.96.4.4`. */
 export function printRecord(record: DnsRecord, separator = ' '): string {
@@ -56,8 +56,8 @@ function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
     case rrType.LOC:
       return printLocationText(bytes)
     default:
-      // `printFieldSequenceText` handles types whose data is a simple sequence of fields. `printRareRecordText` handles others, such
-      // as the DNSSEC types, TLSA and CAA.
+      // The first function handles types whose data is a simple sequence of fields. The second handles others, such as
+      // the DNSSEC types, TLSA and CAA.
       return printFieldSequenceText(type, bytes) ?? printRareRecordText(type, bytes)
   }
 }

@@ -17,7 +17,7 @@ export interface ZoneData {
   readonly recordsByOwner: ReadonlyMap<Name, readonly DnsRecord[]>
   /** The lower-case names that exist, including empty non-terminals. */
   readonly existingNames: ReadonlySet<Name>
-  /** The owner names of `records` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
+  /** The keys of `recordsByOwner` in canonical order (RFC 4034 §6.1), for NSEC proofs that a name does not exist. */
   readonly sortedOwners: readonly Name[]
 }
 
@@ -61,8 +61,8 @@ function buildZoneData(origin: Name, soa: DnsRecord, list: readonly DnsRecord[])
   for (const record of list) {
     const name = foldName(record.name)
     const covered = coveredType(record)
-    // COMPAT: as in CoreDNS plugin/file, the apex's SOA and NS records stay out of `records`, so an apex without other
-    // records has no entry there. The SOA record is already in `soa`.
+    // COMPAT: as in CoreDNS plugin/file, the apex's SOA and NS records stay out of `recordsByOwner`, so an apex without
+    // other records has no entry there. The SOA record is already in `soa`.
     if (record.type === rrType.SOA) continue
     if (covered === rrType.SOA) soaSignatures.push(record)
     else if (name === origin && record.type === rrType.NS) apexNs.push(record)

@@ -2,18 +2,26 @@
 // plugin/file/lookup.go). If the DO bit is set, the RRSIG and NSEC records of a pre-signed zone are included (RFC 4035
 // §3.1). Zones are never signed here.
 //
-// The parsed zone is a `ZoneData`. Its `origin` is the name of the apex. `records` holds the records by owner name,
-// except for the apex's SOA and NS records. `existingNames` is the set of those owner names and of the empty non-terminals,
-// which are names without records of their own that have names below them.
-// `isUnder(parent, name)` is true for `parent` and the names below it, and `foldName` converts a name to lower case.
+// `zone.origin` is the name of the apex. `zone.recordsByOwner` has all records except the apex's SOA and NS records.
+// `zone.existingNames` also has the empty non-terminals: names without records of their own that have names below them.
 
 import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
 import { type Eventually, whenResolved } from '../message/outcome.ts'
 import { type DnsRecord, nameRecord, targetOf } from '../message/record.ts'
 import { rcode, rrType } from '../message/record-types.ts'
 import type { Reply } from '../message/reply.ts'
-import { readName } from '../wire/reader.ts'
-import { ownerAtOrBefore, recordsOf, signaturesOf, type ZoneData } from './zone-data.ts'
+import { recordsOf, signaturesOf, type ZoneData } from './zone-data.ts'
+import {
+  apexNsRecords,
+  apexSoaRecords,
+  buildAdditionalSection,
+  dnssecRecords,
+  glueOf,
+  nsecCovering,
+  nxdomainProof,
+  recordsWithSignatures,
+  type ZoneQuery,
+} from './zone-sections.ts'
 
 /** The kind of result of a lookup. */
 export type ZoneResultKind = 'success' | 'nodata' | 'nxdomain' | 'delegation' | 'servfail'
@@ -26,23 +34,16 @@ export interface ZoneResult {
   readonly additional: readonly DnsRecord[]
 }
 
-/** The zone, query type and DO bit of a lookup. */
-export interface ZoneQuery {
-  readonly zone: ZoneData
-  readonly type: number
-  readonly dnssecOk: boolean
-  /** Resolves a CNAME target as a new query through all of the server's plugins. Gives `undefined` if it is dropped. */
-  readonly lookupViaServer: (name: Name) => Eventually<Reply | undefined>
-}
-
 const servfailResult: ZoneResult = { kind: 'servfail', answer: [], authority: [], additional: [] }
 
 /** Looks up a name, which must be in lower case and inside the zone. */
 export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneResult> {
   const { zone, type } = query
   if (name === zone.origin) {
-    if (type === rrType.SOA) return result('success', apexSoaRecords(query), apexNsRecords(query))
-    if (type === rrType.NS) return result('success', apexNsRecords(query), [], glueOf(query, zone.apexNs))
+    if (type === rrType.SOA)
+      return { kind: 'success', answer: apexSoaRecords(query), authority: apexNsRecords(query), additional: [] }
+    if (type === rrType.NS)
+      return { kind: 'success', answer: apexNsRecords(query), authority: [], additional: glueOf(query, zone.apexNs) }
   }
   // Going down from the apex, a DNAME or a delegation takes precedence over all names below it.
   for (const ancestor of ownersDownTo(zone, name)) {
@@ -57,12 +58,23 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
   const wildcard = `*.${closestEncloser(zone, name)}`
   if (zone.recordsByOwner.has(wildcard)) return answerFromOwner(query, name, wildcard)
   // The wildcard is itself an empty non-terminal, so it matches but has no records.
-  if (zone.existingNames.has(wildcard)) return result('nodata', [], apexSoaRecords(query))
+  if (zone.existingNames.has(wildcard))
+    return { kind: 'nodata', answer: [], authority: apexSoaRecords(query), additional: [] }
   // COMPAT: an empty non-terminal gives an empty `success` rather than `nodata`. The response is the same, but the
   // Corefile's `fallthrough` option passes only the former to the next plugin.
   if (zone.existingNames.has(name))
-    return result('success', [], [...apexSoaRecords(query), ...nsecCovering(query, name)])
-  return result('nxdomain', [], [...apexSoaRecords(query), ...nxdomainProof(query, name)])
+    return {
+      kind: 'success',
+      answer: [],
+      authority: [...apexSoaRecords(query), ...nsecCovering(query, name)],
+      additional: [],
+    }
+  return {
+    kind: 'nxdomain',
+    answer: [],
+    authority: [...apexSoaRecords(query), ...nxdomainProof(query, name)],
+    additional: [],
+  }
 }
 
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
@@ -76,16 +88,21 @@ function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<
   // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
   const matchingRecords = withQueryName(recordsOf(zone, owner, type))
   if (matchingRecords.length === 0)
-    return result('nodata', [], [...apexSoaRecords(query), ...dnssecRecords(query, owner, rrType.NSEC)])
+    return {
+      kind: 'nodata',
+      answer: [],
+      authority: [...apexSoaRecords(query), ...dnssecRecords(query, owner, rrType.NSEC)],
+      additional: [],
+    }
   const signatures = query.dnssecOk ? withQueryName(signaturesOf(zone, owner, type)) : []
   // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
   const denial = owner === name ? [] : nsecCovering(query, name)
-  return result(
-    'success',
-    [...matchingRecords, ...signatures],
-    [...apexNsRecords(query), ...denial],
-    buildAdditionalSection(query, matchingRecords),
-  )
+  return {
+    kind: 'success',
+    answer: [...matchingRecords, ...signatures],
+    authority: [...apexNsRecords(query), ...denial],
+    additional: buildAdditionalSection(query, matchingRecords),
+  }
 }
 
 const maxCnameSteps = 9
@@ -102,8 +119,8 @@ function followCname(query: ZoneQuery, owner: Name, cname: DnsRecord): Eventuall
     const foldedTarget = foldName(target)
     const referral = referralFor(query, foldedTarget)
     if (referral !== undefined) return { ...referral, answer }
-    // The apex's SOA and NS records are not in `records`, so `lookupViaServer` also resolves the target if they might be the
-    // answer: for any NS query, and for a SOA query whose target is the apex.
+    // The apex's SOA and NS records are not in `recordsByOwner`, so `lookupViaServer` also resolves the target if they
+    // might be the answer: for any NS query, and for a SOA query whose target is the apex.
     const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && foldedTarget === zone.origin)
     if (!zone.recordsByOwner.has(foldedTarget) || mayNeedApexRecords) return resolveViaServer(query, answer, target)
     const nextCnames = recordsOf(zone, foldedTarget, rrType.CNAME)
@@ -116,7 +133,7 @@ function followCname(query: ZoneQuery, owner: Name, cname: DnsRecord): Eventuall
     answer.push(...recordsWithSignatures(query, foldedTarget, rrType.CNAME))
     target = (nextCnames[0] && targetOf(nextCnames[0])) ?? '.'
   }
-  return result('success', answer, apexNsRecords(query), buildAdditionalSection(query, answer))
+  return { kind: 'success', answer, authority: apexNsRecords(query), additional: buildAdditionalSection(query, answer) }
 }
 
 /** Completes a CNAME chain by resolving its last target through the whole server. */
@@ -144,7 +161,8 @@ function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord
   if (foldName(cnameTarget) === name) return servfailResult
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
   const dnameRecords = [dname, ...(query.dnssecOk ? signaturesOf(query.zone, owner, rrType.DNAME) : [])]
-  if (query.type === rrType.CNAME) return result('success', [...dnameRecords, cname], apexNsRecords(query))
+  if (query.type === rrType.CNAME)
+    return { kind: 'success', answer: [...dnameRecords, cname], authority: apexNsRecords(query), additional: [] }
   return whenResolved(followCname(query, owner, cname), (cnameResult) => ({
     ...cnameResult,
     answer: [...dnameRecords, ...cnameResult.answer],
@@ -189,90 +207,4 @@ function closestEncloser(zone: ZoneData, name: Name): Name {
   while (!zone.existingNames.has(ancestor) && labelsOf(ancestor).length > labelsOf(zone.origin).length)
     ancestor = parentName(ancestor)
   return ancestor
-}
-
-/** Returns the records with this owner and type, plus their signatures if DO is set. */
-function recordsWithSignatures(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
-  if (!query.dnssecOk) return recordsOf(query.zone, owner, type)
-  return [...recordsOf(query.zone, owner, type), ...signaturesOf(query.zone, owner, type)]
-}
-
-/** Like `recordsWithSignatures`, for NSEC and DS records, which are included only if DO is set. */
-function dnssecRecords(query: ZoneQuery, owner: Name, type: number): readonly DnsRecord[] {
-  return query.dnssecOk ? recordsWithSignatures(query, owner, type) : []
-}
-
-/** Returns the NSEC record that proves that a name does not exist, if DO is set. */
-function nsecCovering(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const precedingOwner = query.dnssecOk ? ownerAtOrBefore(query.zone, name) : undefined
-  return precedingOwner === undefined ? [] : recordsWithSignatures(query, precedingOwner, rrType.NSEC)
-}
-
-/** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
-function nxdomainProof(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const precedingOwner = ownerAtOrBefore(query.zone, name)
-  if (!query.dnssecOk || precedingOwner === undefined) return []
-  const enclosingOwner = ownerAtOrAbove(query.zone, name)
-  const beforeWildcard = enclosingOwner === undefined ? undefined : ownerAtOrBefore(query.zone, `*.${enclosingOwner}`)
-  // One NSEC record may prove both.
-  const needsSecondProof = beforeWildcard !== undefined && beforeWildcard !== precedingOwner
-  const noWildcardProof = needsSecondProof ? recordsWithSignatures(query, beforeWildcard, rrType.NSEC) : []
-  return [...recordsWithSignatures(query, precedingOwner, rrType.NSEC), ...noWildcardProof]
-}
-
-/** Returns the closest name at or above `name` that has records. */
-function ownerAtOrAbove(zone: ZoneData, name: Name): Name | undefined {
-  let ancestor = name
-  while (ancestor !== zone.origin && !zone.recordsByOwner.has(ancestor)) ancestor = parentName(ancestor)
-  return zone.recordsByOwner.has(ancestor) ? ancestor : undefined
-}
-
-function apexSoaRecords({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
-  return dnssecOk ? [zone.soa, ...zone.soaSignatures] : [zone.soa]
-}
-
-function apexNsRecords({ zone, dnssecOk }: ZoneQuery): readonly DnsRecord[] {
-  return dnssecOk ? [...zone.apexNs, ...zone.apexNsSignatures] : zone.apexNs
-}
-
-/**
- * Returns the glue for NS records. COMPAT: only name servers below the zone cut get glue (CoreDNS
- * plugin/file/tree/glue.go).
- */
-function glueOf(query: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
-  return servers.flatMap((server) => {
-    const target = foldName(targetOf(server) ?? '')
-    return isUnder(foldName(server.name), target) ? addressesAt(query, target) : []
-  })
-}
-
-/** Returns the additional section: the zone's addresses for the SRV, MX, SVCB and HTTPS targets in `answer`. */
-function buildAdditionalSection(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
-  const targets = answer.flatMap((record) => {
-    const target = foldName(additionalTarget(record) ?? '')
-    return target !== '' && isUnder(query.zone.origin, target) ? [target] : []
-  })
-  return [...new Set(targets)].flatMap((target) => addressesAt(query, target))
-}
-
-/** Returns the target of an SRV, MX, SVCB or HTTPS record, whose addresses belong in the additional section. */
-function additionalTarget(record: DnsRecord): Name | undefined {
-  const { type, data } = record
-  if (type === rrType.SRV || type === rrType.MX) return targetOf(record)
-  const isServiceBinding = type === rrType.SVCB || type === rrType.HTTPS
-  // In these records, the target follows a 2-byte priority.
-  return isServiceBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
-}
-
-function addressesAt(query: ZoneQuery, name: Name): DnsRecord[] {
-  return [...recordsWithSignatures(query, name, rrType.A), ...recordsWithSignatures(query, name, rrType.AAAA)]
-}
-
-function result(
-  kind: ZoneResultKind,
-  answer: readonly DnsRecord[],
-  authority: readonly DnsRecord[],
-  additional: readonly DnsRecord[] = [],
-): ZoneResult {
-  return { kind, answer, authority, additional }
 }

@@ -5,7 +5,8 @@
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
 import { estimateGeneratedLines, expandGenerateDirective } from './generate.ts'
-import { parseRecordLine, parseTtl, resolveAgainstOrigin } from './parse-record.ts'
+import { parseRecordLine } from './parse-record.ts'
+import { parseTtl, resolveAgainstOrigin } from './parse-ttl-and-name.ts'
 import { splitZoneText, type ZoneLine } from './split-zone-text.ts'
 
 /** The records of a file, or its first error. */
