@@ -78,7 +78,6 @@ const string = v.string('a string')
 const optionalString = v.exactOptional(string)
 const stringOrEmpty = v.optional(string, '')
 const optionalBoolean = v.exactOptional(v.boolean('true or false, without quotes'))
-// Like the `optional…` schemas, `optionalBase64` and `optionalList` accept a missing field.
 const optionalBase64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
 // valibot would accept an array as an object.
 const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')

@@ -79,9 +79,10 @@ export async function readContextOrError(options: KubeconfigOptions): Promise<Ku
   if (context === undefined) {
     const hasNoFile = files.length === 0
     const error = kubeconfigError(hasNoFile ? `no kubeconfig found at ${paths}` : missingContextMessage(contextName))
-    // A context that is named must exist, and so must a file in the `path` option.
-    if (contextName !== '' || (hasNoFile && path)) throw error
-    // With the `server` option, no context is needed.
+    const lacksNamedContext = contextName !== ''
+    const lacksNamedFile = hasNoFile && Boolean(path)
+    if (lacksNamedContext || lacksNamedFile) throw error
+    // Nothing selects a cluster, so the caller may fall back. With the `server` option, no context is needed.
     if (!server) return error
   }
   if (!server) throw kubeconfigError(`cluster "${context?.cluster ?? ''}" has no server in the kubeconfig`)
