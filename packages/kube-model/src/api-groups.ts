@@ -47,7 +47,7 @@ function isTypoOf(group: string, expectedGroup: string): boolean {
 
 /**
  * Returns a key that identifies an object by group, kind, namespace and name. The group of a kind in `apiVersionByKind`
- * is left empty unless `isCustomWithBuiltInKind` holds, so that such an object has the same key with or without `apiVersion`.
+ * is left empty unless it is a custom resource, so that such an object has the same key with or without `apiVersion`.
  */
 export function objectIdentityKey(object: KubeObject): string {
   const { apiVersion, kind = '' } = object

@@ -4,10 +4,11 @@
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
-import { type DecodedFields, decodeFields, decodeNetworkObject } from './decode-fields.ts'
+import { type DecodedFields, decodeFields } from './decode-fields.ts'
+import { decodeNetworkObject } from './decode-network-object.ts'
 import type { Json, JsonObject } from './json.ts'
 import { schemaOf } from './message.ts'
-import type { FieldType } from './parse-table.ts'
+import type { FieldType } from './schema.ts'
 
 /** A value of the wrong JSON type. */
 export interface Misfit {

@@ -6,15 +6,12 @@
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
-import { createSchemaLookup, type FieldSchema, type FieldType, type SchemaLookup } from './parse-table.ts'
-import { coreNetworkTypes } from './tables/core-network.ts'
-import { discoveryTypes } from './tables/discovery.ts'
-import { metaTypes } from './tables/meta.ts'
-import { networkingTypes } from './tables/networking.ts'
+import type { FieldSchema, FieldType, SchemaLookup } from './schema.ts'
+
+export { decodeNetworkObject, networkTypeNameByKind } from './decode-network-object.ts' // MOVED
 
 /**
- * A value of the wrong type, at the path `steps`. For a map entry, `steps` is the path of the map and `key` is the
- * entry's key.
+ * A value of the wrong type, at `path`. For a map entry, `path` is that of the map, and `mapKey` is the entry's key.
  */
 export interface FieldTypeMismatch {
   readonly path: FieldPath
@@ -23,7 +20,7 @@ export interface FieldTypeMismatch {
   readonly value: Json
 }
 
-/** An unknown field. `steps` is the path of its parent, and `declaredFields` lists the fields that the parent's type has. */
+/** An unknown field. `declaredFields` lists the fields that its parent's type has. */
 export interface UndeclaredField {
   readonly parentPath: FieldPath
   readonly name: string
@@ -40,12 +37,14 @@ export interface DecodedFields {
   readonly unknownFields: UndeclaredField[]
 }
 
-interface DecodeOptions {
+export interface DecodeOptions {
   /** Looks up the schema of an API type by its name, such as `core.Service`. */
   readonly schemaOf: SchemaLookup
   /**
-   * Normalizes the copy to the form that an API server would store: an empty optional field is dropped, and a null list
-   * item becomes an empty item. A value of the wrong type is replaced (see `replaceWrongValue`).
+   * Normalizes the copy to the form that an API server would store:
+   * - An empty optional field is dropped, as by Go's `omitempty`.
+   * - A null in a list of strings, lists or objects becomes an empty item. In a map, that always happens.
+   * - A value of the wrong type is replaced by an empty one, unless both types are scalars.
    */
   readonly toStoredForm: boolean
 }
@@ -56,36 +55,6 @@ interface DecodeState extends DecodeOptions {
   readonly path: (string | number)[]
   readonly typeErrors: FieldTypeMismatch[]
   readonly unknownFields: UndeclaredField[]
-}
-
-/** The API type name of each kind that the DNS, proxy and ingress controllers decode. */
-export const networkTypeNameByKind: ReadonlyMap<string, string> = new Map([
-  ['ConfigMap', 'core.ConfigMap'],
-  ['Secret', 'core.Secret'],
-  ['Service', 'core.Service'],
-  ['EndpointSlice', 'discovery.EndpointSlice'],
-  ['Ingress', 'networking.Ingress'],
-  ['IngressClass', 'networking.IngressClass'],
-])
-
-const networkDecodeOptions: DecodeOptions = {
-  schemaOf: createSchemaLookup({
-    core: coreNetworkTypes,
-    discovery: discoveryTypes,
-    meta: metaTypes,
-    networking: networkingTypes,
-  }),
-  toStoredForm: true,
-}
-
-/**
- * Decodes an object with `toStoredForm`. Returns `undefined` for a kind that is not in `networkTypeNameByKind`.
- *
- * @param kind - the kind to decode it as, for a caller that has corrected a missing or misspelt `kind`
- */
-export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): DecodedFields | undefined {
-  const typeName = networkTypeNameByKind.get(String(kind))
-  return typeName === undefined ? undefined : decodeFields(value, typeName, networkDecodeOptions)
 }
 
 /**
@@ -131,7 +100,7 @@ function decodeMessage(object: JsonObject, typeName: string, state: DecodeState)
   return result
 }
 
-/** Returns the decoded value, and records its errors in `state`. `key` is set if the value is an entry of a map. */
+/** Returns the decoded value, and records its errors in `state`. `mapKey` is set if the value is a map entry. */
 function decodeValue(value: Json, expectedType: FieldType, state: DecodeState, mapKey?: string): Json {
   // Bytes are normally a base64 string, but Go also accepts a list of numbers.
   if (expectedType.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
@@ -157,7 +126,7 @@ function isByte(value: Json): boolean {
  * in place of another scalar, such as a number for a string, is kept.
  */
 function replaceWrongValue(value: Json, type: FieldType): Json {
-  // `zeroValueOf` has no value for types such as `int`, `bool` and `Time`, so 0 serves as the placeholder for all of them.
+  // `zeroValueOf` has no value for types such as `int`, `bool` and `Time`, so 0 is their placeholder.
   const empty = zeroValueOf(type) ?? 0
   const areBothScalars = typeof value !== 'object' && typeof empty !== 'object'
   return areBothScalars ? value : empty

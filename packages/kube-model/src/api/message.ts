@@ -2,7 +2,8 @@
 // mini-apiserver, this project's API server. Each imported table maps the type names of one API group to strings that
 // list their fields. A type's string is parsed on first use.
 
-import { createSchemaLookup, type SchemaLookup } from './parse-table.ts'
+import { createSchemaLookup } from './parse-table.ts'
+import type { SchemaLookup } from './schema.ts'
 import { admissionregistrationTypes } from './tables/admissionregistration.ts'
 import { apiextensionsTypes } from './tables/apiextensions.ts'
 import { appsTypes } from './tables/apps.ts'

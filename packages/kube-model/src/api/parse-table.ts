@@ -1,78 +1,27 @@
 // Parses the field tables in tables/, which are compact schemas of the Kubernetes API types. A table maps each type of
-// one group, such as `core`, to a string (a "row") of fields separated by `; `. For example,
-// `ports:1 []ServicePort~port` is protobuf field 1, a list of ServicePort that is merged by `port`.
+// one group, such as `core`, to a string (a "row") of fields separated by `; `. A field is `name[:number] type[flags]`.
 //
-// - A field is `name[:number] type[flags]`, where the number is the protobuf field number. `<Type:n` inlines the fields
-//   of another type.
-// - A type is `Type` (in the same group), `group.Type` or one of `scalarKinds`. A named type is called a "message", as
-//   in protobuf. The prefixes are `*` (a Go pointer, so it may be absent), `[]` (list) and `{}` (map with string keys).
-// - The flag `!` means that the field is always serialized (no `omitempty`).
-// - For strategic merge patch, `~key` is the merge key (`~` alone merges a list as a set), and `#` is the strategy
-//   retainKeys.
-// - For server-side apply, `@a|b` are the list map keys (`@` alone makes the list a set), and `%` makes the field
-//   atomic.
+//   notation                 meaning
+//   port:3 int               the field `port`, with the protobuf field number 3 and one of the `scalarKinds`
+//   spec:2 ServiceSpec       a named type (a "message", as in protobuf) of the same group
+//   meta.ObjectMeta          a named type of another group
+//   <Rule:2                  instead of a field: inlines the fields of `Rule`, which is protobuf field 2
+//
+//   *bool                    a Go pointer, so the value may be absent
+//   []string                 a list
+//   {}string                 a map with string keys
+//
+// The flags, in the order in which they are written:
+//
+//   string!                  always serialized (no `omitempty`)
+//   []ServicePort~port       strategic merge patch: the merge key is `port`; `~` alone merges the list as a set
+//   DeploymentStrategy#      strategic merge patch: the strategy is retainKeys
+//   []Port@port|protocol     server-side apply: the list map keys; `@` alone makes the list a set
+//   {}string%                server-side apply: the field is atomic
 
-/** The type of a field's value. */
-export type FieldType =
-  | { readonly kind: ScalarKind }
-  | { readonly kind: 'list' | 'map'; readonly elementType: FieldType }
-  | { readonly kind: 'message'; readonly name: string }
+import { type FieldSchema, type FieldType, type MessageSchema, type SchemaLookup, scalarKinds } from './schema.ts'
 
-/**
- * The types that need no table row. A `Raw` value is arbitrary JSON, and `Fields` is the `fieldsV1` object of
- * `managedFields`.
- */
-export type ScalarKind = (typeof scalarKinds)[number]
-
-/** The schema of one field of an API type. */
-export interface FieldSchema {
-  readonly name: string
-  /** The protobuf field number, or 0 if the table gives none. */
-  readonly protobufNumber: number
-  readonly type: FieldType
-  readonly isPointer: boolean
-  readonly isAlwaysWritten: boolean
-  /**
-   * For strategic merge patch: the key by which list elements are merged, `''` to merge as a set, or `undefined` to
-   * replace the list.
-   */
-  readonly mergeKey: string | undefined
-  readonly retainsKeys: boolean
-  /**
-   * For server-side apply: the keys that identify a list element, empty for a set, or `undefined` for an atomic list.
-   */
-  readonly listMapKeys: readonly string[] | undefined
-  readonly isAtomic: boolean
-  /** For an inlined field, the number of the nested protobuf message that contains it. JSON has no such nesting. */
-  readonly inlineProtobufNumber?: number
-}
-
-const scalarKinds = [
-  'string',
-  'int',
-  'long',
-  'bool',
-  'double',
-  'bytes',
-  'Time',
-  'MicroTime',
-  'Duration',
-  'Quantity',
-  'IntOrString',
-  'Raw',
-  'Fields',
-] as const
-
-/** The schema of an API type, with its fields in serialization order. */
-export interface MessageSchema {
-  /** The table's group and the type's name, such as `core.Service`. */
-  readonly name: string
-  readonly fields: readonly FieldSchema[]
-  readonly fieldsByName: ReadonlyMap<string, FieldSchema>
-}
-
-/** Finds a type by its name, such as `core.Service`. */
-export type SchemaLookup = (name: string) => MessageSchema
+export type { FieldSchema, FieldType, MessageSchema } from './schema.ts' // MOVED
 
 /** Returns a lookup function for the types of the given tables. Each type is parsed on first use. */
 export function createSchemaLookup(tables: {
