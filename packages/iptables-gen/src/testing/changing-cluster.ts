@@ -25,8 +25,8 @@ export interface ServiceMutation {
 }
 
 /**
- * `decodeMutation` takes an integer from 0 to `changeCount - 1`. The count is the product of its choices: the Service, 4
- * entries for the kind of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
+ * `decodeMutation` takes an integer from 0 to `mutationCount - 1`. The count is the product of its choices: the
+ * Service, 4 entries for the kind of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
  */
 export const mutationCount: number = maxServiceCount * 4 * 3 * 8 * 512
 
@@ -43,7 +43,7 @@ export function decodeMutation(code: number): ServiceMutation {
   const takeFlag = (): boolean => takeChoice(2) === 1
   return {
     serviceIndex: takeChoice(maxServiceCount),
-    // `endpointOctets` is listed twice to make it the most frequent change.
+    // `endpoints` is listed twice to make it the most frequent change.
     kind: pick(['service', 'endpoints', 'endpoints', 'gone']),
     type: pick(['ClusterIP', 'NodePort', 'LoadBalancer']),
     hasLocalPolicy: takeFlag(),

@@ -7,7 +7,7 @@ export interface NftLoadModel {
   /** `hook` is the hook declaration of a base chain, and empty for other chains. */
   readonly chains: Map<string, { readonly hook: string; readonly rules: readonly string[] }>
   /**
-   * The sets and maps. `head` is the definition without the elements, such as `type ipv4_addr;`. `elements` maps the
+   * The sets and maps. `definition` is the body without the elements, such as `type ipv4_addr;`. `elements` maps the
    * key of each element to its full text.
    */
   readonly setsAndMaps: Map<string, { readonly definition: string; readonly elements: Map<string, string> }>
@@ -99,8 +99,8 @@ function addSetOrMap(model: NftLoadModel, name: string, body: string): void {
 }
 
 // Removes the timeout, the only part of a definition that may change when a set is added again.
-function withoutTimeout(head: string): string {
-  return head.replace(/ timeout \w+;/, '')
+function withoutTimeout(definition: string): string {
+  return definition.replace(/ timeout \w+;/, '')
 }
 
 function addElements(model: NftLoadModel, name: string, list: string): void {
