@@ -1,9 +1,9 @@
 // Builds kube-proxy's iptables or nftables rules and prints them, for the library function `generateRules`. That
 // function may have to print all rules in each call, so a Service's rules and their text are cached here until the
 // Service changes. The daemon, kube-proxy-ts, uses the same builder and planners without this cache, because it prints
-// only differences. `memoizeByIdentity` is the cache: it memoizes a function by the identity of its argument.
+// only differences.
 
-import type { WithProblems } from '@kubewire/kube-model'
+import type { IpFamily, WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
 import type { NftOptions } from './nftables/nft-options.ts'
 import { createCachingLoadPrinter } from './nftables/plan-load.ts'
@@ -40,6 +40,36 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const builder = createRulesetBuilder()
   const buildNftTable = createCachingTableBuilder(options)
   const printLoad = createCachingLoadPrinter(family)
+  const printRestoreInput = createCachingRestorePrinter(family)
+  // Whether the previous build, if any, had more than `options.largeClusterEndpoints` endpoints. Above that threshold,
+  // kube-proxy omits the `-m comment` of per-endpoint rules.
+  let wasLargeCluster: boolean | undefined
+  return {
+    options,
+    build(snapshot) {
+      const built = builder.build(snapshot, options)
+      // Rebuild everything when the cluster crosses that threshold. Otherwise the rules of unchanged Services would
+      // keep or omit their comments as before.
+      const rewritesAll = wasLargeCluster !== undefined && wasLargeCluster !== built.isLargeCluster
+      wasLargeCluster = built.isLargeCluster
+      return rewritesAll ? builder.build(snapshot, options, { rewritesAll }) : built
+    },
+    printIptables({ ruleset }, installed) {
+      const unprintedTable = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
+      if (unprintedTable !== undefined)
+        throw new Error(`installed lacks the table ${unprintedTable}: iptables-save cannot print it`)
+      const saved = parseSave(installed, { family })
+      return { value: printRestoreInput(saved.value, ruleset), problems: saved.problems }
+    },
+    printNftables: ({ ports }, installed) => planNftReload(installed, buildNftTable(ports), printLoad),
+  }
+}
+
+/**
+ * Returns a function that prints the iptables-restore input which turns the installed rules into the desired ones. It
+ * caches the chains of each Service and their text, by object identity.
+ */
+function createCachingRestorePrinter(family: IpFamily): (installed: Ruleset, desired: Ruleset) => string {
   // Use `join`, because a string built by appending retains all its pieces in memory.
   const printChain = memoizeByIdentity(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
@@ -65,28 +95,9 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
     // Omit an edit that has no commands. `planRestore` can return one, because it only estimates the number of rules.
     return text === `*${edit.table}\nCOMMIT\n` ? '' : text
   }
-  // Whether the previous build, if any, had more than `options.largeClusterEndpoints` endpoints. Above that threshold,
-  // kube-proxy omits the `-m comment` of per-endpoint rules.
-  let wasLargeCluster: boolean | undefined
-  return {
-    options,
-    build(snapshot) {
-      const built = builder.build(snapshot, options)
-      // Rebuild everything when the cluster crosses that threshold. Otherwise the rules of unchanged Services would
-      // keep or omit their comments as before.
-      const rewritesAll = wasLargeCluster !== undefined && wasLargeCluster !== built.isLargeCluster
-      wasLargeCluster = built.isLargeCluster
-      return rewritesAll ? builder.build(snapshot, options, { rewritesAll }) : built
-    },
-    printIptables({ ruleset }, installed) {
-      const unprintedTable = unprintedTables(installed).find((table) => table === 'nat' || table === 'filter')
-      if (unprintedTable !== undefined)
-        throw new Error(`installed lacks the table ${unprintedTable}: iptables-save cannot print it`)
-      const saved = parseSave(installed, { family })
-      // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
-      const [transaction] = planRestore(saved.value, withCachedRules(ruleset), { backend: 'legacy' })
-      return { value: (transaction?.edits ?? []).map(printTableEdit).join(''), problems: saved.problems }
-    },
-    printNftables: ({ ports }, installed) => planNftReload(installed, buildNftTable(ports), printLoad),
+  return (installed, desired) => {
+    // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
+    const [transaction] = planRestore(installed, withCachedRules(desired), { backend: 'legacy' })
+    return (transaction?.edits ?? []).map(printTableEdit).join('')
   }
 }

@@ -33,7 +33,7 @@ export function splitWords(line: string): string[] {
 
 const unquotedArgumentPattern = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
-/** Returns the argument unchanged if it matches `unquotedArgumentPattern`, and otherwise quotes it with `forceQuotes`. */
+/** Quotes an argument, unless it consists only of characters that need no quotes. */
 export function quoteArgument(arg: string): string {
   return unquotedArgumentPattern.test(arg) ? arg : forceQuotes(arg)
 }

@@ -7,7 +7,7 @@ import { printRestoreChain } from '../text/print-restore.ts'
 import { printRestoreRule } from '../text/print-rule.ts'
 import type { RestoreStep, TableEdit } from './plan.ts'
 
-/** A chunk of a transaction's text, with its table and the number of rules that it writes. */
+/** A chunk ("part") of a transaction's text, with its table and the number of rules that it writes. */
 export interface StepPart {
   readonly text: string
   readonly table: TableName
@@ -22,7 +22,7 @@ export function printStep(step: RestoreStep): string {
 /**
  * Prints a transaction lazily in chunks, so that iptables-restore can read one chunk while the next is generated.
  *
- * @param partRules - the approximate number of rules in a chunk. iptables-nft is fastest if chains are declared in
+ * @param rulesPerChunk - the approximate number of rules in a chunk. iptables-nft is fastest if chains are declared in
  * order of name, but they are sorted only within a chunk, so many chunks make it about 10% slower. Legacy iptables is
  * not affected.
  */
@@ -43,7 +43,20 @@ export function* printTableEditParts(
   rulesPerChunk: number,
   printChain: typeof printRestoreChain = printRestoreChain,
 ): Generator<StepPart> {
-  const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
+  const unfinishedChunk = yield* printDeclarationsAndNewChains(edit, family, rulesPerChunk, printChain)
+  yield* printRemainingCommands(unfinishedChunk, edit, family, rulesPerChunk, printChain)
+}
+
+/**
+ * Prints `*table`, all chain declarations, and the rules of the new chains. Yields the full chunks, and returns the
+ * last, unfinished one.
+ */
+function* printDeclarationsAndNewChains(
+  { table, creates, rewrites, ensures, removes }: TableEdit,
+  family: IpFamily,
+  rulesPerChunk: number,
+  printChain: typeof printRestoreChain,
+): Generator<StepPart, StepPart> {
   let tableHeader = `*${table}\n`
   // The chains to declare in the current chunk. A declaration (`:NAME - [0:0]`) creates a chain, or flushes an existing
   // one. The first chunk declares missing chains that get no rules (`ensures`), chains that must be empty to be deleted
@@ -51,16 +64,6 @@ export function* printTableEditParts(
   let chainsToDeclare = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let ruleCount = 0
-  const flushChunk = (): string => {
-    // Sorting without a comparator gives the same order as `compareText`, in a third of the time.
-    const declarations = chainsToDeclare.length === 0 ? '' : `:${chainsToDeclare.sort().join(' - [0:0]\n:')} - [0:0]\n`
-    // The lines are joined rather than appended one by one, because V8 would keep every appended piece in memory.
-    const text = tableHeader + declarations + lines.join('')
-    tableHeader = ''
-    chainsToDeclare = []
-    lines = []
-    return text
-  }
   for (const { make } of creates) {
     for (const chain of make()) {
       chainsToDeclare.push(chain.name)
@@ -68,11 +71,36 @@ export function* printTableEditParts(
       ruleCount += chain.rules.length
     }
     if (ruleCount < rulesPerChunk) continue
-    yield { table, text: flushChunk(), rules: ruleCount }
+    yield { table, text: printChunk(tableHeader, chainsToDeclare, lines), rules: ruleCount }
+    tableHeader = ''
+    chainsToDeclare = []
+    lines = []
     ruleCount = 0
   }
-  // This `flushChunk` prints the last declarations. Everything after it is a command, such as `-A` or `-X`.
-  let commands = [flushChunk()]
+  return { table, text: printChunk(tableHeader, chainsToDeclare, lines), rules: ruleCount }
+}
+
+/** Joins the pieces of a chunk. It sorts `chainsToDeclare` in place. */
+function printChunk(tableHeader: string, chainsToDeclare: string[], lines: readonly string[]): string {
+  // Sorting without a comparator gives the same order as `compareText`, in a third of the time.
+  const declarations = chainsToDeclare.length === 0 ? '' : `:${chainsToDeclare.sort().join(' - [0:0]\n:')} - [0:0]\n`
+  // The lines are joined rather than appended one by one, because V8 would keep every appended piece in memory.
+  return tableHeader + declarations + lines.join('')
+}
+
+/**
+ * Continues an unfinished chunk with the rules of the rewritten chains, the single rules to insert and delete, the
+ * chains to delete, and `COMMIT`.
+ */
+function* printRemainingCommands(
+  unfinishedChunk: StepPart,
+  { table, rewrites, inserts, deletes, removes }: TableEdit,
+  family: IpFamily,
+  rulesPerChunk: number,
+  printChain: typeof printRestoreChain,
+): Generator<StepPart> {
+  let commands = [unfinishedChunk.text]
+  let ruleCount = unfinishedChunk.rules
   for (const { make } of rewrites)
     for (const chain of make()) {
       commands.push(printChain(chain, family))

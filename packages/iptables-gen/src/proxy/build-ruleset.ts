@@ -2,37 +2,29 @@
 // use the incremental builder, which recomputes only the Services that changed since its last build. A property test
 // checks that it gives the same result as a fresh build.
 //
-// To "resolve" a Service is to compute its ports and their endpoints. The result is a `ResolvedService`. Each table of the
-// ruleset is a `PartTable`, which stores one such "part" for each Service and generates its rules on demand. The
-// `ServiceTotals` holds totals over all Services, for metrics and health checks.
+// A build finds the changed Services, resolves each into its ports and their endpoints (a `ResolvedService`), and
+// updates the filter and nat tables. Each table is a `PartTable`, which stores the resolved Services as its `parts` and
+// generates their rules on demand.
 
-import {
-  type ClusterSnapshot,
-  compareText,
-  deepEqual,
-  type EndpointSlice,
-  keyOf,
-  type Problem,
-  type Service,
-} from '@kubewire/kube-model'
+import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { type PartChange, PartTable } from '../ruleset/part-table.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
-import { sliceServiceKey } from './merge-slices.ts'
-import type { ProxyOptions } from './options.ts'
-import type { PortView } from './sections/section.ts'
-import { isProxiedService } from './service-port.ts'
 import {
-  haveSameSlices,
-  type ResolvedService,
-  type ResolvedServiceDraft,
-  resolveService,
-  serviceRuleGenerators,
-} from './service-rules.ts'
+  findChangedInputs,
+  lookUpReportedInputs,
+  type ProxySnapshot,
+  type ServiceInput,
+  type ServicesChanged,
+} from './changed-inputs.ts'
+import type { ProxyOptions } from './options.ts'
+import { haveSameSlices, type ResolvedService, type ResolvedServiceDraft, resolveService } from './resolve-service.ts'
+import type { PortView } from './sections/section.ts'
+import { serviceRuleGenerators } from './service-rules.ts'
+import { findService, mergeServices } from './sorted-services.ts'
 import { buildStaticTables, type StaticTables } from './static-chains.ts'
 import { emptyServiceTotals, type ServiceTotals, totalsAfterChanges } from './tally.ts'
 
-/** The cluster objects from which rules are generated. */
-export type ProxySnapshot = Pick<ClusterSnapshot, 'services' | 'endpointSlices'>
+export type { ProxySnapshot, ServicesChanged } from './changed-inputs.ts' // MOVED
 
 /** The result of a build: the ruleset, the resolved Service ports, and statistics about them. */
 export interface BuiltRuleset extends ServiceTotals {
@@ -56,14 +48,6 @@ export interface BuiltRuleset extends ServiceTotals {
 export interface PortsChange {
   readonly before: readonly PortView[]
   readonly after: readonly PortView[]
-}
-
-/** Tells a builder which Services changed since its last build, so that it need not scan all of them. */
-export interface ServicesChanged {
-  /** The `namespace/name` of every Service that changed, or whose EndpointSlices changed. */
-  readonly services: Iterable<string>
-  /** Returns the current EndpointSlices of one of those Services, in the builder's IP family. */
-  slicesOf(service: string): readonly EndpointSlice[]
 }
 
 /** Builds successive rulesets, reusing the work for Services that did not change. */
@@ -119,7 +103,7 @@ export function createRulesetBuilder(): RulesetBuilder {
       const reusableState = hasSameOptions && !rewritesAll ? state : undefined
       const inputs =
         changed === undefined || reusableState === undefined
-          ? findChangedInputs(snapshot, options, reusableState)
+          ? findChangedInputs(snapshot, options, reusableState?.services)
           : lookUpReportedInputs(changed, snapshot)
       state = buildNextState(reusableState, inputs, options)
       return toBuiltRuleset(state)
@@ -152,59 +136,6 @@ function canReuseServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
   )
 }
 
-/** The current objects of a Service to resolve again. `service` is absent if it was deleted or is not proxied. */
-interface ServiceInput {
-  readonly key: string
-  readonly service?: Service
-  readonly slices: readonly EndpointSlice[]
-}
-
-const noSlices: readonly EndpointSlice[] = []
-
-/** Looks up the current objects of the Services that the caller reported as changed. */
-function lookUpReportedInputs(changed: ServicesChanged, { services }: ProxySnapshot): readonly ServiceInput[] {
-  return [...new Set(changed.services)].map((key) => {
-    const slash = key.indexOf('/')
-    const namespace = key.slice(0, slash)
-    const name = key.slice(slash + 1)
-    const service = services.get(name, namespace)
-    if (service === undefined || !isProxiedService(service)) return { key, slices: noSlices }
-    return { key, service, slices: changed.slicesOf(key) }
-  })
-}
-
-// Finds the changed Services by comparing the identity of their objects with the previous build.
-function findChangedInputs(
-  snapshot: ProxySnapshot,
-  options: ProxyOptions,
-  previousState: BuilderState | undefined,
-): readonly ServiceInput[] {
-  const slicesByKey = new Map<string, EndpointSlice[]>()
-  for (const slice of snapshot.endpointSlices) {
-    const key = sliceServiceKey(slice, options.family)
-    if (key !== undefined) addToGroup(slicesByKey, key, slice)
-  }
-  // The Services of the previous build. Those left after the loop were deleted or are no longer proxied.
-  const unvisitedServices = new Map(previousState?.services.map((previous) => [previous.key, previous] as const))
-  const inputs: ServiceInput[] = []
-  for (const service of snapshot.services) {
-    if (!isProxiedService(service)) continue
-    const key = keyOf(service)
-    const slices = slicesByKey.get(key) ?? noSlices
-    const previous = unvisitedServices.get(key)
-    unvisitedServices.delete(key)
-    if (previous?.service !== service || !haveSameSlices(previous.slices, slices)) inputs.push({ key, service, slices })
-  }
-  for (const key of unvisitedServices.keys()) inputs.push({ key, slices: noSlices })
-  return inputs
-}
-
-function addToGroup<T>(groups: Map<string, T[]>, key: string, item: T): void {
-  const group = groups.get(key)
-  if (group === undefined) groups.set(key, [item])
-  else group.push(item)
-}
-
 /** Applies the changed Services to the previous state, and returns the new state. */
 function buildNextState(
   previousState: BuilderState | undefined,
@@ -223,7 +154,7 @@ function buildNextState(
   const isLargeCluster = endpointCount > options.largeClusterEndpoints
   const changes: ServiceChange[] = []
   for (const { previous, resolved } of resolvedServices) {
-    const after = resolved && withCommentSetting(previous, resolved, isLargeCluster)
+    const after = resolved && finishDraft(previous, resolved, isLargeCluster)
     if (after !== undefined) changes.push(previous === undefined ? { after } : { before: previous, after })
     else if (previous !== undefined) changes.push({ before: previous })
   }
@@ -244,9 +175,10 @@ function buildNextState(
   return { options, services, endpointCount, isLargeCluster, staticTables, tables, totals }
 }
 
-// Sets `isLargeCluster` on `draft`, which decides whether its per-endpoint rules omit their comments. A Service whose
-// ports and slices are unchanged keeps its previous setting, so that crossing the threshold does not rewrite its rules.
-function withCommentSetting(
+// Sets `draft.isLargeCluster` in place, which decides whether its per-endpoint rules omit their comments. A Service
+// whose ports and slices are unchanged keeps its previous setting, so that crossing the threshold does not rewrite its
+// rules.
+function finishDraft(
   before: ResolvedService | undefined,
   draft: ResolvedServiceDraft,
   isLargeCluster: boolean,
@@ -255,50 +187,6 @@ function withCommentSetting(
     before !== undefined && haveSameSlices(before.slices, draft.slices) && deepEqual(before.ports, draft.ports)
   draft.isLargeCluster = isUnchanged ? before.isLargeCluster : isLargeCluster
   return draft
-}
-
-/** Returns a copy of the sorted list of Services with the changes applied, or the list itself if there are none. */
-function mergeServices(
-  before: readonly ResolvedService[],
-  changes: readonly ServiceChange[],
-): readonly ResolvedService[] {
-  if (changes.length === 0) return before
-  const [first] = changes
-  // Fast path for one new Service. Inserting into a copy would copy the list a second time.
-  if (changes.length === 1 && first?.after !== undefined && first.before === undefined)
-    return before.toSpliced(sortedIndexOf(before, first.after.key), 0, first.after)
-  const merged = [...before]
-  const added: ResolvedService[] = []
-  for (const { before: previous, after } of changes) {
-    if (previous === undefined) {
-      if (after !== undefined) added.push(after)
-      continue
-    }
-    const index = sortedIndexOf(merged, previous.key)
-    if (after === undefined) merged.splice(index, 1)
-    else merged[index] = after
-  }
-  // Insert a few new Services one by one. For many, as at startup, sorting is faster.
-  if (added.length > 32) return merged.concat(added).sort((a, b) => compareText(a.key, b.key))
-  for (const service of added) merged.splice(sortedIndexOf(merged, service.key), 0, service)
-  return merged
-}
-
-function findService(services: readonly ResolvedService[], key: string): ResolvedService | undefined {
-  const found = services[sortedIndexOf(services, key)]
-  return found?.key === key ? found : undefined
-}
-
-/** Returns the index at which a key is, or would be inserted, in the sorted list. */
-function sortedIndexOf(services: readonly ResolvedService[], key: string): number {
-  let low = 0
-  let high = services.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (compareText(services[middle]?.key ?? '', key) < 0) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 // `ports` and `problems` are computed on access. That takes milliseconds for ten thousand Services, and an incremental

@@ -2,7 +2,7 @@
 
 import { sha256 } from '@noble/hashes/sha2.js'
 
-const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letterCode) => letterCode.charCodeAt(0))
+const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letter) => letter.charCodeAt(0))
 const encoder = new TextEncoder()
 
 /**

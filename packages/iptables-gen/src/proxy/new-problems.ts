@@ -9,7 +9,7 @@ import { type BuiltRuleset, findChangedServices } from './build-ruleset.ts'
  * because its results share the objects of unchanged Services, which is how the changed ones are found.
  *
  * @param before - the result of the previous sync, or `undefined` on the first one
- * @param isFull - compares all problems instead of only those of the changed Services
+ * @param isFullSync - compares all problems instead of only those of the changed Services
  */
 export function findNewProblems(
   before: BuiltRuleset | undefined,

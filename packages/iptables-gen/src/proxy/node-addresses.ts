@@ -26,7 +26,7 @@ const loopbackCidr = { 4: '127.0.0.0/8', 6: '::1/128' } as const
  * Resolves the setting for one IP family. If the list has no CIDR of that family after its keywords are expanded, all
  * addresses are selected.
  *
- * @param list - the setting: CIDRs and, as of kube-proxy 1.37, the keywords `primary`, `localhost` and `allAddressesCidr`. Invalid
+ * @param list - the setting: CIDRs and, as of kube-proxy 1.37, the keywords `primary`, `localhost` and `all`. Invalid
  * entries are ignored.
  * @param nodeIps - the node's IPs; `primary` selects those that are not loopback addresses
  * @param localAddresses - the addresses currently assigned to the node's interfaces

@@ -9,10 +9,7 @@ import {
   type Ip,
   type IpFamily,
   type ObjectRef,
-  type Problem,
   type Protocol,
-  parseCidrSloppy,
-  parseIpSloppy,
   quoteFound,
   refOf,
   type Service,
@@ -20,6 +17,7 @@ import {
   type WithProblems,
   withProblems,
 } from '@kubewire/kube-model'
+import { emptyList, ServiceParser } from './service-parser.ts'
 
 /** The validated settings of one Service port in one IP family. */
 export interface ServicePortInfo {
@@ -58,6 +56,11 @@ export interface ServicePortOptions {
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name'
 const dnsLabelPattern = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
+const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
+
+// The API server's default and maximum for the timeout of session affinity.
+const defaultAffinitySeconds = 3 * 3600
+const maxAffinitySeconds = 24 * 3600
 
 /**
  * Reports whether kube-proxy handles a Service. It skips ExternalName Services, those that are headless or have no
@@ -117,8 +120,6 @@ export function readServicePorts(
 function isValidServicePort({ port, protocol = 'TCP', name = '' }: ServicePort): boolean {
   return isPort(port) && protocols.includes(protocol) && (name === '' || dnsLabelPattern.test(name))
 }
-
-const protocols: readonly string[] = ['TCP', 'UDP', 'SCTP']
 
 /** The settings that all ports of a Service have in common. */
 type ServiceSettings = Omit<ServicePortInfo, 'id' | 'key' | 'portName' | 'protocol' | 'port' | 'nodePort'>
@@ -184,18 +185,12 @@ function buildPortInfo(
   return info
 }
 
-const emptyList: readonly never[] = []
-
 // COMPAT: `externalTrafficPolicy` applies to a ClusterIP Service only if it has external IPs.
 function usesExternalPolicy(spec: NonNullable<Service['spec']>): boolean {
   const type = spec.type ?? 'ClusterIP'
   if (type === 'ClusterIP') return (spec.externalIPs ?? emptyList).length > 0
   return type === 'LoadBalancer' || type === 'NodePort'
 }
-
-// The API server's default and maximum for the timeout of session affinity.
-const defaultAffinitySeconds = 3 * 3600
-const maxAffinitySeconds = 24 * 3600
 
 function affinitySecondsOf(service: Service): number {
   const seconds = service.spec?.sessionAffinityConfig?.clientIP?.timeoutSeconds
@@ -218,71 +213,4 @@ function clusterIpOf(service: Service, family: IpFamily): string | undefined {
 
 function isPort(value: number): boolean {
   return Number.isInteger(value) && value > 0 && value <= 65_535
-}
-
-/** Returns a range that matches no client: the unspecified address. */
-function matchNothingRange(family: IpFamily): Cidr {
-  return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
-}
-
-// Parses the addresses of one Service, and collects all problems with that Service.
-class ServiceParser {
-  readonly problems: Problem[] = []
-  readonly #service: Service
-
-  constructor(service: Service) {
-    this.#service = service
-  }
-
-  /** Adds a warning about the Service. `fallback` states the consequence. */
-  addProblem(code: string, path: string, message: string, fallback: string): void {
-    this.problems.push({ code, severity: 'warning', object: refOf(this.#service, 'Service'), path, message, fallback })
-  }
-
-  /**
-   * Parses the addresses and keeps those of the family. Leading zeros are accepted. COMPAT: an address that is listed
-   * twice gets its rules twice.
-   */
-  parseAddresses(texts: readonly string[], path: string, family: IpFamily): readonly Ip[] {
-    if (texts.length === 0) return emptyList
-    const ips: Ip[] = []
-    for (const text of texts) {
-      const ip = parseIpSloppy(text)
-      if (ip === undefined)
-        this.addProblem(
-          'IPT_SERVICE_ADDRESS',
-          path,
-          `expected an IP address, found ${quoteFound(text)}`,
-          'it is ignored',
-        )
-      else if (ip.family === family) ips.push(ip)
-    }
-    return ips
-  }
-
-  /**
-   * Parses the source ranges and keeps those of the family. An empty result admits every client. So if a range is
-   * invalid and no valid one remains, the result is a range that matches no client.
-   *
-   * COMPAT: a /0 range gives an empty result (kube-proxy 1.36 pkg/proxy/serviceport.go).
-   */
-  parseSourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
-    if (texts.length === 0) return emptyList
-    const ranges: Cidr[] = []
-    let hasInvalid = false
-    for (const text of texts) {
-      const cidr = parseCidrSloppy(text.trim())
-      if (cidr === undefined) {
-        hasInvalid = true
-        this.addProblem(
-          'IPT_SOURCE_RANGE',
-          'spec.loadBalancerSourceRanges',
-          `expected a CIDR, found ${quoteFound(text)}`,
-          'only clients in the valid ranges are admitted',
-        )
-      } else if (cidr.family === family) ranges.push(cidr)
-    }
-    if (hasInvalid && ranges.length === 0) return [matchNothingRange(family)]
-    return ranges.some((range) => range.bits === 0) ? [] : ranges
-  }
 }

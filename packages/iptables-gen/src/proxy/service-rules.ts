@@ -1,86 +1,19 @@
-// Generates the iptables rules of one Service, in two stages. `resolveService` resolves the Service and its EndpointSlices
-// into ports with endpoints, and only that result is stored. `serviceRuleGenerators` generates the rules from it on
-// demand: the Service's own chains, such as KUBE-SVC-…, and its rules in shared chains, such as KUBE-SERVICES.
+// Generates the iptables rules of one Service from its ports and endpoints (a `ResolvedService`): its own chains, such
+// as KUBE-SVC-…, and its rules in shared chains, such as KUBE-SERVICES. The ruleset's tables call this on demand.
 //
-// A "section" is a function that generates one kind of rule for a port. A `PortView` is a resolved port: its settings
-// from the Service (`facts`), all its endpoints (`all`), and those that this node uses (`endpoints`).
+// The rules come from "sections": functions that each generate one kind of rule for a Service port.
 
-import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
-import type { PartGenerator, TablePart } from '../ruleset/part-table.ts'
-import { categorizeEndpoints } from './categorize-endpoints.ts'
-import { createEndpointChainNamer, servicePortHash } from './chain-names.ts'
+import type { PartGenerator } from '../ruleset/part-table.ts'
+import { createEndpointChainNamer } from './chain-names.ts'
 import type { EndpointInfo } from './endpoint.ts'
-import { type EndpointsByPort, mergeSlices, portProtocolKey } from './merge-slices.ts'
 import type { ProxyOptions } from './options.ts'
+import type { ResolvedService } from './resolve-service.ts'
 import { endpointSections, portChainSections, sharedChainSections } from './sections/registry.ts'
 import type { PortView, PortWithChainNames, SectionContext, SharedChainRules } from './sections/section.ts'
-import { readServicePorts, type ServicePortInfo } from './service-port.ts'
+import type { ServicePortInfo } from './service-port.ts'
 
-/** A resolved Service, from which its rules can be generated. */
-export interface ResolvedService extends TablePart {
-  /** The Service's `namespace/name`. */
-  readonly key: string
-  readonly service: Service
-  readonly slices: readonly EndpointSlice[]
-  /** The ports, sorted in the order of their rules. */
-  readonly ports: readonly PortView[]
-  /** The number of endpoints over all ports, including those that this node does not use. */
-  readonly endpointCount: number
-  readonly problems: readonly Problem[]
-  /**
-   * True if the cluster had more endpoints than the option `largeClusterEndpoints` when the Service's ports or slices
-   * last changed. Its per-endpoint rules then have no comments.
-   */
-  readonly isLargeCluster: boolean
-}
-
-/** A `ResolvedService` whose `isLargeCluster` is set later, once the endpoints of all Services have been counted. */
-export type ResolvedServiceDraft = Omit<ResolvedService, 'isLargeCluster'> & { isLargeCluster: boolean }
-
-const noProblems: readonly Problem[] = []
-
-/** Resolves a Service's ports, and selects the endpoints of each. */
-export function resolveService(
-  key: string,
-  service: Service,
-  slices: readonly EndpointSlice[],
-  options: ProxyOptions,
-): ResolvedServiceDraft {
-  const portsResult = readServicePorts(service, options)
-  const endpointsResult = mergeSlices(slices, options)
-  let endpointCount = 0
-  const ports = portsResult.value.map((info): PortView => {
-    const all = endpointsResult.value.get(portProtocolKey(info.portName, info.protocol)) ?? noEndpoints
-    endpointCount += all.length
-    const hash = servicePortHash(info.id, info.protocol, options.digest)
-    const view = { facts: info, all, endpoints: categorizeEndpoints(all, info, options), hash }
-    return info.healthCheckNodePort === undefined
-      ? view
-      : { ...view, localReady: countLocalReady(endpointsResult.value) }
-  })
-  if (ports.length > 1) ports.sort((a, b) => compareText(a.facts.key, b.facts.key))
-  const problems =
-    portsResult.problems.length + endpointsResult.problems.length === 0
-      ? noProblems
-      : [...portsResult.problems, ...endpointsResult.problems]
-  return { key, service, slices, ports, endpointCount, problems, isLargeCluster: false }
-}
-
-const noEndpoints: readonly EndpointInfo[] = []
-
-/** Counts the distinct ready addresses on this node over all ports, which the health check node port reports. */
-function countLocalReady(endpoints: EndpointsByPort): number {
-  const addresses = new Set<string>()
-  for (const list of endpoints.values())
-    for (const endpoint of list) if (endpoint.isLocal && endpoint.isReady) addresses.add(endpoint.ip.text)
-  return addresses.size
-}
-
-/** Reports whether two lists contain the same slice objects, by identity and in the same order. */
-export function haveSameSlices(a: readonly EndpointSlice[], b: readonly EndpointSlice[]): boolean {
-  return a === b || (a.length === b.length && a.every((slice, i) => slice === b[i]))
-}
+const noRules: readonly SharedChainRules[] = []
 
 /**
  * Returns the functions that generate a Service's part of one iptables table: its own chains, its rules in the shared
@@ -93,8 +26,8 @@ export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOpt
   const contextOf = (service: ResolvedService): SectionContext =>
     service.isLargeCluster ? withoutComments : withComments
   return {
-    generateOwnChains: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
-    generateSharedRules: (service) => sharedRules(service, table, contextOf(service)),
+    generateOwnChains: (service) => (table === 'nat' ? buildPortChains(service, contextOf(service)) : []),
+    generateSharedRules: (service) => buildSharedChainRules(service, table, contextOf(service)),
     estimateOwnRuleCount: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
   }
 }
@@ -106,12 +39,12 @@ function estimateOwnRuleCount({ ports }: ResolvedService): number {
   return count
 }
 
-function ownChains({ ports }: ResolvedService, context: SectionContext): readonly Chain[] {
+function buildPortChains({ ports }: ResolvedService, context: SectionContext): readonly Chain[] {
   const chains: Chain[] = []
   for (const portView of ports) {
     const port = withChainNames(portView, context)
     const portStart = chains.length
-    // Several of `portChainSections` may add to the same chain, so their results are merged. Endpoint chains are separate.
+    // Several sections may add to the same chain, so their results are merged. Endpoint chains are separate.
     for (const section of portChainSections)
       for (const chain of section(port, context)) addChain(chains, chain, portStart)
     for (const section of endpointSections) for (const chain of section(port, context)) chains.push(chain)
@@ -131,7 +64,7 @@ function addChain(chains: Chain[], chain: Chain, portStart: number): void {
   chains.push(chain)
 }
 
-function sharedRules(
+function buildSharedChainRules(
   { ports }: ResolvedService,
   table: 'filter' | 'nat',
   context: SectionContext,
@@ -148,13 +81,11 @@ function sharedRules(
     : collected.filter((entry) => entry.table === table)
 }
 
-const noRules: readonly SharedChainRules[] = []
-
 function withChainNames(
-  { facts: info, endpoints, all, hash }: PortView,
+  { facts: portInfo, endpoints, all, hash }: PortView,
   { options }: SectionContext,
 ): PortWithChainNames {
-  return { facts: info, endpoints, all, hash, endpointChainNames: createCachingChainNamer(info, options) }
+  return { facts: portInfo, endpoints, all, hash, endpointChainNames: createCachingChainNamer(portInfo, options) }
 }
 
 // Returns a function that gives the chain name of each endpoint in a list. It caches the result for the last list,

@@ -1,8 +1,8 @@
 // Determines which UDP conntrack entries must be deleted after endpoints change. UDP connections are never closed, so a
 // client that keeps sending would otherwise stay pinned to a removed endpoint. TCP and SCTP entries are never deleted.
 //
-// A destination is an `address:port` or a NodePort number. A "front end" is a Service port that is reachable there,
-// together with its serving endpoints. A destination has several front ends if Services share it.
+// `staleFlows` is the library function, and considers only the current Service ports. The daemon uses
+// udp-flow-tracker.ts instead, which applies the same test through the helpers here, and also covers removed ports.
 //
 // Source: kube-proxy 1.37 pkg/proxy/conntrack/cleanup.go, including the reconciliation of Services without endpoints
 // (kubernetes/kubernetes#139629).
@@ -33,14 +33,17 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
   readonly reason: 'no-serving-endpoint' | 'endpoint-gone'
 }
 
-/** A UDP Service port at a destination, with its serving endpoints as `ip:port`. */
+/** Where a Service port is reached: an `address:port` such as `'10.96.0.10:53'`, or a NodePort such as `30053`. */
+export type Destination = string | number
+
+/** A "front end": a UDP Service port at a destination, with its serving endpoints as `ip:port`. */
 export interface UdpFrontEnd {
   readonly servicePort: string
   readonly servingEndpoints: ReadonlySet<string>
 }
 
-/** The front ends by destination, such as `'10.96.0.10:53'` or the NodePort `30053`. */
-export type UdpFrontEndIndex = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
+/** The front ends by destination. A destination has several if Services share it. */
+export type UdpFrontEndIndex = ReadonlyMap<Destination, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
 export type AddressPredicate = (address: string) => boolean
@@ -49,7 +52,7 @@ export type AddressPredicate = (address: string) => boolean
  * Returns the conntrack entries that are addressed to a UDP Service port, but whose replies do not come from one of its
  * serving endpoints.
  *
- * Only the `servingEndpoints` condition matters, not readiness, termination, traffic policies or hints. If Services share a
+ * Only the `serving` condition matters, not readiness, termination, traffic policies or hints. If Services share a
  * destination, the endpoints of all of them count. As an exception, entries for a NodePort without any serving endpoint
  * are kept, as in kube-proxy.
  *
@@ -75,16 +78,16 @@ export function staleFlows<F extends TrackedFlow>(
   return stale
 }
 
-/** Indexes the UDP Service ports by destination. A NodePort without a serving endpoint is left out. */
+/** Indexes the UDP Service ports by destination. A NodePort without a serving endpoint is omitted. */
 export function indexUdpFrontEnds(ports: Iterable<PortView>): UdpFrontEndIndex {
-  const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
-  // `facts` has the port's settings from its Service, in which `vips` are the load balancer IPs. `all` has every
-  // endpoint of the port, including those that this node does not use.
+  const frontEnds = new Map<Destination, readonly UdpFrontEnd[]>()
+  // `all` has every endpoint of the port, including those that this node does not use.
   for (const { facts: portInfo, all } of ports) {
     if (portInfo.protocol !== 'UDP') continue
     const servingEndpoints = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
+    // `vips` are the load balancer IPs.
     const ips = [portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps]
-    const destinations: (string | number)[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
+    const destinations: Destination[] = ips.map((ip) => joinHostPort(ip.text, portInfo.port))
     // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
     if (portInfo.nodePort !== undefined && servingEndpoints.size > 0) destinations.push(portInfo.nodePort)
     for (const destination of destinations)

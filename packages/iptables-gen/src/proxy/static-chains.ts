@@ -1,8 +1,9 @@
 // Builds the static part of the filter and nat tables: the built-in chains with kube-proxy's jumps, and the shared
 // chains, such as KUBE-SERVICES, with the rules that do not depend on any Service.
 //
-// A "section" is a function that generates one kind of rule. In each chain, the rules of `leadingStaticSections` precede the
-// rules of Services, and those of `trailingStaticSections` follow them. `jumpHooks` lists the jumps from built-in chains.
+// A "section" is a function that generates one kind of rule. In each chain, the rules of `leadingStaticSections`
+// precede the rules of Services, and those of `trailingStaticSections` follow them. `jumpHooks` lists the jumps from
+// built-in chains.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { StaticChain, StaticChains } from '../ruleset/part-table.ts'
@@ -31,13 +32,16 @@ const alwaysDeclaredChains = {
 } as const
 
 /**
- * Builds the static chains. If they equal `previousTables`, the previous result, it returns that object, so that callers can
- * compare by identity.
+ * Builds the static chains. If they equal `previousTables`, it returns that object, so that callers can compare by
+ * identity.
  */
 export function buildStaticTables(context: SectionContext, previousTables: StaticTables | undefined): StaticTables {
-  const first = runSections(leadingStaticSections, context)
-  const last = runSections(trailingStaticSections, context)
-  const tables = { filter: buildStaticChains('filter', first, last), nat: buildStaticChains('nat', first, last) }
+  const leading = runSections(leadingStaticSections, context)
+  const trailing = runSections(trailingStaticSections, context)
+  const tables = {
+    filter: buildStaticChains('filter', leading, trailing),
+    nat: buildStaticChains('nat', leading, trailing),
+  }
   return previousTables !== undefined && deepEqual(previousTables, tables) ? previousTables : tables
 }
 
@@ -45,17 +49,17 @@ export function buildStaticTables(context: SectionContext, previousTables: Stati
 type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
 /** Builds one table's built-in chains, the chains that they jump to, and the `alwaysDeclaredChains`. */
-function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): StaticChains {
+function buildStaticChains(table: 'filter' | 'nat', leading: RulesByChain, trailing: RulesByChain): StaticChains {
   const chains = new Map<string, StaticChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)
   for (const name of [...targets, ...alwaysDeclaredChains[table]]) {
     const key = `${table} ${name}`
-    chains.set(name, { name, leadingRules: first.get(key) ?? [], trailingRules: last.get(key) ?? [] })
+    chains.set(name, { name, leadingRules: leading.get(key) ?? [], trailingRules: trailing.get(key) ?? [] })
   }
   return chains
 }
 
-/** Calls the rule generators in order, and groups their rules by `table chain`. */
+/** Calls the sections in order, and groups their rules by `table chain`. */
 function runSections(sections: readonly StaticSection[], context: SectionContext): RulesByChain {
   const rulesByChain = new Map<string, Rule[]>()
   for (const section of sections) {

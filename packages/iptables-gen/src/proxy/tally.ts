@@ -3,7 +3,7 @@
 
 import type { PartChange } from '../ruleset/part-table.ts'
 import { type HealthCheck, healthChecks } from './health-checks.ts'
-import type { ResolvedService } from './service-rules.ts'
+import type { ResolvedService } from './resolve-service.ts'
 
 /** Totals over all Services, for metrics and health checks. */
 export interface ServiceTotals {

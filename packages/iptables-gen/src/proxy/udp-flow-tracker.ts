@@ -3,9 +3,12 @@
 // destinations until their entries have been deleted.
 //
 // A destination is an `address:port` or a NodePort number. A "front end" is a Service port that is reachable there,
-// together with its serving endpoints. A conntrack entry ("flow") is stale if it sends a current destination's packets
-// to anything but those endpoints, except at a NodePort that has none. It is also stale if it still applies DNAT for a
-// removed `address:port`, or sends a removed NodePort's packets to one of its former endpoints.
+// together with its serving endpoints.
+//
+// A conntrack entry ("flow") is stale in three cases:
+// - It sends a current destination's packets to anything but its serving endpoints, except at a NodePort that has none.
+// - It still applies DNAT for a removed `address:port`.
+// - It sends a removed NodePort's packets to one of its former endpoints.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, findChangedPorts } from './build-ruleset.ts'
@@ -13,6 +16,7 @@ import { parseUdpFrontEnds } from './listed-front-ends.ts'
 import type { PortView } from './sections/section.ts'
 import {
   type AddressPredicate,
+  type Destination,
   findFrontEndsOfFlow,
   indexUdpFrontEnds,
   repliesFromEndpoint,
@@ -29,7 +33,7 @@ export interface UdpFlowTracker {
   recordPreviousRules(listing: string): void
   /**
    * Records that the kernel accepted these rules, and returns whether a conntrack cleanup is needed. All rulesets must
-   * come from one `RulesetBuilder`. With `isFullSync` (a full sync), all Service ports count as changed.
+   * come from one `RulesetBuilder`. With `isFullSync`, all Service ports count as changed.
    */
   recordInstalledRules(built: BuiltRuleset, isFullSync: boolean): boolean
   /**
@@ -43,9 +47,6 @@ export interface UdpFlowTracker {
    */
   beginCleanUp(): () => void
 }
-
-/** An `address:port`, or a NodePort number. */
-type Destination = string | number
 
 // Limits the number of remembered destinations, in case cleanups keep failing.
 const maxRemovedDestinations = 10_000

@@ -26,7 +26,9 @@ export interface PartGenerator<P extends TablePart> {
   generateOwnChains(part: P): readonly Chain[]
   /** Returns the rules that the part adds to the static chains, in order. A chain may appear more than once. */
   generateSharedRules(part: P): readonly Chain[]
-  /** Estimates the number of rules in `generateOwnChains`, without generating them. Returns 0 only if there are none. */
+  /**
+   * Estimates the number of rules in the part's own chains, without generating them. It is 0 only if there are none.
+   */
   estimateOwnRuleCount(part: P): number
 }
 
@@ -60,14 +62,16 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   readonly generator: PartGenerator<P>
   readonly staticChains: StaticChains
   readonly parts: readonly P[]
-  // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
-  // them again.
+  // The next three fields cache rule counts. Generating a chain records its count as a side effect, so that counting
+  // need not generate the chain again.
+  /** The number of rules in each part's own chains. Tables that `withChanges` derives from this one share the map. */
   #ownRuleCounts = new WeakMap<P, number>()
-  #ruleCount: number | undefined
-  /** The number of rules in each static chain, recorded when it is generated. */
+  /** The number of rules in each static chain. */
   readonly #staticRuleCounts = new Map<string, number>()
+  /** The total, once `ruleCount` or `withChanges` has computed it. */
+  #ruleCount: number | undefined
   #chains: ReadonlyMap<string, Chain> | undefined
-  /** Set by `withChanges`: the changes from the previous table, and the identity token of that table's list of parts. */
+  /** Set by `withChanges`: the changes from the previous table, and the identity token of that table's parts. */
   #sincePrevious: { readonly partsToken: symbol; readonly changes: readonly PartChange<P>[] } | undefined
 
   constructor(generator: PartGenerator<P>, staticChains: StaticChains, parts: readonly P[]) {
@@ -145,8 +149,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   /**
-   * Like `generateStaticChains`, but yields the rules in pieces: every chain's `leadingRules` rules, then the rules of each
-   * part, then every chain's `trailingRules` rules. Running it to the end records the chains' rule counts.
+   * Like `generateStaticChains`, but yields the rules in pieces: every chain's `leadingRules`, then the rules of each
+   * part, then every chain's `trailingRules`. Running it to the end records the chains' rule counts.
    */
   *generateStaticPieces(names: ReadonlySet<string>): Generator<Chain> {
     const counts = new Map<string, number>()
@@ -265,7 +269,7 @@ function countRulesOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }
 
-/** Counts the `leadingRules` and `trailingRules` rules of the static chains that are not built in. */
+/** Counts the `leadingRules` and `trailingRules` of the static chains that are not built in. */
 function countStaticRules(staticChains: StaticChains): number {
   let count = 0
   for (const { policy, leadingRules, trailingRules } of staticChains.values())

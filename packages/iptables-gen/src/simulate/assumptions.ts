@@ -7,7 +7,12 @@ import type { PacketState } from '../packet.ts'
 
 /** The assumption that a match, taken without its `!`, is true or false for the packet. */
 export interface MatchAssumption {
-  /** Identifies what is being tested. Assumptions with different subjects are independent of each other. */
+  /**
+   * Identifies what is being tested. Assumptions with different subjects are independent of each other.
+   * - For `-i`, it is `in-interface`.
+   * - For `-o`, it is `out-interface false` before DNAT, and `out-interface true` after it.
+   * - For any other match, it is the match as JSON, such as `{"kind":"opaque","module":"owner",…}`.
+   */
   readonly subject: string
   /** For interface matches, the interface name, which may end in the wildcard `+`. Empty for other matches. */
   readonly interfaceName: string
@@ -72,9 +77,9 @@ function opposite(assumption: MatchAssumption): MatchAssumption {
   return { ...assumption, isTrue: !assumption.isTrue }
 }
 
-/** Reports whether one of `established` implies `assumption`. */
-function isImplied(established: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
-  return established.some((known) => {
+/** Reports whether one of `trueAssumptions` implies `assumption`. */
+function isImplied(trueAssumptions: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
+  return trueAssumptions.some((known) => {
     if (known.subject !== assumption.subject) return false
     // `-i eth0` implies `-i eth+`.
     if (assumption.isTrue) return known.isTrue && coversInterface(assumption.interfaceName, known.interfaceName)

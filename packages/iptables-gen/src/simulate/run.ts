@@ -2,8 +2,8 @@
 // It takes a packet through the netfilter hooks of one host, and walk-chain.ts evaluates each chain. It models only
 // netfilter, and knows nothing about Services or kube-proxy's chain names.
 //
-// A rule that may or may not match, such as a random one, forks the simulation. Each `PacketBranch` is one of the
-// resulting paths through the rules, and ends as one `Outcome`.
+// A rule that may or may not match, such as a random one, forks the simulation. Each resulting branch (a
+// `PacketBranch`) ends as one `Outcome`, whose `path` is the route through the host: input, forward or output.
 
 import { parseIp } from '@kubewire/kube-model'
 import { initialPacketState, isDeliveredLocally, type Machine, type Packet, type PacketState } from '../packet.ts'
@@ -18,8 +18,9 @@ import {
   postroutingStages,
   preroutingStages,
 } from './hooks.ts'
+import type { PacketBranch, StepList } from './packet-branch.ts'
 import type { Outcome, Trace, TraceStep } from './trace.ts'
-import { type ChainResult, type PacketBranch, type SimulationLimits, type StepList, walkChain } from './walk-chain.ts'
+import { type ChainResult, type SimulationLimits, walkChain } from './walk-chain.ts'
 
 /** The number of times that one simulation may fork at a match that it cannot evaluate. */
 const maxForks = 2000
@@ -93,8 +94,8 @@ function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBran
 }
 
 /**
- * Runs the stages, each of which is one table at one hook, in order. Records dropped and rejected paths as outcomes,
- * and returns the paths that continue. `path` is the route through the host that those outcomes report.
+ * Runs the stages, each of which is one table at one hook, in order. Records dropped and rejected branches as
+ * outcomes, and returns the branches that continue. `path` is the route through the host that those outcomes report.
  */
 function runStages(
   run: SimulationState,

@@ -1,6 +1,6 @@
-// Simulates a packet's way through one iptables chain and the chains that it jumps to. At a random match, or one that
-// the simulator cannot evaluate (such as an unsupported module), the path forks and both branches are followed. Each
-// path records the rules that it matched as "steps". Called by run.ts for each built-in chain.
+// Simulates a packet in one iptables chain and the chains that it jumps to. At a random match, or one that the
+// simulator cannot evaluate (such as an unsupported module), the simulation forks, and both branches are followed.
+// Called by run.ts for each built-in chain.
 
 import { LimitError } from '@kubewire/kube-model/internal'
 import { type Match, matchDefinition } from '../match/registry.ts'
@@ -13,24 +13,17 @@ import { targetDefinition } from '../target/registry.ts'
 import { assumeAll, assumeNotAll, assumptionOf, type PathAssumptions } from './assumptions.ts'
 import { findCandidateRules } from './candidate-rules.ts'
 import type { HookStage } from './hooks.ts'
-import { type TraceStep, unmodelledTargetPrefix } from './trace.ts'
+import {
+  type CandidateRule,
+  type PacketBranch,
+  type RuleChance,
+  recordMatchedRule,
+  withAssumption,
+  withPacket,
+} from './packet-branch.ts'
+import { unmodelledTargetPrefix } from './trace.ts'
 
-/** A linked list of steps, newest first. Branches share its tail. */
-export interface StepList {
-  readonly step: TraceStep
-  readonly previous: StepList | undefined
-}
-
-/** The state of one path through the ruleset. */
-export interface PacketBranch {
-  readonly packet: PacketState
-  readonly probability: number
-  readonly steps: StepList | undefined
-  /** What this path has assumed about matches that cannot be evaluated, so that later rules stay consistent with it. */
-  readonly pathAssumptions: PathAssumptions
-}
-
-/** How a path left a rule or chain. */
+/** How a branch left a rule or chain. */
 export interface ChainResult {
   readonly branch: PacketBranch
   /**
@@ -43,11 +36,11 @@ export interface ChainResult {
 
 /** The limits of one simulation, shared by all chains that the packet traverses. */
 export interface SimulationLimits {
-  /** How many more times a path may fork at a match that cannot be evaluated. */
+  /** How many more times a branch may fork at a match that cannot be evaluated. */
   forksLeft: number
-  /** Set once a fork has been refused because `forksLeft` was used up. The results may then lack some paths. */
+  /** Set once a fork has been refused because `forksLeft` was used up. The results may then lack some branches. */
   hasHitForkLimit: boolean
-  /** The number of rule matches so far, over all paths. */
+  /** The number of rule matches so far, over all branches. */
   matchCount: number
 }
 
@@ -55,7 +48,7 @@ const maxDepth = 64
 const maxMatches = 500_000
 
 /**
- * Runs a packet through a chain, and returns the result of every path. `stage` names the current table and netfilter
+ * Runs a packet through a chain, and returns the result of every branch. `stage` names the current table and netfilter
  * hook. Throws a `LimitError` if `maxDepth` or `maxMatches` is exceeded.
  */
 export function walkChain(
@@ -69,7 +62,7 @@ export function walkChain(
   if (depth > maxDepth)
     throw new LimitError(`chains form a loop or are nested deeper than ${maxDepth}: the kernel would reject them`)
   const results: ChainResult[] = []
-  // The paths that are still in this chain, and so reach the next rule.
+  // The branches that are still in this chain, and so reach the next rule.
   let activeBranches: PacketBranch[] = [start]
   for (const [i, rule] of findCandidateRules(chain.rules, start.packet)) {
     if (activeBranches.length === 0) break
@@ -96,20 +89,6 @@ export function walkChain(
   ]
 }
 
-/** The chance that a rule matches, given that its `unknown` matches, which cannot be evaluated, all succeed. */
-interface RuleChance {
-  readonly probability: number
-  readonly unevaluatedMatches: readonly Match[]
-}
-
-/** A rule that may match the packet, with its 1-based position in its chain. */
-interface CandidateRule {
-  readonly rule: Rule
-  readonly chain: Chain
-  readonly position: number
-  readonly chance: RuleChance
-}
-
 /** The arguments of `walkChain` that a jump passes on to the next chain. */
 interface WalkContext {
   readonly table: Table
@@ -120,85 +99,83 @@ interface WalkContext {
 
 function evaluateMatches(rule: Rule, packet: PacketState): RuleChance {
   let probability = 1
-  let unknown: Match[] | undefined
+  let unevaluatedMatches: Match[] | undefined
   for (const match of rule.matches) {
     const definition = matchDefinition(match)
     // The result is a boolean, `unknown`, or the probability of a random match.
     const result = definition.evaluate(match, packet)
     if (result === false) return { probability: 0, unevaluatedMatches: [] }
-    if (result === 'unknown') unknown = [...(unknown ?? []), match]
+    if (result === 'unknown') unevaluatedMatches = [...(unevaluatedMatches ?? []), match]
     else if (result !== true) probability *= result
   }
-  return { probability, unevaluatedMatches: unknown ?? [] }
+  return { probability, unevaluatedMatches: unevaluatedMatches ?? [] }
 }
 
-// Returns the paths through a rule that may match. A path on which it does not match, if there is one, comes first.
+// Returns the branches through a rule that may match. A branch on which it does not match, if there is one, comes
+// first.
 function runRule(candidate: CandidateRule, branch: PacketBranch, walk: WalkContext): readonly ChainResult[] {
-  const { rule, chain, position, chance } = candidate
+  return candidate.chance.unevaluatedMatches.length === 0
+    ? forkOnRandomMatch(candidate, branch, branch.pathAssumptions, walk)
+    : forkOnUnevaluatedMatches(candidate, branch, walk)
+}
+
+/**
+ * Runs a rule whose matches all succeed under `pathAssumptions`, except that a random match may fail. In that case the
+ * rule is skipped with the remaining probability.
+ */
+function forkOnRandomMatch(
+  candidate: CandidateRule,
+  branch: PacketBranch,
+  pathAssumptions: PathAssumptions,
+  walk: WalkContext,
+): readonly ChainResult[] {
+  const { rule, chance } = candidate
+  const skipped =
+    chance.probability < 1
+      ? [skipRule(branch, { pathAssumptions, probability: branch.probability * (1 - chance.probability) })]
+      : []
+  const matchedBranch = recordMatchedRule({ ...branch, pathAssumptions }, candidate, walk.stage)
+  return [...skipped, ...applyTarget(rule, matchedBranch, walk)]
+}
+
+/** Runs a rule with matches that cannot be evaluated, assuming once that they all succeed and once that one fails. */
+function forkOnUnevaluatedMatches(
+  candidate: CandidateRule,
+  branch: PacketBranch,
+  walk: WalkContext,
+): readonly ChainResult[] {
+  const { chain, position, chance } = candidate
   const { stage } = walk
-  const skipRule = (changes?: Partial<PacketBranch>): ChainResult => ({
-    branch: { ...branch, ...changes },
-    exit: 'fall-through',
-  })
-  // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
-  const pathsIfMatched = (pathAssumptions: PathAssumptions): readonly ChainResult[] => [
-    ...(chance.probability < 1
-      ? [skipRule({ pathAssumptions, probability: branch.probability * (1 - chance.probability) })]
-      : []),
-    ...applyTarget(rule, recordMatchedRule({ ...branch, pathAssumptions }, candidate, stage), walk),
-  ]
-  if (chance.unevaluatedMatches.length === 0) return pathsIfMatched(branch.pathAssumptions)
-  // For a match that cannot be evaluated, a path assumes an outcome and keeps to it in later rules. Some matches can
+  // For a match that cannot be evaluated, a branch assumes an outcome and keeps to it in later rules. Some matches can
   // give a different result in each rule, so `ruleId` limits the assumption about them to this rule.
   const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
   const assumptions = chance.unevaluatedMatches.map((condition) => assumptionOf(condition, branch.packet, ruleId))
-  // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
-  // that case out.
+  // The branch's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption
+  // rules that case out.
   const assumedIfMatched = assumeAll(branch.pathAssumptions, assumptions)
   const assumedIfMissed = assumeNotAll(branch.pathAssumptions, assumptions)
-  if (assumedIfMatched === undefined) return [skipRule()]
-  if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
-  if (!takeFork(walk.limits)) return [skipRule()]
-  const results = pathsIfMatched(assumedIfMatched)
-  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
+  if (assumedIfMatched === undefined) return [skipRule(branch)]
+  if (assumedIfMissed === undefined) return forkOnRandomMatch(candidate, branch, assumedIfMatched, walk)
+  if (!takeFork(walk.limits)) return [skipRule(branch)]
+  const results = forkOnRandomMatch(candidate, branch, assumedIfMatched, walk)
+  // Do not fork the branch for a rule without an effect, such as one that only logs or counts.
   const hasEffect = results.some((result) => result.exit !== 'fall-through' || result.branch.packet !== branch.packet)
-  if (!hasEffect) return [skipRule()]
-  return [skipRule({ pathAssumptions: assumedIfMissed }), ...results]
+  if (!hasEffect) return [skipRule(branch)]
+  return [skipRule(branch, { pathAssumptions: assumedIfMissed }), ...results]
+}
+
+/** Returns the result for a branch on which the rule does not match, so that the next rule runs. */
+function skipRule(branch: PacketBranch, changes?: Partial<PacketBranch>): ChainResult {
+  return { branch: { ...branch, ...changes }, exit: 'fall-through' }
 }
 
 // Uses up one fork, and returns false if none is left. Each rule that cannot be evaluated may double the number of
-// paths, so past the limit such rules are assumed not to match.
+// branches, so past the limit such rules are assumed not to match.
 function takeFork(limits: SimulationLimits): boolean {
   limits.forksLeft--
   if (limits.forksLeft >= 0) return true
   limits.hasHitForkLimit = true
   return false
-}
-
-/** Records a matched rule as a step of the branch, and applies any `-m recent --set`. The target is not applied yet. */
-function recordMatchedRule(
-  branch: PacketBranch,
-  { rule, chain, position, chance }: CandidateRule,
-  stage: HookStage,
-): PacketBranch {
-  const step: TraceStep = {
-    table: stage.table,
-    hook: stage.hook,
-    chain: chain.name,
-    position,
-    rule,
-    before: branch.packet,
-    ...(chance.probability < 1 ? { probability: chance.probability } : {}),
-    ...(chance.unevaluatedMatches.length > 0
-      ? { assumes: chance.unevaluatedMatches.map((condition) => matchDefinition(condition).describe(condition)) }
-      : {}),
-  }
-  return {
-    ...branch,
-    packet: withRecentLists(branch.packet, rule),
-    probability: branch.probability * chance.probability,
-    steps: { step, previous: branch.steps },
-  }
 }
 
 function applyTarget(rule: Rule, branch: PacketBranch, walk: WalkContext): readonly ChainResult[] {
@@ -222,7 +199,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, walk: WalkContext): reado
   }
 }
 
-/** Forks the path at a target that is not modelled, because it may either continue with the next rule or accept. */
+/** Forks the branch at a target that is not modelled, because it may either continue with the next rule or accept. */
 function forkAtUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
   const branch = withAssumption(entered, `${unmodelledTargetPrefix} ${name} neither changes nor drops the packet`)
   return [
@@ -239,35 +216,8 @@ function jumpTo(
   const chain = walk.table.get(effect.chain)
   if (chain === undefined) return [{ branch, exit: 'fall-through' }]
   const results = walkChain(walk.table, chain, branch, walk.stage, walk.limits, walk.depth + 1)
-  // After a jump (`returnsToCaller`), the current chain continues. After a goto, reaching the end of the target chain also ends
-  // the current chain.
+  // After a jump, the current chain continues. After a goto, reaching the end of the target chain also ends the
+  // current chain.
   if (effect.returnsToCaller) return results
   return results.map((result) => (result.exit === 'fall-through' ? { ...result, exit: 'returned' as const } : result))
-}
-
-/** Adds an assumption, if there is one, to the branch's last step. */
-function withAssumption(branch: PacketBranch, text: string | undefined): PacketBranch {
-  const { steps } = branch
-  if (text === undefined || steps === undefined) return branch
-  return { ...branch, steps: { ...steps, step: { ...steps.step, assumes: [...(steps.step.assumes ?? []), text] } } }
-}
-
-// Adds the packet's source to the lists of the rule's `-m recent --set` matches, so that later rules find it there.
-function withRecentLists(packet: PacketState, rule: Rule): PacketState {
-  const names = rule.matches.flatMap((match) => (match.kind === 'recent' && match.action === 'set' ? [match.name] : []))
-  if (names.length === 0) return packet
-  const { machine } = packet
-  return { ...packet, machine: { ...machine, recentLists: new Set([...(machine.recentLists ?? []), ...names]) } }
-}
-
-/**
- * Replaces the branch's packet, and records the change in the last step. At the first DNAT, it also saves the
- * untranslated destination in the packet's `original`.
- */
-function withPacket(branch: PacketBranch, after: PacketState): PacketBranch {
-  const { destination, destinationPort, isDnat } = branch.packet
-  const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after
-  if (packet === branch.packet || branch.steps === undefined) return { ...branch, packet }
-  const { step, previous } = branch.steps
-  return { ...branch, packet, steps: { step: { ...step, after: packet }, previous } }
 }

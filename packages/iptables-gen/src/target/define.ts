@@ -11,7 +11,7 @@ export type TargetEffect =
   | { readonly kind: 'jump'; readonly chain: string; readonly returnsToCaller: boolean }
   | { readonly kind: 'return' }
   /**
-   * Ends the traversal of this table at this hook. `assumption` describes an assumption that the result depends on, such
+   * Ends the traversal of this table at this hook. `assumption` describes what the result depends on, such
    * as that a proxy listens on a TPROXY port.
    */
   | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumption?: string }
@@ -33,7 +33,7 @@ export interface TargetDefinition<T extends { readonly kind: string }> {
    */
   print(target: T, style: PrintStyle): string
   /** Builds the target from the options after `-j name`. Returns `undefined` if an option or value is not supported. */
-  parse(valueCountByOption: readonly RuleOption[], name: string): T | undefined
+  parse(options: readonly RuleOption[], name: string): T | undefined
   simulate(target: T, packet: PacketState): TargetEffect
   /** Describes what happens to the packet, such as "is dropped", for traces. */
   describe(target: T): string

@@ -17,7 +17,6 @@ export interface DnatTarget {
 export const dnatTarget: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   kind: 'dnat',
   names: ['DNAT'],
-  // The number of values that each option takes.
   valueCountByOption: { '--to-destination': 1 },
   print: ({ address, port }) => `DNAT --to-destination ${port === undefined ? address : joinHostPort(address, port)}`,
   parse: ([option, ...rest]) => {

@@ -18,7 +18,6 @@ export interface MarkTarget {
 export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>({
   kind: 'mark',
   names: ['MARK'],
-  // The number of values that each option takes.
   valueCountByOption: { '--set-xmark': 1, '--set-mark': 1, '--or-mark': 1, '--xor-mark': 1, '--and-mark': 1 },
   print: ({ value, mask }, { form }) => {
     if (form === 'restore' && value === mask) return `MARK --or-mark ${printPaddedHex(value)}`

@@ -14,7 +14,7 @@ export interface OpaqueTarget {
 }
 
 /**
- * Prints and simulates an `OpaqueTarget`. It has no `names` or `valueCountByOption`, and its `parse` accepts nothing, because the
+ * Prints and simulates an `OpaqueTarget`. It has no names or options, and its `parse` accepts nothing, because the
  * rule parser builds an `OpaqueTarget` itself when no other definition applies.
  */
 export const opaqueTarget: TargetDefinition<OpaqueTarget> = defineTarget<OpaqueTarget>({

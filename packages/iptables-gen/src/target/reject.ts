@@ -19,7 +19,6 @@ const portUnreachable: { readonly [family: number]: string } = {
 export const rejectTarget: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>({
   kind: 'reject',
   names: ['REJECT'],
-  // The option takes one value.
   valueCountByOption: { '--reject-with': 1 },
   print: (target, { form, family }) => {
     // iptables-save (the `save` form) prints the default type, whereas kube-proxy's input to iptables-restore omits it.

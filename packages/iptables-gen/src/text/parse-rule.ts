@@ -1,6 +1,12 @@
 // Parses the arguments of one iptables rule into matches and a target. It accepts both iptables-save output and
 // iptables-restore input. An unsupported match or target is returned with the kind `opaque` and its unparsed arguments,
 // so the rules of any program can be read.
+//
+// The arguments are first sorted into three groups, and then each module and the target parse their own options. For
+// `-p tcp -m tcp --dport 80 -j REJECT --reject-with tcp-reset`, the groups are:
+// - the header matches, which need no `-m`: `-p tcp`
+// - the modules: `tcp`, with the option `--dport 80`
+// - the target: `REJECT`, with the option `--reject-with tcp-reset`
 
 import type { MatchDefinition, RuleOption } from '../match/define.ts'
 import { findMatchByHeaderOption, findMatchByModule, type Match } from '../match/registry.ts'
@@ -94,11 +100,20 @@ function readOption(
     state.headerMatches.push(match)
     return start + 2
   }
-  const { options, arity } = resolveOptionOwner(arg, state, isChain)
+  return readModuleOrTargetOption(args, start, negated, findOrAddOptionOwner(arg, state, isChain))
+}
+
+/** Adds the option whose name is at `start` to its owner, with its values, and returns the index of the next option. */
+function readModuleOrTargetOption(
+  args: readonly string[],
+  start: number,
+  negated: boolean,
+  { options, arity }: OptionOwner,
+): number {
   let end = start + 1
   if (arity !== undefined) end += arity
   else while (end < args.length && !startsOption(args[end] ?? '')) end++
-  options.push({ name: arg, negated, values: args.slice(start + 1, end) })
+  options.push({ name: args[start] ?? '', negated, values: args.slice(start + 1, end) })
   return end
 }
 
@@ -111,7 +126,7 @@ interface OptionOwner {
 }
 
 /** Finds the module or target that an option belongs to. It may add a module to `state`. */
-function resolveOptionOwner(name: string, state: ParserState, isChain: (name: string) => boolean): OptionOwner {
+function findOrAddOptionOwner(name: string, state: ParserState, isChain: (name: string) => boolean): OptionOwner {
   const knownModule =
     findOrAddTransportModule(name, state) ??
     state.modules.findLast((module) => module.definition?.valueCountByOption[name] !== undefined)

@@ -1,7 +1,7 @@
 // Generates the KUBE-SVC and KUBE-SVL chains, which pick an endpoint, and the KUBE-SEP chains, which DNAT to it. These
 // make up most of a cluster's rules.
 //
-// Each exported function (an `PortChainSection`) returns chains of a single Service port. `port.facts` has the port's
+// Each exported function (a `PortChainSection`) returns chains of a single Service port. `port.facts` has the port's
 // settings from the Service, and each rule's `origin` records that Service. In a large cluster (by default, more than
 // 1,000 endpoints), these rules have no comments.
 

@@ -10,19 +10,15 @@ import { commentMatch, rulesInChain, type StaticSection } from './section.ts'
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 
 /**
- * Returns the rules of KUBE-FORWARD, which do not depend on any Service. `masqueradeMark` is the packet mark that flags Service
- * traffic for masquerading. `options.nfacct` is true if the kernel's nfacct packet counters are available.
+ * Returns the rules of KUBE-FORWARD, which do not depend on any Service. `options.nfacct` is true if the kernel's
+ * nfacct packet counters are available.
  */
 export const forwardSection: StaticSection = ({ options, masqueradeMark }) => {
   const counter: Match | undefined = options.nfacct ? { kind: 'nfacct', name: invalidCounter } : undefined
   // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
   const dropInvalid = rule([{ kind: 'conntrack-state', states: ['INVALID'] }, counter], { kind: 'drop' })
-  const acceptMarked = rule(
-    [commentMatch('kubernetes forwarding rules'), { kind: 'mark', value: masqueradeMark, mask: masqueradeMark }],
-    {
-      kind: 'accept',
-    },
-  )
+  const masqueradeMarkMatch: Match = { kind: 'mark', value: masqueradeMark, mask: masqueradeMark }
+  const acceptMarked = rule([commentMatch('kubernetes forwarding rules'), masqueradeMarkMatch], { kind: 'accept' })
   const acceptEstablished = rule(
     [
       commentMatch('kubernetes forwarding conntrack rule'),

@@ -17,7 +17,7 @@ import {
 
 /** Returns the nat and filter rules for each load balancer IP of a port, or none if the port has no endpoints. */
 export const loadBalancerSection: SharedChainSection = (port) => {
-  // `facts` are the port's settings from its Service, and `hash` is the suffix of its chain names.
+  // `hash` is the suffix of the port's chain names.
   const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || portInfo.vips.length === 0) return []

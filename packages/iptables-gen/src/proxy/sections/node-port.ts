@@ -1,6 +1,6 @@
 // Generates the rules in nat KUBE-NODEPORTS that match NodePorts, and the jumps to that chain from KUBE-SERVICES.
 // A "section" is a function that generates one kind of rule: a `SharedChainSection` runs for each Service port, and a
-// `StaticSection` does not depend on any Service. `ipv4LoopbackCidr` is 127.0.0.0/8.
+// `StaticSection` does not depend on any Service.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import type { Match } from '../../match/registry.ts'

@@ -68,7 +68,7 @@ export const externalPolicySection: PortChainSection = (port, context) => {
 }
 
 // Under the Local policy, traffic from Pods and from the node itself may still use every endpoint, as if it had gone
-// out to the load balancer and back. `id` names the Service port in rule comments, and `kubeSvcChain` is its KUBE-SVC chain.
+// out to the load balancer and back.
 function localPolicyExemptions(
   servicePortId: string,
   kubeSvcChain: string,
