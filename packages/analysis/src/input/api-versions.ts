@@ -9,7 +9,7 @@ import { builtInApiVersions, groupOf, invertKindTable, isCustomWithBuiltInKind }
 
 export { builtInApiVersions }
 
-/** The API group of each custom resource kind that is analysed. `invertKindTable` inverts a table into a map keyed by kind. */
+/** The API group of each custom resource kind that is analysed. The map is keyed by kind. */
 const customResourceGroups = invertKindTable({
   'multicluster.x-k8s.io': 'ServiceImport',
   [gatewayGroup]: Object.keys(gatewayKinds).join(' '),
@@ -59,16 +59,8 @@ export function typeMetaError({
   const currentApiVersion = builtInApiVersions.get(kind) ?? unanalysedVersions.get(kind)
   // `autoscaling/v1` is still served for HorizontalPodAutoscaler. It is accepted here whatever the kind.
   if (apiVersion === currentApiVersion || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
-  const group = groupOf(apiVersion)
-  if (group === gatewayGroup) return misspeltKindError(kind, Object.keys(gatewayKinds))
-  // Skip custom resources. A group is taken to be built in if it has no dot, like `apps`, or is the kind's own group.
-  // An unknown kind has no group of its own, so `networking.k8s.io` is used, which catches a typo such as `Ingres`.
-  const expectedGroup = currentApiVersion === undefined ? 'networking.k8s.io' : groupOf(currentApiVersion)
-  const isBuiltIn = !group.includes('.') || group === expectedGroup
-  // `isCustomWithBuiltInKind` is true for a custom resource that only shares a built-in kind, such as a Knative Service. It is
-  // false for a misspelt group, such as `networking.io`.
-  const isMisspeltGroup = builtInApiVersions.has(kind) && !isCustomWithBuiltInKind({ apiVersion, kind })
-  if (!isBuiltIn && !isMisspeltGroup) return undefined
+  if (groupOf(apiVersion) === gatewayGroup) return misspeltKindError(kind, Object.keys(gatewayKinds))
+  if (!isBuiltInOrMisspeltGroup(apiVersion, kind, currentApiVersion)) return undefined
   if (kind === 'PodSecurityPolicy')
     return { path: 'kind', message: 'PodSecurityPolicy was removed in Kubernetes 1.25: use Pod Security admission' }
   if (currentApiVersion !== undefined)
@@ -77,6 +69,23 @@ export function typeMetaError({
       message: `${quoteFound(apiVersion)} ${/alpha|beta/.test(apiVersion) ? 'was removed' : 'does not exist'} for ${kind}: use ${currentApiVersion}`,
     }
   return misspeltKindError(kind, [...builtInApiVersions.keys(), ...unanalysedVersions.keys()])
+}
+
+/**
+ * Reports whether an object is meant to be of a built-in API, and not a custom resource.
+ *
+ * @param currentApiVersion - the apiVersion that serves `kind`, if that is a built-in kind
+ */
+function isBuiltInOrMisspeltGroup(apiVersion: string, kind: string, currentApiVersion: string | undefined): boolean {
+  const group = groupOf(apiVersion)
+  // A group is taken to be built in if it has no dot, like `apps`, or is the kind's own group. An unknown kind has no
+  // group of its own, so `networking.k8s.io` is used, which catches a typo such as `Ingres`.
+  const expectedGroup = currentApiVersion === undefined ? 'networking.k8s.io' : groupOf(currentApiVersion)
+  const isBuiltIn = !group.includes('.') || group === expectedGroup
+  // A built-in kind in another group is either a custom resource, such as a Knative Service, or has a misspelt group,
+  // such as `networking.io`.
+  const isMisspeltGroup = builtInApiVersions.has(kind) && !isCustomWithBuiltInKind({ apiVersion, kind })
+  return isBuiltIn || isMisspeltGroup
 }
 
 function misspeltKindError(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {

@@ -24,7 +24,7 @@ const accessKeywordPattern = /auth|jwt|oidc|oauth|rbac|apikey|security|\biap\b|w
 
 /**
  * Returns the vendor policies among the objects: those that have a target and are not of a kind that Kubewire analyses
- * itself (`isAnalysedKind`). The result is cached for each list of objects.
+ * itself. The result is cached for each list of objects.
  */
 const vendorPoliciesIn = memoizeByIdentity((objects: readonly KubeObject[]) =>
   objects.filter((object) => !isAnalysedKind(object) && policyTargetsOf(object).length > 0).map(withDefaultNamespace),

@@ -9,13 +9,16 @@ import type { Input } from './input.ts'
  *
  * @param isComplete - whether the user declared that the files describe the whole cluster. Ignored for a live cluster.
  */
-export function hasAllOfKind(
-  { isCluster, partial }: Input,
-  isComplete: boolean,
-  kind: string,
-  namespace?: string,
-): boolean {
-  if (!isCluster) return isComplete
+export function hasAllOfKind(input: Input, isComplete: boolean, kind: string, namespace?: string): boolean {
+  return input.isCluster ? wasListed(input, kind, namespace) : isComplete
+}
+
+/**
+ * Reports whether a kind could be listed from a live cluster in `namespace`, or in all namespaces if none is given.
+ * Returns false for files.
+ */
+export function wasListed({ isCluster, partial }: Input, kind: string, namespace?: string): boolean {
+  if (!isCluster) return false
   // `partial` has only the kinds that could not be listed everywhere, each with the namespaces in which listing
   // succeeded.
   const listedNamespaces = partial?.[kind]

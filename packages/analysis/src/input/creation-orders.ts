@@ -1,7 +1,7 @@
 // Generates copies of an input with different creation timestamps, so that `explain` can check whether its result
 // depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
 // the names break the tie, and a real cluster may choose differently. An object without a timestamp is called undated.
-// `memoizeByIdentity` caches a function's result by the identity of its argument.
+
 import {
   compareText,
   creationTimeMs,
@@ -59,7 +59,7 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
   const groupsOfThreeOrMore = [...byPath.values()].filter((group) => group.length >= 3)
   const sharingPath = new Set(groupsOfThreeOrMore.flat().map(({ object }) => object))
   const undated = [...sharingPath].filter(isUndated)
-  return [withReversedOrder(input), ...undated.map((object) => withOldest(input)(object))]
+  return [withReversedOrder(input), ...undated.map((object) => withOldest(input, object))]
 }
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined
@@ -98,11 +98,18 @@ const contendersByHost = memoizeByIdentity((input: Input) =>
 
 /** A time in the year 2096, later than any real creation timestamp. */
 const farFutureMs = 4e12
+/** The interval between the generated timestamps. */
+const stepMs = 1000
+/** One step after the epoch, which is earlier than any of the `reversedTimestamps`. */
+const earliestMs = stepMs
 
 /**
  * Returns timestamps that reverse the default precedence of undated objects. By default, an undated Ingress counts as
  * the oldest, and among several the one whose name sorts last wins. An undated route counts as the newest, and among
  * several the one whose name sorts first wins.
+ *
+ * So undated Ingresses `a`, `b` and `c` become the newest objects, at 0, 1 and 2 s after `farFutureMs`, and `a` wins
+ * among them. Undated routes `a`, `b` and `c` become the oldest, at 4, 3 and 2 s after the epoch, and `c` wins.
  */
 const reversedTimestamps = memoizeByIdentity((input: Input): ReadonlyMap<string, number> => {
   const undated = contendersIn(input)
@@ -110,25 +117,28 @@ const reversedTimestamps = memoizeByIdentity((input: Input): ReadonlyMap<string,
     .filter(isUndated)
     .sort((a, b) => compareText(keyOf(a), keyOf(b)))
   return new Map(
-    undated.map((object, index) => [
-      printObjectRef(object),
-      // The objects are one second apart. Ingresses become the newest objects, and routes the oldest. The routes start
-      // at 2 s after the epoch, which leaves 1 s for `withOldest`.
-      object.kind === 'Ingress' ? farFutureMs + 1000 * index : 1000 * (undated.length + 1 - index),
-    ]),
+    undated.map((object, index) => {
+      const timestampMs =
+        object.kind === 'Ingress' ? farFutureMs + stepMs * index : earliestMs + stepMs * (undated.length - index)
+      return [printObjectRef(object), timestampMs]
+    }),
   )
 })
 
 const withReversedOrder = memoizeByIdentity((input: Input) => withTimestamps(input, reversedTimestamps(input)))
-/**
- * `withOldest(input)(oldest)` returns the input with the reversed timestamps, except that `oldest` gets the earliest
- * one.
- */
-const withOldest = memoizeByIdentity((input: Input) =>
-  memoizeByIdentity((oldest: KubeObject) =>
-    withTimestamps(input, new Map([...reversedTimestamps(input), [printObjectRef(oldest), 1000]])),
-  ),
-)
+
+/** The cache of `withOldest`: the copies of an input, by the object that is the oldest in each. */
+const copiesByOldest = memoizeByIdentity((_: Input) => new WeakMap<KubeObject, Input>())
+
+/** Returns the input with the reversed timestamps, except that `oldest` gets the earliest one. */
+function withOldest(input: Input, oldest: KubeObject): Input {
+  const copies = copiesByOldest(input)
+  const cached = copies.get(oldest)
+  if (cached !== undefined) return cached
+  const copy = withTimestamps(input, new Map([...reversedTimestamps(input), [printObjectRef(oldest), earliestMs]]))
+  copies.set(oldest, copy)
+  return copy
+}
 
 function withTimestamps(input: Input, timestampsMs: ReadonlyMap<string, number>): Input {
   const withTimestamp = (object: KubeObject): KubeObject => {

@@ -1,20 +1,24 @@
 // Splits an `Input` (the Kubernetes objects to analyse) into environments, such as staging and production. A repository
 // often defines one object in several directories, one for each overlay or cluster. The commands `explain`, `diff` and
-// `lint` analyse these separately. `input.directories()` returns each directory as an `Input` of its own.
+// `lint` analyse these separately.
+
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from './input.ts'
 import { toInput } from './to-input.ts'
 
+/** The objects of one directory: an element of `input.directories()`. */
+type DirectoryInput = Input
+
 /** Returns `Kind namespace/name` for an object, applying the default namespace. */
 export const printObjectRef = (object: KubeObject): string => printRef(refOf(withDefaultNamespace(object)))
 
-/** Returns the names of the objects that are defined more than once. */
+/** Returns the `Kind namespace/name` of each object that is defined more than once. */
 export function duplicateObjectRefs({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code === 'CLI_DUPLICATE_OBJECT').map(({ object }) => printRef(object)))
 }
 
-/** Returns the directories that define any of the named objects. */
-export function directoriesDefining(input: Input, objectRefs: ReadonlySet<string>): readonly Input[] {
+/** Returns the directories that define any of the objects, each given as `Kind namespace/name`. */
+export function directoriesDefining(input: Input, objectRefs: ReadonlySet<string>): readonly DirectoryInput[] {
   return (input.directories?.() ?? []).filter(({ objects }) =>
     objects.some((object) => objectRefs.has(printObjectRef(object))),
   )
@@ -27,8 +31,12 @@ export function directoriesDefining(input: Input, objectRefs: ReadonlySet<string
  * - If Flux or Argo CD assigns both it and `chosen` to a cluster, it is kept if that is the same cluster.
  * - Otherwise, it is kept unless it is in `conflicting`.
  */
-export function buildEnvironmentInput(input: Input, chosen: Input, conflicting: readonly Input[]): Input {
-  const isKept = ({ cluster, directory }: Input): boolean =>
+export function buildEnvironmentInput(
+  input: Input,
+  chosen: DirectoryInput,
+  conflicting: readonly DirectoryInput[],
+): Input {
+  const isKept = ({ cluster, directory }: DirectoryInput): boolean =>
     cluster === undefined || chosen.cluster === undefined
       ? !conflicting.some((one) => one.directory === directory)
       : cluster === chosen.cluster

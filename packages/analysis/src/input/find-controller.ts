@@ -5,14 +5,11 @@
 
 import {
   type ClusterSnapshot,
-  type ConfigMap,
   deepEqual,
   type Ingress,
   type IngressClass,
   type KubeObject,
-  keyOf,
   snapshotOf,
-  sortedObjects,
 } from '@kubewire/kube-model'
 import { assumeClasses, classOf, podTemplateOf } from '@kubewire/kube-model/infer'
 import { withoutUndefined } from '@kubewire/kube-model/internal'
@@ -20,6 +17,7 @@ import { controllerOptionsOfArgs, type Translation } from '@kubewire/nginx-gen'
 import { offlineGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isAnalysedKind } from './api-versions.ts'
 import { memoizeByIdentity } from './completeness.ts'
+import { findConfigMap } from './controller-config-map.ts'
 import { type IngressOptions, translateInput } from './ingress-input.ts'
 import type { Input } from './input.ts'
 
@@ -61,21 +59,8 @@ function buildController(input: Input, userOptions: IngressOptions): InferredCon
   const requestedClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)
   const controllerClass = requestedClass?.spec?.controller
   const installedArgs = chooseInstalled(objects.flatMap(readControllerArgs), userOptions.ingressClass, controllerClass)
-  // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
-  // container listens on.
-  const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
-  const flags = {
-    ...(controllerClass === undefined ? {} : { controllerClass }),
-    ...installedFlags,
-    ...withoutUndefined(userOptions),
-  }
-  // A cluster's IngressClasses are used as they are if all could be listed. Otherwise, and for files, the
-  // controller's IngressClass is added if it is missing.
-  const { ingressClasses } =
-    input.isCluster && input.partial?.['IngressClass'] === undefined
-      ? input.snapshot
-      : snapshotOf([...classes, ...assumeClasses(objects, flags)])
-  const snapshot = { ...input.snapshot, ingressClasses }
+  const flags = mergeControllerFlags(controllerClass, installedArgs, userOptions)
+  const snapshot = { ...input.snapshot, ingressClasses: effectiveIngressClasses(input, objects, classes, flags) }
   const options = {
     ...flags,
     gateway: {
@@ -92,6 +77,36 @@ function buildController(input: Input, userOptions: IngressOptions): InferredCon
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
   return { snapshot, translation, options, ignoredIngresses, optionsFromArgs: installedArgs }
+}
+
+/** Merges the three sources of the controller's flags. Each argument overrides those before it. */
+function mergeControllerFlags(
+  controllerClass: string | undefined,
+  installedArgs: IngressOptions | undefined,
+  userOptions: IngressOptions,
+): IngressOptions {
+  // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
+  // container listens on.
+  const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
+  return {
+    ...(controllerClass === undefined ? {} : { controllerClass }),
+    ...installedFlags,
+    ...withoutUndefined(userOptions),
+  }
+}
+
+/**
+ * Returns a cluster's IngressClasses as they are if all could be listed. Otherwise, and for files, returns the
+ * `declaredClasses`, with the controller's IngressClass added if it is missing.
+ */
+function effectiveIngressClasses(
+  input: Input,
+  analysedObjects: readonly KubeObject[],
+  declaredClasses: readonly IngressClass[],
+  flags: IngressOptions,
+): ClusterSnapshot['ingressClasses'] {
+  if (input.isCluster && input.partial?.['IngressClass'] === undefined) return input.snapshot.ingressClasses
+  return snapshotOf([...declaredClasses, ...assumeClasses(analysedObjects, flags)]).ingressClasses
 }
 
 /**
@@ -146,35 +161,6 @@ export function otherNginxClasses({ ignoredIngresses, snapshot }: InferredContro
 
 const otherProductPattern = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
 
-/**
- * Returns the ConfigMaps whose name or labels suggest the settings of ingress-nginx, or of ingress-ts, Kubewire's
- * reimplementation. The name suffixes exclude a chart's other ConfigMaps, which may have the same labels.
- */
-export function controllerConfigMaps({ configMaps }: ClusterSnapshot): readonly ConfigMap[] {
-  return sortedObjects(configMaps).filter(({ metadata: { name = '', labels = {} } = {} }) => {
-    const isLabelled =
-      /ingress-(?:nginx|ts)$/.test(labels['app.kubernetes.io/name'] ?? '') &&
-      labels['app.kubernetes.io/component'] === 'controller'
-    return (
-      /ingress-(?:nginx|ts)(?:-.+)?-controller$|^nginx-configuration$/.test(name) ||
-      (isLabelled && !/-(?:tcp|udp|headers|dashboard)$/.test(name))
-    )
-  })
-}
-
-/** Looks up a ConfigMap by `NAMESPACE/NAME`. */
-export function configMapNamed({ configMaps }: ClusterSnapshot, key = ''): ConfigMap | undefined {
-  const [namespace, name = ''] = key.split('/')
-  return configMaps.get(name, namespace)
-}
-
-/** Guesses the `NAMESPACE/NAME` of the controller's ConfigMap. One whose name suggests the class is preferred. */
-function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): string | undefined {
-  const keys = controllerConfigMaps(snapshot).map(keyOf)
-  const expectedPart = ingressClass === 'nginx' ? '/ingress-nginx-controller' : ingressClass
-  return keys.find((key) => key.includes(expectedPart)) ?? keys[0]
-}
-
 /** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */
 function readControllerArgs(object: KubeObject): readonly IngressOptions[] {
   return (podTemplateOf(object)?.spec?.containers ?? []).flatMap(({ command = [], args = [] }) => {
@@ -184,3 +170,5 @@ function readControllerArgs(object: KubeObject): readonly IngressOptions[] {
     return controllerOptionsOfArgs(argv.map((arg) => arg.replaceAll('$(POD_NAMESPACE)', namespace)))
   })
 }
+
+export { configMapNamed, controllerConfigMaps } from './controller-config-map.ts' // MOVED

@@ -1,7 +1,7 @@
 // Lists the host ports of a Pod, which `diff`, isolation checks and route snapshots treat as reachable from outside the
 // cluster.
 
-import type { KnownPod } from './pod-index.ts'
+import type { KnownPod } from './known-pods.ts'
 
 interface HostPort {
   readonly hostPort?: number

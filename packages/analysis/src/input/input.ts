@@ -18,6 +18,9 @@ export interface Input {
    * cluster.
    */
   readonly positionOf?: (ref: string, path: string) => Position | undefined
+
+  // Reading from a cluster
+
   /** True if the objects were read from a running cluster. */
   readonly isCluster?: boolean
   /**
@@ -32,6 +35,9 @@ export interface Input {
   readonly wasAskedFor?: (object: KubeObject) => boolean
   /** For a cluster: the namespace of the kubeconfig context. */
   readonly namespace?: string
+
+  // Reading from files
+
   /** The files, directories and objects that were found but are not analysed. */
   readonly skipped?: readonly Skipped[]
   /**
@@ -46,6 +52,9 @@ export interface Input {
    * several.
    */
   readonly cluster?: string
+
+  // Comparing two revisions
+
   /**
    * How each directory, file and Flux or Argo CD release is deployed, by its ID. `diff` reports a change in this map,
    * because no object would show it.
@@ -56,6 +65,9 @@ export interface Input {
    * whose changes `diff` ignores. It is taken from the old side of the comparison.
    */
   readonly harmlessValues?: readonly string[]
+
+  // Settings and sources of an environment
+
   /** The Pod CIDRs, if they are declared. */
   readonly podCidrs?: readonly string[]
   /** For an environment of kubewire.yaml: the repository paths of the files and charts that it was rendered from. */
@@ -70,6 +82,9 @@ export interface Input {
     /** The named templates that it includes, directly or indirectly. `id` is the file that defines one. */
     readonly includes?: readonly { readonly id: string; readonly name: string; readonly text: string }[]
   }[]
+
+  // Selecting part of the input
+
   /**
    * Set if a namespace (`-n`) or label selector (`-l`) narrowed the input. `whole` is the full input, and `holds`
    * reports whether an object was selected.

@@ -4,7 +4,8 @@
 // Source: kubelet's ResolveContainerPort, which looks only at the ports of the probed container.
 
 import { printRef, type Service } from '@kubewire/kube-model'
-import type { KnownPod, PodIndex } from './pod-index.ts'
+import type { KnownPod } from './known-pods.ts'
+import type { PodIndex } from './pod-index.ts'
 
 /** A probe that names an undeclared port, with its field path and a message. */
 export interface BrokenProbe {

@@ -1,29 +1,25 @@
-// Implements `readManifests`, which turns manifest text into an `Input`. Reading does not stop at an error: whatever
-// cannot be used is recorded in `problems` or `skipped`. A "placed" object is a parsed object with its position in a
-// file (a `ManifestObject`).
+// Implements `readManifests`, which parses manifest text and validates its objects, to make the `Input` of an analysis.
+// Reading does not stop at an error: whatever cannot be used is recorded in `problems` or `skipped`.
 
 import {
   clusterScopedKinds,
-  deepEqual,
   groupBy,
   type KubeObject,
   type Problem,
-  printRef,
   refOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
-import { manifestSnapshot } from '@kubewire/kube-model/infer'
-import { duplicateKeyProblems, normalizeObject, parseFieldPath, withoutNulls } from '@kubewire/kube-model/internal'
+import { duplicateKeyProblems, normalizeObject, withoutNulls } from '@kubewire/kube-model/internal'
 import { type ManifestObject, parseManifests } from '@kubewire/kube-model/manifest'
 import { isAnalysedKind, typeMetaError } from './api-versions.ts'
+import { buildInput, printedRefOf, type ReadState } from './build-input.ts'
 import { checkGatewayObject } from './gateway-input.ts'
-import type { Input, Skipped } from './input.ts'
+import type { Input } from './input.ts'
+import { directoryOf, readKustomizations } from './kustomizations.ts'
 import {
-  directoryOf,
   type ManifestFile,
   placeholderPattern,
-  readKustomizations,
   skippedFile,
   skippedObject,
   whySkipFile,
@@ -67,29 +63,16 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     }
     for (const problem of parsed.problems) state.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
-    for (const placed of withSourcePositions(parsed.placed, file))
-      addObject({ ...placed, object: withFallbackNamespace(placed.object, namespace) }, file, options, state)
+    // `parsed.placed` has the file's objects, each with its position.
+    for (const parsedObject of withSourcePositions(parsed.placed, file)) {
+      const object = withFallbackNamespace(parsedObject.object, namespace)
+      addObject({ ...parsedObject, object }, file, options, state)
+    }
   }
   return buildInput(state)
 }
 
-/** A parsed object with its position, and the directory and cluster that it was read for. */
-interface ObjectInDirectory extends ManifestObject {
-  /**
-   * The directory of the file that was read. For rendered text, `position` points to a source file that may be
-   * elsewhere. If the file has a cluster, ` for CLUSTER` is appended, so that each cluster gets its own input.
-   */
-  readonly directory: string
-  readonly cluster: string | undefined
-}
-
-interface ReadState {
-  readonly parsedObjects: ObjectInDirectory[]
-  readonly problems: Problem[]
-  readonly skipped: Skipped[]
-}
-
-/** Adds an object to `state`, as placed or skipped, together with its problems. */
+/** Adds an object to `state`, as parsed or skipped, together with its problems. */
 function addObject(parsedObject: ManifestObject, file: ManifestFile, options: ReadOptions, state: ReadState): void {
   const reason = whySkipObject(parsedObject.object)
   if (reason !== undefined) {
@@ -118,8 +101,8 @@ function addObject(parsedObject: ManifestObject, file: ManifestFile, options: Re
 }
 
 /**
- * Validates an object. `isAnalysedKind` is true for the kinds that are analysed. For other kinds, `validate` is not called,
- * and only a removed or misspelt apiVersion or kind is reported.
+ * Validates an object. For a kind that is not analysed, `validate` is not called, and only a removed or misspelt
+ * apiVersion or kind is reported.
  */
 function checkObject(parsedObject: ManifestObject, { validate }: ReadOptions): CheckedObject {
   const { object, positionOf } = parsedObject
@@ -179,86 +162,4 @@ function withPositionsByLine(parsedObject: ManifestObject, { locate }: ManifestF
 function withFallbackNamespace(object: KubeObject, namespace: string | undefined): KubeObject {
   if (!namespace || object.metadata?.namespace || clusterScopedKinds.has(object.kind ?? '')) return object
   return { ...object, metadata: { ...object.metadata, namespace } }
-}
-
-/**
- * Builds the `Input`. `sharedObjects` are Gateways and related objects from other directories. They are added only to the
- * snapshot, so that routes can attach to them.
- */
-function buildInput(
-  { parsedObjects, problems, skipped }: ReadState,
-  sharedObjects: readonly ObjectInDirectory[] = [],
-): Input {
-  const analysed = parsedObjects.filter(({ object }) => isAnalysedKind(object))
-  const others = parsedObjects.filter(({ object }) => !isAnalysedKind(object))
-  // The last entry of a name wins, so an analysed object hides a custom resource of the same kind and name.
-  const byName = new Map([...others, ...analysed].map((one) => [printedRefOf(one), one]))
-  const duplicateGroups = [...groupBy(analysed, printedRefOf).values()].filter((copies) => copies.length > 1)
-  const inferred = manifestSnapshot([...sharedObjects, ...analysed].map(({ object }) => object))
-
-  // If two directories define the same object, they are taken to be different environments, such as staging and
-  // production, and the result also offers one input per directory. A repeated Namespace object does not count.
-  const hasEnvironments = duplicateGroups.some(
-    (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
-  )
-  // The inputs of the directories are built on first use.
-  let directoryInputs: readonly Input[] | undefined
-  const directories = (): readonly Input[] => {
-    directoryInputs ??= splitByDirectory(parsedObjects, sharedGatewayObjects(analysed))
-    return directoryInputs
-  }
-  const distinctProblems = new Map(problems.map((one) => [JSON.stringify(one), one])).values()
-  return {
-    objects: [...analysed, ...others].map(({ object }) => object),
-    snapshot: inferred.snapshot,
-    problems: [...distinctProblems, ...duplicateGroups.flatMap(duplicateProblems), ...inferred.problems],
-    positions: new Map([...byName].map(([name, { position }]) => [name, position])),
-    positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
-    skipped,
-    ...(hasEnvironments ? { directories } : {}),
-  }
-}
-
-const directoryAt = ({ directory }: ObjectInDirectory): string => directory
-
-/** Returns one input per directory. A directory with Gateway API objects borrows the `shared` ones of the others. */
-function splitByDirectory(
-  parsedObjects: readonly ObjectInDirectory[],
-  shared: readonly ObjectInDirectory[],
-): readonly Input[] {
-  return [...groupBy(parsedObjects, directoryAt)].map(([directory, part]) => {
-    const cluster = part[0]?.cluster
-    const usesGatewayApi = part.some(({ object }) => gatewayKindOf(object))
-    const sharedObjects = usesGatewayApi ? shared.filter((one) => one.directory !== directory) : []
-    const input = buildInput({ parsedObjects: [...part], problems: [], skipped: [] }, sharedObjects)
-    return { directory, ...(cluster === undefined ? {} : { cluster }), ...input }
-  })
-}
-
-/**
- * Returns the objects that routes need in order to attach, such as Gateways and ReferenceGrants. They usually have
- * their own directory, so the other directories borrow them. An object with conflicting definitions is left out.
- */
-function sharedGatewayObjects(analysed: readonly ObjectInDirectory[]): readonly ObjectInDirectory[] {
-  const kinds = ['GatewayClass', 'Gateway', 'ListenerSet', 'ReferenceGrant', 'Namespace']
-  const candidates = analysed.filter(({ object }) => kinds.includes(object.kind ?? ''))
-  return [...groupBy(candidates, printedRefOf).values()].flatMap(([first, ...rest]) =>
-    first !== undefined && rest.every(({ object }) => deepEqual(object, first.object)) ? first : [],
-  )
-}
-
-function printedRefOf({ object }: ManifestObject): string {
-  return printRef(refOf(withDefaultNamespace(object)))
-}
-
-function duplicateProblems(copies: readonly ManifestObject[]): readonly Problem[] {
-  return copies.slice(1).map(({ object, position }, index) => ({
-    code: 'CLI_DUPLICATE_OBJECT',
-    severity: 'warning',
-    object: refOf(withDefaultNamespace(object)),
-    path: 'metadata.name',
-    message: `duplicate object, also defined at ${copies[index]?.position.file}:${copies[index]?.position.line}`,
-    fallback: 'the last definition is used',
-    position,
-  }))
 }

@@ -56,23 +56,30 @@ const placeholderCaCertificate = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CE
  */
 export function buildAssumedSecrets(inputs: readonly Input[]): readonly Secret[] {
   const secrets: Secret[] = []
-  // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap. Ingresses are typed as
-  // ConfigMaps without `data`, so that one loop reads both.
-  const objects = inputs.flatMap(({ snapshot }): readonly ConfigMap[] => [
+  const objects = inputs.flatMap(({ snapshot }): readonly (Ingress | ConfigMap)[] => [
     ...snapshot.ingresses,
     ...snapshot.configMaps,
   ])
-  for (const { metadata, data } of objects) {
-    for (const [key, reference] of Object.entries(data ?? metadata?.annotations ?? {})) {
-      if (!/(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key)) continue
+  for (const object of objects) {
+    for (const [key, reference] of Object.entries(settingsOf(object))) {
+      if (!secretSettingKey.test(key)) continue
+      // The reference is `name` or `namespace/name`. Unlike in `missingSecrets`, it is not validated.
       const parts = String(reference).split('/')
       const name = parts.at(-1) ?? ''
-      const namespace = parts.at(-2) ?? metadata?.namespace ?? ''
+      const namespace = parts.at(-2) ?? object.metadata?.namespace ?? ''
       const exists = inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))
       if (!exists) secrets.push(placeholderSecret(key, { namespace, name }))
     }
   }
   return secrets
+}
+
+/** Matches the same keys as `secretAnnotation`, and also their form without a prefix, which a ConfigMap uses. */
+const secretSettingKey = /(^|\/)(auth|auth-tls|proxy-ssl)-secret$/
+
+/** Returns the `data` of a ConfigMap, or the annotations of an object without `data`, such as an Ingress. */
+function settingsOf(object: Ingress | ConfigMap): { readonly [key: string]: string } {
+  return (object as ConfigMap).data ?? object.metadata?.annotations ?? {}
 }
 
 /** Creates a password Secret for the annotation or ConfigMap key `auth-secret`, and a CA Secret for any other. */

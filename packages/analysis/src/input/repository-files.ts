@@ -3,7 +3,7 @@
 // detect a change.
 
 import type { KubeObject, Position } from '@kubewire/kube-model'
-import { decodeDocuments, type Manifests } from '@kubewire/kube-model/manifest'
+import type { Manifests } from '@kubewire/kube-model/manifest'
 import { digestOf, leafDigests, parseYamlOrKeepText } from './digest.ts'
 import type { Skipped, SkipReason } from './input.ts'
 import { hostnamesInText } from './vendor-objects.ts'
@@ -87,9 +87,25 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
   }
 }
 
-/** Matches a YAML or JSON key that suggests networking, such as `ingress:`, or an exposed Service type. */
-const networkingKey =
-  /^[\s"-]*(?:ingress\w*|\w*routes?|gateway|network_?polic\w+|host(?:_?name)?s?|host_?network|(?:container|host|node|target|service|extra|https?)?_?ports?|service|expose|o?auth(?:2|entication|orization)?|oidc|\w*(?:allow|white|deny)_?list|\w*source_?ranges?)"?:|LoadBalancer|NodePort/im
+/** The YAML or JSON keys that suggest networking, as regular expressions. */
+const networkingKeys: readonly string[] = [
+  String.raw`ingress\w*`,
+  String.raw`\w*routes?`,
+  'gateway',
+  String.raw`network_?polic\w+`,
+  'host(?:_?name)?s?',
+  'host_?network',
+  '(?:container|host|node|target|service|extra|https?)?_?ports?',
+  'service',
+  'expose',
+  'o?auth(?:2|entication|orization)?',
+  'oidc',
+  String.raw`\w*(?:allow|white|deny)_?list`,
+  String.raw`\w*source_?ranges?`,
+]
+
+/** Matches a line that starts with one of those keys, such as `- ingress:`, or an exposed Service type anywhere. */
+const networkingSetting = new RegExp(String.raw`^[\s"-]*(?:${networkingKeys.join('|')})"?:|LoadBalancer|NodePort`, 'im')
 
 /**
  * Reports whether a file may contain networking settings. A name that suggests Helm values is enough. Other files are
@@ -101,7 +117,7 @@ function mayContainSettings(id: string, text: string): boolean {
   const isOtherToolFile = /(?:^|\/)(?:(?:docker-)?compose[\w.-]*\.ya?ml|package(?:-lock)?\.json|pnpm-lock\.yaml)$/.test(
     id,
   )
-  return !isOtherToolFile && networkingKey.test(text)
+  return !isOtherToolFile && networkingSetting.test(text)
 }
 
 /**
@@ -132,52 +148,4 @@ export function whySkipObject(object: KubeObject): SkipReason | undefined {
   if (kind === 'HelmRelease' || (kind === 'HelmChart' && apiVersion.startsWith('helm.cattle.io/'))) return 'release'
   if (kind === 'Kustomization' && apiVersion.startsWith('kustomize.toolkit.fluxcd.io/')) return 'release'
   return /^Application(?:Set)?$/.test(kind ?? '') && apiVersion.startsWith('argoproj.io/') ? 'release' : undefined
-}
-
-/** Information about files, taken from the kustomizations that list them. */
-export interface Kustomizations {
-  /**
-   * Returns whether a file is a kustomization or a patch that a kustomization lists, or `undefined` if it is neither.
-   */
-  roleOf(name: string): 'kustomization' | 'patch' | undefined
-  /** Returns the `namespace` of the kustomization that lists the file as a resource. */
-  namespaceOf(name: string): string | undefined
-}
-
-/** Reads the kustomizations without rendering them. */
-export function readKustomizations(files: readonly ManifestFile[]): Kustomizations {
-  const roles = new Map<string, 'kustomization' | 'patch'>()
-  const namespaces = new Map<string, string>()
-  for (const { name, text } of files.filter((file) => /(?:^|\/)kustomization\.ya?ml$/.test(file.name))) {
-    roles.set(normalizePath(name), 'kustomization')
-    const [document] = decodeDocuments(text)
-    const fields = (document !== undefined && 'value' in document ? document.value : {}) as Record<string, unknown>
-    // An entry is a path, or an object with a `path`. It is relative to the kustomization's directory, which appending
-    // `/..` to the file name gives.
-    const paths = (key: string): readonly string[] =>
-      [fields[key] ?? []]
-        .flat()
-        .map((entry) => normalizePath(`${name}/../${(entry as { path?: string } | null)?.path ?? entry}`))
-    for (const path of ['patches', 'patchesStrategicMerge', 'patchesJson6902'].flatMap(paths)) roles.set(path, 'patch')
-    const { namespace } = fields
-    if (typeof namespace === 'string') for (const path of paths('resources')) namespaces.set(path, namespace)
-  }
-  return {
-    roleOf: (name) => roles.get(normalizePath(name)),
-    namespaceOf: (name) => namespaces.get(normalizePath(name)),
-  }
-}
-
-/** Returns the normalized path of a file's directory. */
-export function directoryOf(name: string): string {
-  return normalizePath(`${name}/..`)
-}
-
-function normalizePath(path: string): string {
-  const parts: string[] = []
-  for (const part of path.split(/[/\\]/)) {
-    if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
-    else if (part !== '.' && part !== '') parts.push(part)
-  }
-  return parts.join('/')
 }

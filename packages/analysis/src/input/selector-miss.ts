@@ -1,7 +1,8 @@
 // Finds the workload that a Service's selector was probably meant to match, when it matches no Pod. `explain` and
 // `lint` use it to suggest a fix.
 import { keyOf, type Labels, printRef, type Service } from '@kubewire/kube-model'
-import { findMisspeltLabel, type KnownPod, type PodIndex } from './pod-index.ts'
+import type { KnownPod } from './known-pods.ts'
+import { findMisspeltLabel, type PodIndex } from './pod-index.ts'
 
 /** The workload that is closest to matching a selector, and how it differs. */
 export interface SelectorNearMatch {
@@ -83,18 +84,12 @@ function compareLabels(pod: KnownPod, service: Service, selector: Labels): Selec
   const unmatched = selectorLabels.filter(([key, value]) => labels[key] !== value)
   if (unmatched.length === 0) return undefined
   const typo = findMisspeltLabel(selector, labels)
-  // Finds the Pod's counterpart of each unmatched label: its label with the same key or, if it lacks that key, a label
-  // with the same value or the one that differs by a typo (`typo`, as `key=value`).
-  const replacements = unmatched.map(([key, value]) =>
-    Object.entries(labels).find(([name, text]) =>
-      key in labels ? name === key : text === value || `${name}=${text}` === typo,
-    ),
-  )
-  const parts = unmatched.map(([key], index) => replacements[index]?.join('=') ?? `no label ${key}`)
+  const differences = unmatched.map((label) => ({ key: label[0], counterpart: counterpartOf(label, labels, typo) }))
+  const parts = differences.map(({ key, counterpart }) => counterpart?.join('=') ?? `no label ${key}`)
   const description = `${printRef(pod.ref)} has ${parts.join(' and ')}`
   if (typo === undefined && unmatched.every(isSetAtRunTime)) return { pod, description, isSelectorWrong: false }
   const matched = selectorLabels.filter((label) => !unmatched.includes(label))
-  const counterparts = replacements.filter((one) => one !== undefined)
+  const counterparts = differences.map(({ counterpart }) => counterpart).filter((one) => one !== undefined)
   const corrected = [...matched, ...counterparts]
   return {
     pod,
@@ -103,6 +98,22 @@ function compareLabels(pod: KnownPod, service: Service, selector: Labels): Selec
     correctedSelector: corrected.length > 0 ? Object.fromEntries(corrected) : labels,
     isSelectorWrong: typo !== undefined || (hasSameName(pod, service) && counterparts.length > 0),
   }
+}
+
+/**
+ * Returns the Pod label that corresponds to an unmatched label of the selector: the one with the same key or, if the
+ * Pod lacks that key, one with the same value or the one that differs by a typo.
+ *
+ * @param typo - the Pod label, as `key=value`, that differs from the selector's by a typo
+ */
+function counterpartOf(
+  [key, value]: readonly [string, string],
+  podLabels: Labels,
+  typo: string | undefined,
+): [key: string, value: string] | undefined {
+  const entries = Object.entries(podLabels)
+  if (key in podLabels) return entries.find(([podKey]) => podKey === key)
+  return entries.find(([podKey, podValue]) => podValue === value || `${podKey}=${podValue}` === typo)
 }
 
 /** Formats labels in the syntax of `kubectl -l`. */

@@ -1,19 +1,17 @@
 // Works out which routes attach to the Gateways of other controllers, using only what the Gateway API specification
 // guarantees, for `explain`, `diff` and `lint`. It reuses the resolver of ingress-ts, Kubewire's own controller. Fields
 // whose support varies between implementations are removed first, so that the limitations of ingress-ts do not apply.
-// Indexes in `listeners`, `rules` and `backendRefs` are preserved.
+// An object without them is called portable. Its indexes in `listeners`, `rules` and `backendRefs` are preserved.
 
-import { groupBy, keyOf, refOf, type Service, snapshotOf } from '@kubewire/kube-model'
+import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import {
   type Gateway,
   type GatewayResolution,
   type GatewayRoute,
   type GatewaySnapshot,
-  gatewayGroup,
   type Listener,
   type ListenerSet,
   type ObjectFault,
-  parentKey,
   type RouteFilter,
   resolutionFaults,
   resolveGateways,
@@ -21,6 +19,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { memoizeByIdentity } from './completeness.ts'
 import { gatewayRoutesOf } from './gateway-input.ts'
+import { buildPlaceholderGateways } from './placeholder-gateways.ts'
 
 /** The resolved Gateways of other controllers. */
 export interface OtherGatewayResolution {
@@ -56,7 +55,6 @@ function resolveBySpecification(snapshot: GatewaySnapshot, ownGateways: OwnGatew
   const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
   const routes = gatewayRoutesOf(snapshot)
   const placeholderGateways = buildPlaceholderGateways(snapshot, routes)
-  // A "portable" object has only the fields that every implementation treats alike.
   const portable: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))
@@ -102,6 +100,12 @@ export function specMandatedErrors({ resolution }: OtherGatewayResolution): read
   return resolutionFaults(resolution).filter((error) => isSpecMandatedReason(error.reason))
 }
 
+function portableGateway({ spec, ...gateway }: Gateway): Gateway {
+  if (spec === undefined) return gateway
+  const { addresses: _addresses, infrastructure: _infrastructure, tls: _tls, ...rest } = spec
+  return { ...gateway, spec: { ...rest, listeners: (spec.listeners ?? []).map(portableListener) } }
+}
+
 /**
  * Removes a listener's filters and most of its TLS settings. An HTTPS listener that refers to no Secret gets a
  * placeholder, because its controller may obtain the certificate in another way.
@@ -115,12 +119,6 @@ function portableListener({ filters: _, tls, ...listener }: Listener): Listener 
 
 /** The placeholder Secret name for a listener that gets its certificate from vendor-specific options. */
 export const placeholderTlsSecretName = 'certificate-of-the-implementation'
-
-function portableGateway({ spec, ...gateway }: Gateway): Gateway {
-  if (spec === undefined) return gateway
-  const { addresses: _addresses, infrastructure: _infrastructure, tls: _tls, ...rest } = spec
-  return { ...gateway, spec: { ...rest, listeners: (spec.listeners ?? []).map(portableListener) } }
-}
 
 function portableService(service: Service): Service {
   const ports = (service.spec?.ports ?? []).map(({ appProtocol: _, ...port }) => port)
@@ -144,56 +142,4 @@ function portableRoute(route: GatewayRoute): GatewayRoute {
     backendRefs: backendRefs.map((backend) => ({ ...backend, filters: [] })),
   }))
   return rules === undefined ? route : { ...route, spec: { ...route.spec, rules } }
-}
-
-/**
- * Creates a placeholder for each Gateway that routes refer to and the input lacks. Its listeners follow the routes'
- * parentRefs and admit every namespace, so that the routes' backends are still resolved.
- */
-function buildPlaceholderGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
-  const references = routes
-    .flatMap(gatewayReferencesOf)
-    .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined)
-  const byGateway = groupBy(references, ({ name, namespace }) => `${namespace}/${name}`)
-  return [...byGateway.values()].map(placeholderGateway)
-}
-
-/** A route's parentRef to a Gateway. */
-interface GatewayParentRef {
-  readonly name: string
-  readonly namespace: string
-  readonly sectionName?: string | undefined
-  readonly port?: number | undefined
-  /** The listener protocol that the kind of route needs: `TLS`, `TCP`, `UDP` or `HTTP`. */
-  readonly protocol: string
-}
-
-function gatewayReferencesOf(route: GatewayRoute): readonly GatewayParentRef[] {
-  // A parent key is `Kind namespace/name`.
-  const toGateways = (route.spec?.parentRefs ?? []).filter((one) => parentKey(refOf(route), one).startsWith('Gateway '))
-  const protocol = /^(TLS|TCP|UDP)Route$/.exec(route.kind ?? '')?.[1] ?? 'HTTP'
-  return toGateways.map((one) => ({ ...one, namespace: one.namespace ?? route.metadata?.namespace ?? '', protocol }))
-}
-
-/** Builds a Gateway from the parentRefs that name it, with one listener for each section name, or protocol and port. */
-function placeholderGateway(references: readonly GatewayParentRef[]): Gateway {
-  const { name = '', namespace = '' } = references[0] ?? {}
-  const byListenerName = groupBy(
-    references,
-    ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
-  )
-  const listeners = [...byListenerName].map(([listenerName, parents], index) => ({
-    name: listenerName,
-    // If no route names a port, any distinct number will do.
-    port: parents.find(({ port }) => port !== undefined)?.port ?? index + 1,
-    // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
-    protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
-    allowedRoutes: { namespaces: { from: 'All' } },
-  }))
-  return {
-    apiVersion: `${gatewayGroup}/v1`,
-    kind: 'Gateway',
-    metadata: { name, namespace },
-    spec: { gatewayClassName: 'unknown', listeners },
-  }
 }

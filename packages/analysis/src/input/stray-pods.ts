@@ -2,7 +2,9 @@
 // and refuse them. Used by `explain` and `lint`.
 
 import { deepEqual, type Service } from '@kubewire/kube-model'
-import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod-index.ts'
+import type { KnownPod } from './known-pods.ts'
+import type { PodIndex } from './pod-index.ts'
+import { declaredPorts, mentionsPort } from './pod-ports.ts'
 
 /**
  * Returns two groups of the Pods that the Service selects. `podsWithPort` declare `port` as a container port.

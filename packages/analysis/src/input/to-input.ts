@@ -1,8 +1,8 @@
 // Converts the forms of input that the public functions accept (text, objects or an `Input`) into an `Input`.
 //
-// An `Input` keeps all objects in `objects`. Its `snapshot` indexes only those whose API group and kind are analysed
-// (`isAnalysedKind`), so that a Knative Service, for example, is not taken for a core Service. Its `positions` are
-// locations in the source text, so they are empty for an array of objects.
+// An `Input` keeps all objects in `objects`. Its `snapshot` indexes only those whose API group and kind are analysed,
+// so that a Knative Service, for example, is not taken for a core Service. Its `positions` are locations in the source
+// text, so they are empty for an array of objects.
 
 import { type AnyObject, printRef, snapshotOf } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'

@@ -1,14 +1,48 @@
-// Recognizes the networking objects and annotations of other products, such as Istio and Traefik. Kubewire does not
-// simulate them, so `explain`, `diff` and `lint` use this file to say when a result may be incomplete.
-// `isAnalysedKind` is true for the kinds that Kubewire does analyse. An API group without a dot, such as `apps`, is built
-// into Kubernetes, so it never belongs to another product.
+// Recognizes the networking objects of other products, such as Istio and Traefik. Kubewire does not simulate them, so
+// `explain`, `diff` and `lint` use this file to say when a result may be incomplete. An API group without a dot, such
+// as `apps`, is built into Kubernetes, so it never belongs to another product.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
 import { isAnalysedKind } from './api-versions.ts'
 import { memoizeByIdentity } from './completeness.ts'
 
-const networkingGroups =
-  /traefik|istio\.io|cilium\.io|projectcalico|antrea|projectcontour|route\.openshift|linkerd|konghq|envoyproxy|metallb|k8s\.aws|networking\.gke|cloud\.google\.com|networking\.(?:x-)?k8s\.io|externaldns|nginx\.org|getambassador|solo\.io|kgateway|apisix|haproxy|k8s\.ovn|cni\.cncf|knative|kuma\.io|consul\.|tailscale|ngrok|cloudflare/
+/** Combines regular expressions into one that matches wherever any of them does. */
+function anyOf(patterns: readonly RegExp[]): RegExp {
+  return new RegExp(patterns.map(({ source }) => source).join('|'))
+}
+
+const networkingGroups = anyOf([
+  /traefik/,
+  /istio\.io/,
+  /cilium\.io/,
+  /projectcalico/,
+  /antrea/,
+  /projectcontour/,
+  /route\.openshift/,
+  /linkerd/,
+  /konghq/,
+  /envoyproxy/,
+  /metallb/,
+  /k8s\.aws/,
+  /networking\.gke/,
+  /cloud\.google\.com/,
+  /networking\.(?:x-)?k8s\.io/,
+  /externaldns/,
+  /nginx\.org/,
+  /getambassador/,
+  /solo\.io/,
+  /kgateway/,
+  /apisix/,
+  /haproxy/,
+  /k8s\.ovn/,
+  /cni\.cncf/,
+  /knative/,
+  /kuma\.io/,
+  /consul\./,
+  /tailscale/,
+  /ngrok/,
+  /cloudflare/,
+])
 const networkingKinds = /Route|Ingress|Gateway|NetworkPolicy|Middleware|LoadBalancer|HTTPProxy|VirtualServ/
 
 /** Reports whether an object is another product's networking resource, going by its API group and kind. */
@@ -23,8 +57,21 @@ export function isVendorNetworking(object: KubeObject): boolean {
 
 // The API groups and kinds that are known not to affect networking. The networking groups under `k8s.io` match too, so
 // test for those first. Any other custom resource may make an operator create Services, routes or policies.
-const harmlessGroups =
-  /(?:^|\.)k8s\.io$|cert-manager\.io$|external-secrets\.io$|^(?:image|notification)\.toolkit\.fluxcd\.io$|^keda\.sh$|^monitoring\.googleapis\.com$|^volsync\.|^velero\.io$|^bitnami\.com$|^secrets\.|^k8s\.bitwarden\.com$|^onepassword\.com$|^kustomize\.config\./
+const harmlessGroups = anyOf([
+  /(?:^|\.)k8s\.io$/,
+  /cert-manager\.io$/,
+  /external-secrets\.io$/,
+  /^(?:image|notification)\.toolkit\.fluxcd\.io$/,
+  /^keda\.sh$/,
+  /^monitoring\.googleapis\.com$/,
+  /^volsync\./,
+  /^velero\.io$/,
+  /^bitnami\.com$/,
+  /^secrets\./,
+  /^k8s\.bitwarden\.com$/,
+  /^onepassword\.com$/,
+  /^kustomize\.config\./,
+])
 const harmlessKinds =
   /^(?:(?:Service|Pod)Monitor|PrometheusRule|Probe|ScrapeConfig|AlertmanagerConfig|Grafana(?:Dashboard|Datasource|Folder)|AppProject)$/
 
@@ -52,41 +99,6 @@ export function hostnamesInText(text: string): readonly string[] {
   return [...new Set(words.filter((word) => word.length < 254 && /^(?:[a-z0-9-]+\.)+[a-z]+$/.test(word)))]
 }
 
-/**
- * Matches the annotation keys that configure nothing in a controller: `kubernetes.io/ingress.class`, which only selects
- * one, and those of deployment tools, dashboards and the like.
- */
-const bookkeepingKeyPattern =
-  /^(?:kubectl\.kubernetes\.io|kubernetes\.io\/(?:ingress\.class|tls-acme|description|change-cause)|gateway\.networking\.k8s\.io\/generator$|lint\.kubewire|.*\b(?:helm\.sh|argoproj\.io|fluxcd\.io|cert-manager\.io|gethomepage\.dev|hajimari\.io|prometheus\.io|config\.kubernetes\.io|k14s\.io|cattle\.io)\/|external-dns\.|gatus\.|forecastle\.)/
-
-/**
- * Returns the keys of the annotations that a controller may act on: those with a prefix, except known bookkeeping ones.
- */
-export function vendorAnnotations({ metadata }: KubeObject): readonly string[] {
-  return Object.keys(metadata?.annotations ?? {}).filter((key) => key.includes('/') && !bookkeepingKeyPattern.test(key))
-}
-
-/**
- * Returns the annotations whose keys `vendorAnnotations` lists, plus those that select the Ingress class or publish a
- * name through external-dns.
- */
-export function trafficAnnotations(object: KubeObject): { readonly [key: string]: string } {
-  const keys = new Set(vendorAnnotations(object))
-  const entries = Object.entries(object.metadata?.annotations ?? {})
-  return Object.fromEntries(
-    entries.filter(
-      ([key]) => keys.has(key) || key === 'kubernetes.io/ingress.class' || key.startsWith('external-dns.'),
-    ),
-  )
-}
-
-/** Reports whether an annotation's name suggests that it restricts which clients can connect. */
-export function isAccessControlKey(key: string): boolean {
-  return /auth|white-?list|allow-?list|deny-?list|source-range|middleware|inbound-cidrs|security-group|waf|plugins|ip-?filter|allow-?cidr/i.test(
-    key,
-  )
-}
-
 /** The kinds with which other products publish hosts, with the details needed to list them from the API server. */
 export const vendorRouteKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] = [
   'networking.istio.io VirtualService virtualservices',
@@ -105,7 +117,7 @@ export const vendorRouteKinds: readonly { group: string; kind: string; plural: s
   return { group, kind, plural, isNamespaced: true }
 })
 
-/** Returns the objects whose kind is in `vendorRouteKinds`. `memoizeByIdentity` caches the result for each array. */
+/** Returns the objects whose kind is in `vendorRouteKinds`. The result is cached for each array. */
 export const vendorRoutesIn: (objects: readonly KubeObject[]) => readonly KubeObject[] = memoizeByIdentity((objects) =>
   objects
     .filter(({ apiVersion, kind }) =>
@@ -137,3 +149,5 @@ export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Servi
   })
   return route && refOf(route)
 }
+
+export { isAccessControlKey, trafficAnnotations, vendorAnnotations } from './vendor-annotations.ts' // MOVED

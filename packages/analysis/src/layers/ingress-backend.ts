@@ -16,7 +16,7 @@ import { namesUnderWildcardAliases } from '@kubewire/nginx-gen/internal'
  * Formats the backends in one line, with their shares of the traffic and any header or cookie that forces the canary.
  *
  * @param upstream - the name of the main backend, whose first `alternatives` entry names its canary
- * @param serving - the backends that may get the request: the main backend, its canary, or both
+ * @param servingBackends - the backends that may get the request: the main backend, its canary, or both
  */
 export function printServingBackends(
   model: Model,

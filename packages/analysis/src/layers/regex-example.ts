@@ -4,17 +4,29 @@
 const maxRepetitions = 64
 const maxPartLength = 256
 
+/** Such as `\d`. */
+const escapeSequence = /\\./
+/** Such as `[^a-z]`. */
+const characterClass = /\[\^?\]?(?:\\.|[^\]\\])*\]/
+/** `(`, or a form such as `(?:`, `(?i:`, `(?=`, `(?<!` or `(?P<name>`. */
+const groupStart = /\((?:\?(?:[a-z]*:|<?[=!]|P?<\w+>))?/
+/** Such as `{2}` or `{2,3}`. */
+const repetitionCount = /\{\d+(?:,\d*)?\}/
+const anyCharacter = /./
+
+/** Matches one token of a regex: the first of these alternatives that fits. */
+const tokenPattern = new RegExp(
+  [escapeSequence, characterClass, groupStart, repetitionCount, anyCharacter].map(({ source }) => source).join('|'),
+  'gs',
+)
+
 /**
  * Returns an example string for `pattern`. Where there are alternatives, it takes the one at index `choice`, wrapping
  * around.
  */
 export function regexExample(pattern: string, choice = 0): string {
-  // Inline flags such as `(?i)` are dropped. A token is an escape, a character class, the start of a group, a count
-  // such as `{2,3}`, or one character.
-  const tokens =
-    pattern
-      .replaceAll(/\(\?[a-z]+\)/g, '')
-      .match(/\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\((?:\?(?:[a-z]*:|<?[=!]|P?<\w+>))?|\{\d+(?:,\d*)?\}|./gs) ?? []
+  // Inline flags such as `(?i)` are dropped.
+  const tokens = pattern.replaceAll(/\(\?[a-z]+\)/g, '').match(tokenPattern) ?? []
   let position = 0
   // Consumes the tokens up to the end of the current group, and returns their example. A count repeats the previous
   // part its minimum number of times, within a size limit. Anchors and `*`, `+` and `?` are skipped, so an optional
