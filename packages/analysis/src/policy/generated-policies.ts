@@ -17,7 +17,7 @@ export interface PolicyGenerator {
 export function policyGenerators(objects: readonly KubeObject[]): readonly PolicyGenerator[] {
   return objects.flatMap((object): readonly PolicyGenerator[] => {
     const { apiVersion = '', kind, metadata, spec } = object as KubeObject & { readonly spec?: unknown }
-    // The kinds that Kubewire analyses (`isAnalysedKind`), such as Deployment or NetworkPolicy, generate no policies.
+    // The kinds that Kubewire analyses, such as Deployment or NetworkPolicy, generate no policies.
     // Neither does a CustomResourceDefinition, even if its schema mentions one.
     if (isAnalysedKind(object) || kind === 'CustomResourceDefinition') return []
     // Two kinds generate policies without embedding a NetworkPolicy object, so their whole spec counts as the template:

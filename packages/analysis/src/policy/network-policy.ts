@@ -14,7 +14,9 @@ import {
   selectorOf,
 } from '@kubewire/kube-model'
 import { memoizeByIdentity } from '../input/completeness.ts'
-import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { declaredPorts } from '../input/pod-ports.ts'
+import { coverage, publicCoverage } from './ip-block-coverage.ts'
 
 /** The fields of a networking.k8s.io/v1 NetworkPolicy that are evaluated. */
 export interface NetworkPolicy extends KubeObject {
@@ -255,33 +257,6 @@ function matchAddress(ipBlock: IpBlock, remoteEnd: FlowEnd, { podNetworks }: Pol
   return `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
 }
 
-const isSubnetOf = (inner: Cidr, outer: Cidr): boolean =>
-  inner.family === outer.family && inner.first >= outer.first && inner.last <= outer.last
-const overlaps = (a: Cidr, b: Cidr): boolean => isSubnetOf(a, b) || isSubnetOf(b, a)
-
-/** Reports how much of `range` lies in `block` and outside its `excepted` ranges. */
-function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  if (!overlaps(range, block) || excepted.some((exception) => isSubnetOf(range, exception))) return 'none'
-  return isSubnetOf(range, block) && !excepted.some((exception) => overlaps(exception, range)) ? 'all' : 'some'
-}
-
-/** The private address ranges of RFC 1918 and RFC 4193. */
-export const privateNetworks: readonly Cidr[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'].flatMap(
-  (text) => parseCidrSloppy(text) ?? [],
-)
-/** The private ranges, plus the carrier-grade NAT, link-local and IPv4 loopback ranges. */
-const nonPublicNetworks = [
-  ...privateNetworks,
-  ...['100.64.0.0/10', '169.254.0.0/16', '127.0.0.0/8', 'fe80::/10'].flatMap((text) => parseCidrSloppy(text) ?? []),
-]
-
-/** Reports how much of the public address space lies in an `ipBlock`. */
-function publicCoverage(block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  const isNotPublic = (range: Cidr): boolean => nonPublicNetworks.some((one) => isSubnetOf(range, one))
-  if (isNotPublic(block)) return 'none'
-  return block.text.endsWith('/0') && excepted.every(isNotPublic) ? 'all' : 'some'
-}
-
 /** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */
 export const typicalDnsPod: KnownPod = {
   ref: { kind: 'Deployment', namespace: 'kube-system', name: 'coredns' },
@@ -304,3 +279,5 @@ export const typicalDnsPod: KnownPod = {
   isAddressAssumed: true,
   isReady: true,
 }
+
+export { privateNetworks } from './ip-block-coverage.ts' // MOVED

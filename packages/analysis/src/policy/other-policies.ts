@@ -3,7 +3,7 @@
 // overrule NetworkPolicy, so that the caller can report the result for a connection as unknown.
 
 import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
-import type { KnownPod } from '../input/pod-index.ts'
+import type { KnownPod } from '../input/known-pods.ts'
 import { type Direction, matchNamespace, type PolicyEnvironment, selectsLabels } from './network-policy.ts'
 
 /**

@@ -11,14 +11,13 @@ import {
   type Node,
   parseCidr,
   printRef,
-  refOf,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { isAnalysedKind } from '../input/api-versions.ts'
 import { hasAllOfKind, memoizeByIdentity } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
-import type { KnownPod } from '../input/pod-index.ts'
-import { policyGenerators } from './generated-policies.ts'
+import type { KnownPod } from '../input/known-pods.ts'
+import { privateNetworks } from './ip-block-coverage.ts'
 import {
   allMatch,
   type Direction,
@@ -32,10 +31,14 @@ import {
   type PolicyMatch,
   type PolicyRule,
   policyRulesOf,
-  privateNetworks,
   selectsLabels,
 } from './network-policy.ts'
-import { isOtherPolicy, mayOverruleNetworkPolicy, otherPolicyKinds, otherPolicyMayApply } from './other-policies.ts'
+import {
+  findUnevaluatedPolicies,
+  type PartialDecision,
+  undecidedByOtherApiOrRbac,
+  undecidedByUnknownPolicies,
+} from './undecided-policies.ts'
 import { findUnknownField } from './unknown-fields.ts'
 
 /** The result of matching one rule against one connection. */
@@ -100,11 +103,6 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
     const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
     return labelKey(metadata?.namespace, firstLabel)
   })
-  // Policies of other APIs, such as CiliumNetworkPolicy or AdminNetworkPolicy. They are recognized but not evaluated.
-  const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
-  const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
-  // The kinds that RBAC did not allow to be listed in all namespaces.
-  const partlyListedKinds = kinds.filter((kind) => input.partial?.[kind] !== undefined)
   const environment = buildPolicyEnvironment(input, isComplete)
   const isolatingPoliciesOf = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
     const keys = [labelKey(namespace), ...Object.entries(labels).map((label) => labelKey(namespace, label))]
@@ -114,67 +112,7 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
         (policy) => selectsLabels(policy.spec?.podSelector, labels) && policyRulesOf(policy, direction) !== undefined,
       )
   }
-  // Policies with a field that the API does not define, such as a misspelt one.
-  const malformed = all.filter((policy) => findUnknownField(policy) !== undefined)
-  // Sources that were skipped, such as a Helm chart that was not rendered. `policiesIn` is the namespace in which such
-  // a source may define NetworkPolicies, or `*` for any.
-  const unrendered = (input.skipped ?? []).filter(({ policiesIn }) => policiesIn !== undefined)
-  // Objects that generate NetworkPolicies, such as a Capsule Tenant. In a live cluster, the generated policies are
-  // already in the input.
-  const generators = input.isCluster ? [] : policyGenerators(input.objects)
-
-  /**
-   * Returns an undecided result if a policy of another API could apply, or if RBAC hides a kind of policy.
-   *
-   * @param isAllowed - the result of the NetworkPolicies alone
-   */
-  const undecidedByOtherApiOrRbac = (
-    pod: KnownPod,
-    direction: Direction,
-    verdict: PolicyMatch,
-  ): PartialDecision | undefined => {
-    // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
-    const matters = (kind = ''): boolean => verdict !== false || mayOverruleNetworkPolicy(kind)
-    const applicable = otherPolicies.filter(
-      (policy) => matters(policy.kind) && otherPolicyMayApply(policy, pod, direction, environment),
-    )
-    if (applicable.length > 0) {
-      const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
-      const reason = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
-      return { undecidedPolicy: applicable[0], verdict: reason }
-    }
-    // Only what could be listed counts here, even if the input is declared to be complete.
-    const assumesComplete = false
-    const hiddenKind = partlyListedKinds.find(
-      (kind) => matters(kind) && !hasAllOfKind(input, assumesComplete, kind, pod.namespace),
-    )
-    if (hiddenKind === undefined) return undefined
-    return { verdict: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
-  }
-
-  /**
-   * Returns an undecided result for each malformed, unrendered or generated NetworkPolicy that could select the Pod.
-   * The caller needs these only if no known rule allows the connection, because NetworkPolicies are additive.
-   */
-  const undecidedByUnknownPolicies = (
-    { namespace, labels }: KnownPod,
-    direction: Direction,
-  ): readonly PartialDecision[] => [
-    ...malformed
-      .filter(({ metadata, spec }) => metadata?.namespace === namespace && selectsLabels(spec?.podSelector, labels))
-      .map((undecidedPolicy) => ({
-        undecidedPolicy,
-        verdict: `${printRef(refOf(undecidedPolicy))} has the unknown field ${findUnknownField(undecidedPolicy)}`,
-      })),
-    ...unrendered
-      .filter(({ policiesIn }) => policiesIn === '*' || policiesIn === namespace)
-      .map(({ name }) => ({ verdict: `${name} is not rendered, and may define a NetworkPolicy` })),
-    ...generators
-      .filter((one) => (one.namespace ?? namespace) === namespace && one.directions.includes(direction))
-      .map(({ object }) => ({
-        verdict: `${printRef(refOf(object))} generates NetworkPolicies, which are not evaluated`,
-      })),
-  ]
+  const unevaluated = findUnevaluatedPolicies(input, all)
 
   /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `remoteEnd` is the other end. */
   const decideByRules = (
@@ -186,7 +124,7 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
   ): PartialDecision => {
     const results = rules.map(({ peersMatch, portsMatch }) => allMatch([peersMatch, portsMatch]))
     if (results.includes(true)) return { verdict: true }
-    const [undecided] = undecidedByUnknownPolicies(pod, direction)
+    const [undecided] = undecidedByUnknownPolicies(unevaluated, pod, direction)
     if (undecided !== undefined) return undecided
     if (policies.length === 0) return { verdict: true }
     // No rule allows the connection for certain, so look for an undecided one.
@@ -217,13 +155,11 @@ export function buildPolicyIndex(input: Input, isComplete = false): PolicyIndex 
         })),
       )
     const byRules = decideByRules(pod, remoteEnd, direction, policies, ruleResults)
-    const decision = undecidedByOtherApiOrRbac(pod, direction, byRules.verdict) ?? byRules
+    const decision = undecidedByOtherApiOrRbac(unevaluated, environment, pod, direction, byRules.verdict) ?? byRules
     return { isolatingPolicies: policies, ruleResults, ...decision }
   }
   return { all, environment, isolatingPoliciesOf, decide }
 }
-
-type PartialDecision = Pick<PolicyDecision, 'verdict' | 'undecidedPolicy'>
 
 /**
  * Reports whether the client is the Pod's own node, from which NetworkPolicy always allows connections. If that cannot
@@ -244,12 +180,6 @@ function matchOwnNode({ snapshot }: Input, pod: KnownPod, client: FlowEnd): Poli
   const node = client.kind === 'address' && !client.isMasquerade ? [...snapshot.nodes].find(isClient) : undefined
   if (node === undefined) return false
   return `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
-}
-
-/** Returns the reference to a policy of another API, without a namespace if its kind is cluster-scoped. */
-export function otherApiPolicyRef(policy: KubeObject): ReturnType<typeof refOf> {
-  const { kind, name } = refOf(policy)
-  return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)
 }
 
 /** Collects what rules are matched against: the labels of namespaces and, for `ipBlock`, the Pod CIDRs. */
@@ -274,3 +204,5 @@ function buildPolicyEnvironment(input: Input, isComplete: boolean): PolicyEnviro
       : undefined,
   }
 }
+
+export { otherApiPolicyRef } from './undecided-policies.ts' // MOVED
