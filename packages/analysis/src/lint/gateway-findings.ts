@@ -8,7 +8,7 @@ import { memoizeByIdentity } from '../input/completeness.ts'
 import { resolveOtherGateways, specMandatedErrors } from '../input/spec-gateways.ts'
 import { exampleService } from './example-objects.ts'
 import type { LintFinding } from './lint-rule.ts'
-import { translationOf } from './translation-of.ts'
+import { nginxModelOf } from './translation-of.ts'
 
 /**
  * Returns a finding for each Gateway API error that `isWanted` accepts, for the Gateways of ingress-ts (Kubewire's
@@ -18,8 +18,7 @@ export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (error: ObjectFault) => boolean,
 ): readonly LintFinding[] {
-  // `translationOf(snapshot).value` is the configuration that ingress-ts derives from the objects.
-  const ownErrors = gatewayFaults(translationOf(snapshot).value)
+  const ownErrors = gatewayFaults(nginxModelOf(snapshot))
   return [...ownErrors, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
     const { object, path, message, fallback } = gatewayProblem(error)
     const ifIncomplete = messageIfIncomplete(snapshot, error)
@@ -38,7 +37,7 @@ export function gatewayFindings(
  * is not in the input.
  */
 const otherGatewayErrors = memoizeByIdentity((snapshot: ClusterSnapshot) =>
-  specMandatedErrors(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
+  specMandatedErrors(resolveOtherGateways(snapshot, nginxModelOf(snapshot).gateway?.resolution)),
 )
 
 /** Returns the message for files that may not describe the whole cluster, if other objects could resolve the error. */

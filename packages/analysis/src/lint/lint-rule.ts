@@ -1,8 +1,7 @@
 // Defines the interface of the lint rules in rules/. A rule checks how objects will behave rather than how they are
 // written, and its message states the consequence.
 
-import type { ClusterSnapshot, KubeObject, ObjectRef } from '@kubewire/kube-model'
-import { refOf } from '@kubewire/kube-model'
+import { type ClusterSnapshot, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 
 /** A problem that a rule found in one object. */
 export interface LintFinding {
@@ -44,7 +43,11 @@ export interface LintRule {
   readonly check: (snapshot: ClusterSnapshot, objects?: readonly KubeObject[]) => readonly LintFinding[]
 }
 
-/** Creates a finding for a field of an object. */
+/**
+ * Creates a finding for a field of an object.
+ *
+ * @param ifIncomplete - the text of the note that replaces the finding, unless the input is known to be complete
+ */
 export function finding(object: KubeObject, path: string, message: string, ifIncomplete?: string): LintFinding {
   return { object: refOf(object), path, message, ...(ifIncomplete === undefined ? {} : { ifIncomplete }) }
 }

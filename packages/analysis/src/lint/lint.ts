@@ -4,7 +4,6 @@
 
 import {
   type ClusterSnapshot,
-  type Ingress,
   keyOf,
   type ObjectRef,
   type Problem,
@@ -14,15 +13,12 @@ import {
   withDefaultNamespace,
 } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
-import { classOf } from '@kubewire/kube-model/infer'
 import { ArgumentError } from '../errors.ts'
-import { isAnalysedKind } from '../input/api-versions.ts'
-import { printCountAndNames } from '../input/describe-skipped.ts'
 import { type InferredController, inferControllers } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
+import { coverageNotes, type PartCoverage, summaryNote } from './lint-notes.ts'
 import type { LintRule } from './lint-rule.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
@@ -81,11 +77,11 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const results = parts.map((part) => lintPart(part, rules, options))
   // A part may include Gateways and similar objects from other directories, and has no file position for those. Their
   // findings are dropped here, because the part that defines such an object reports them too.
-  const isOfBorrowedObject = ({ object, position }: RuleFinding): boolean =>
+  const isOfSharedObject = ({ object, position }: RuleFinding): boolean =>
     parts.length > 1 && object.kind in gatewayKinds && position === undefined
   // Every Kustomize overlay repeats the findings of its base.
   const findings = withoutDuplicates(results.flatMap((result) => result.findings)).filter(
-    (finding) => isSelected(finding.object) && !isOfBorrowedObject(finding),
+    (finding) => isSelected(finding.object) && !isOfSharedObject(finding),
   )
   const problems = inputProblems(input, parts, isSelected)
   const isClean = !problems.some(isFailingProblem) && !findings.some(isFailing)
@@ -113,36 +109,6 @@ function withoutDuplicates(findings: readonly RuleFinding[]): readonly RuleFindi
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()]
 }
 
-/** Says what was checked only in part, or not at all. */
-function coverageNotes(input: Input, results: readonly PartResult[]): readonly string[] {
-  const gateways = [...new Set(results.flatMap((result) => result.otherGateways))]
-  const ingresses = results.flatMap((result) => result.otherIngresses)
-  const ingressNames = ingresses.map((ingress) => `${printRef(refOf(ingress))} of class ${classOf(ingress) ?? 'none'}`)
-  const vendorObjects = input.objects.filter(isVendorNetworking).map((object) => printRef(refOf(object)))
-  const noteOn = (title: string, names: readonly string[]): readonly string[] =>
-    names.length > 0 ? [`${title}: ${printCountAndNames(names)}`] : []
-  const directoriesNote = `some objects are defined in several directories, so each of the ${results.length} was checked on its own, and "the files" means that directory`
-  return [
-    ...noteOn('Gateways of other controllers and their routes checked by the specification only', gateways),
-    ...(results.length > 1 ? [directoriesNote] : []),
-    ...noteOn('Ingresses of other controllers checked by the specification only', ingressNames),
-    ...noteOn('annotations of other controllers not evaluated', ingresses.flatMap(vendorAnnotations)),
-    ...noteOn('policies and routes of other APIs not evaluated', vendorObjects),
-  ]
-}
-
-function summaryNote({ objects }: Input, rules: readonly LintRule[]): string {
-  const count = (kind: string): number =>
-    objects.filter((object) => object.kind === kind && isAnalysedKind(object)).length
-  const routes = ['HTTP', 'GRPC', 'TLS', 'TCP', 'UDP'].reduce((sum, name) => sum + count(`${name}Route`), 0)
-  const policies = count('NetworkPolicy')
-  const checked = [printCount(count('Service'), 'Service')]
-  if (routes > 0) checked.push(printCount(routes, 'route'))
-  if (policies > 0) checked.push(printCount(policies, 'NetworkPolicy', 'NetworkPolicies'))
-  const ingresses = printCount(count('Ingress'), 'Ingress', 'Ingresses')
-  return `checked ${checked.join(', ')} and ${ingresses} among ${printCount(objects.length, 'object')} with ${printCount(rules.length, 'rule')}`
-}
-
 /**
  * Reports whether a problem fails a run. An unknown field does, because kubectl rejects the object even though the rest
  * of it would work.
@@ -151,22 +117,14 @@ export function isFailingProblem({ severity, code }: Problem): boolean {
   return severity === 'error' || code === 'CLI_UNKNOWN_FIELD'
 }
 
-function printCount(count: number, singular: string, plural = `${singular}s`): string {
-  return `${count} ${count === 1 ? singular : plural}`
-}
-
 function chooseRules({ only = [], skip = [] }: LintOptions): readonly LintRule[] {
   const unknown = [...skip, ...only].find((id) => !lintRules.some((rule) => rule.id === id))
   if (unknown !== undefined) throw new ArgumentError(`unknown lint rule ${JSON.stringify(unknown)}`)
   return lintRules.filter(({ id }) => !skip.includes(id) && (only.length === 0 || only.includes(id)))
 }
 
-interface PartResult {
+interface PartResult extends PartCoverage {
   readonly findings: readonly RuleFinding[]
-  /** The Ingresses that no simulated controller serves. */
-  readonly otherIngresses: readonly Ingress[]
-  /** The Gateways that the simulated controller does not handle, each as `namespace/name of class CLASS`. */
-  readonly otherGateways: readonly string[]
 }
 
 /**

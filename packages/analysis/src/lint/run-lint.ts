@@ -2,7 +2,7 @@
 // incomplete, findings that depend on a missing object are dropped or downgraded to notes.
 
 import { printRef, withDefaultNamespace } from '@kubewire/kube-model'
-import { hasAllOfKind } from '../input/completeness.ts'
+import { wasListed } from '../input/completeness.ts'
 import type { Input } from '../input/input.ts'
 import { placeholderPattern } from '../input/repository-files.ts'
 import type { LintRule } from './lint-rule.ts'
@@ -63,8 +63,7 @@ function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string |
   if (!input.isCluster) return false
   const namespace = crossNamespaceRules.includes(ruleId) ? undefined : findingNamespace
   const kinds = missingKindsByRule[ruleId] ?? ['Service']
-  // The `false` is `isComplete`, which `hasAllOfKind` ignores for a live cluster.
-  return kinds.some((kind) => !hasAllOfKind(input, false, kind, namespace))
+  return kinds.some((kind) => !wasListed(input, kind, namespace))
 }
 
 /**

@@ -17,7 +17,10 @@ const translations = new WeakMap<ClusterSnapshot, Translation>()
  */
 export const otherControllerSnapshots: WeakSet<ClusterSnapshot> = new WeakSet()
 
-/** Sets the translation that `translationOf` returns for a snapshot. */
+/**
+ * Sets the translation that `translationOf` returns for this snapshot object. `lint` calls this before it runs the
+ * rules, which receive no controller options, so that they see the controller as it is installed.
+ */
 export function setTranslation(snapshot: ClusterSnapshot, translation: Translation): void {
   translations.set(snapshot, translation)
 }
@@ -39,13 +42,18 @@ export function translationOf(snapshot: ClusterSnapshot): Translation {
   return translation
 }
 
+/** Returns the model of the nginx servers and backends that the controller would build from the snapshot. */
+export function nginxModelOf(snapshot: ClusterSnapshot): Model {
+  return translationOf(snapshot).value
+}
+
 /** Simulates a request as if every Service had an endpoint. Missing endpoints are reported by other rules. */
 export function simulateRequestOutcome(snapshot: ClusterSnapshot, request: SimulatedRequest): RequestOutcome {
-  const { value: model } = translationOf(snapshot)
+  const model = nginxModelOf(snapshot)
   return simulateIngressesOnly(withDummyEndpoints(model), request).trace.outcome
 }
 
-/** Returns a copy of the model in which every backend has one dummy endpoint. `memoizeByIdentity` caches the copy. */
+/** Returns a copy of the model in which every backend has one dummy endpoint. The copy is cached. */
 export const withDummyEndpoints: (model: Model) => Model = memoizeByIdentity((model: Model): Model => {
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }

@@ -2,7 +2,7 @@
 
 import { type ClusterSnapshot, compareText, type Problem, printRef } from '@kubewire/kube-model'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf, translationOf } from '../translation-of.ts'
 
 export const annotationRefused: LintRule = {
   id: 'annotation-refused',
@@ -56,7 +56,7 @@ function incompleteNote(
   if (missing !== undefined)
     return { ifIncomplete: `${missing.namespace}/${missing.name} is not in the files; it must be defined elsewhere` }
   const isDeniedBySetting = needsSetting !== undefined && effect === 'denies'
-  const hasConfigMap = translationOf(snapshot).value.options.configMap !== undefined
+  const hasConfigMap = nginxModelOf(snapshot).options.configMap !== undefined
   if (!isDeniedBySetting || hasConfigMap) return {}
   return { ifIncomplete: "the controller's ConfigMap must allow this; it is not in the files" }
 }

@@ -5,7 +5,7 @@ import { type ClusterSnapshot, type KubeObject, sortedObjects } from '@kubewire/
 import { describeAuthError, resolveAuthService, runsIngressNginx } from '../../layers/external-auth.ts'
 import { annotationOf, annotationPath, isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const authServiceUnreachable: LintRule = {
   id: 'auth-service-unreachable',
@@ -59,7 +59,7 @@ spec: {ports: [{port: 4180}]}
  */
 function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; path: string; url: string }[] {
   // `options.configMap` is the controller's `--configmap` flag, in the form `namespace/name`.
-  const [namespace, name = ''] = (translationOf(snapshot).value.options.configMap ?? '').split('/')
+  const [namespace, name = ''] = (nginxModelOf(snapshot).options.configMap ?? '').split('/')
   const configMap = snapshot.configMaps.get(name, namespace)
   return [
     ...sortedObjects(snapshot.ingresses)

@@ -1,12 +1,12 @@
 // Lint rule `auth-signin-loop`: reports an `auth-signin` page that is itself protected by the same `auth-url`, so that
 // clients without a session are redirected in a loop. It simulates a request to each path, and then to its sign-in URL.
-// The simulation assumes that every backend has an endpoint (`withDummyEndpoints`).
+// The simulation assumes that every backend has an endpoint.
 
 import { sortedObjects } from '@kubewire/kube-model'
-import { findLoopingSignInUrl } from '../../layers/external-auth.ts'
+import { findLoopingSignInUrl } from '../../layers/sign-in-loop.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf, withDummyEndpoints } from '../translation-of.ts'
+import { nginxModelOf, withDummyEndpoints } from '../translation-of.ts'
 
 export const authSigninLoop: LintRule = {
   id: 'auth-signin-loop',
@@ -30,8 +30,7 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
-    // The model is the nginx configuration that the controller would build from these objects.
-    const { value: model } = translationOf(snapshot)
+    const model = nginxModelOf(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
       const hasAnnotation = annotationOf(ingress, 'auth-signin') !== undefined
       if (!hasAnnotation && !model.settings['global-auth-signin']) return []

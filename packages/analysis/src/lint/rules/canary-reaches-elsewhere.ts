@@ -7,7 +7,7 @@ import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { simulateRequestOutcome, translationOf } from '../translation-of.ts'
+import { nginxModelOf, simulateRequestOutcome } from '../translation-of.ts'
 
 export const canaryReachesElsewhere: LintRule = {
   id: 'canary-reaches-elsewhere',
@@ -33,7 +33,7 @@ export const canaryReachesElsewhere: LintRule = {
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
   check: (snapshot) => {
-    const hostPathsReaching = indexCanaryHostPaths(translationOf(snapshot).value)
+    const hostPathsReaching = indexCanaryHostPaths(nginxModelOf(snapshot))
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
@@ -56,39 +56,50 @@ export const canaryReachesElsewhere: LintRule = {
  * one Service port. A main backend lists the names of its canary backends in `alternatives`.
  */
 function indexCanaryHostPaths({ backends, servers }: Model): (service: string) => readonly string[] {
+  const hostPathsOf = indexHostPathsByBackend(servers)
+  const canaryBackendsOf = indexCanaryBackendsByService(backends)
+  const mainBackendsOf = indexMainBackendsByCanary(backends)
+  return (service) => canaryBackendsOf(service).flatMap(mainBackendsOf).flatMap(hostPathsOf)
+}
+
+/** Returns a lookup from a backend's name to the hosts and paths that use the backend. */
+function indexHostPathsByBackend(servers: Model['servers']): (backend: string) => readonly string[] {
   const hostPaths = servers.flatMap(({ host, locations }) =>
     locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
   )
-  const hostPathsByBackend = groupBy(hostPaths, ({ backend }) => backend)
+  const byBackend = groupBy(hostPaths, ({ backend }) => backend)
+  return (backend) => (byBackend.get(backend) ?? []).map(({ hostPath }) => hostPath)
+}
+
+/** Returns a lookup from a Service to the names of its canary backends. */
+function indexCanaryBackendsByService(backends: Model['backends']): (service: string) => readonly string[] {
   const canaries = backends.flatMap(({ name, canary, service }) =>
     canary && service ? [{ name, service: printRef(service) }] : [],
   )
-  const canariesByService = groupBy(canaries, ({ service }) => service)
+  const byService = groupBy(canaries, ({ service }) => service)
+  return (service) => (byService.get(service) ?? []).map(({ name }) => name)
+}
+
+/** Returns a lookup from a canary backend's name to the names of the main backends that it is attached to. */
+function indexMainBackendsByCanary(backends: Model['backends']): (canary: string) => readonly string[] {
   const attachments = backends
     .filter(({ name }) => name !== defaultBackendName)
     .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
-  const attachmentsByCanary = groupBy(attachments, ({ canary }) => canary)
-  // Goes from the Service to its canary backends, then to their main backends, and then to the paths of those.
-  return (service) =>
-    (canariesByService.get(service) ?? [])
-      .flatMap(({ name }) => attachmentsByCanary.get(name) ?? [])
-      .flatMap(({ main }) => hostPathsByBackend.get(main) ?? [])
-      .map(({ hostPath }) => hostPath)
+  const byCanary = groupBy(attachments, ({ canary }) => canary)
+  return (canary) => (byCanary.get(canary) ?? []).map(({ main }) => main)
 }
 
 /**
- * Simulates a request for a host and path. Returns false if nginx responds itself (the outcome `answer`), for example
- * with a redirect, because no canary then receives the request.
+ * Simulates a request for a host and path, such as `shop.example.org/api`. Returns false if nginx responds itself (the
+ * outcome `answer`), for example with a redirect, because no canary then receives the request.
  */
 function mayReachBackend(snapshot: ClusterSnapshot, hostPath: string): boolean {
   const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(hostPath) ?? []
-  const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'
+  const scheme = Object.hasOwn(nginxModelOf(snapshot).tls.hosts, host) ? 'https' : 'http'
   // The path may be a regular expression and the host a wildcard, but the request needs concrete values.
   const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
-  return (
-    simulateRequestOutcome(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !==
-    'answer'
-  )
+  const outcome = simulateRequestOutcome(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix })
+  return outcome.kind !== 'answer'
 }
 
 /**

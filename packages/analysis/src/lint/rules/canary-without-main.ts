@@ -4,7 +4,7 @@
 import { type ClusterSnapshot, compareText, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import type { LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf, translationOf } from '../translation-of.ts'
 
 export const canaryWithoutMain: LintRule = {
   id: 'canary-without-main',
@@ -47,7 +47,7 @@ function hasServedHost(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef
   // A rule without a host belongs to nginx's catch-all server, `_`. The `/` location that a server gets if no rule
   // defines one (`isDefaultBackend`) does not count as a served path.
   const hosts = (snapshot.ingresses.get(name, namespace)?.spec?.rules ?? []).map(({ host }) => host || '_')
-  return translationOf(snapshot).value.servers.some(
+  return nginxModelOf(snapshot).servers.some(
     ({ host, locations }) => hosts.includes(host) && locations.some(({ isDefaultBackend }) => !isDefaultBackend),
   )
 }

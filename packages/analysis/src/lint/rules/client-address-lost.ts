@@ -4,7 +4,7 @@
 import { protectionsOf } from '@kubewire/nginx-gen/gateway'
 import { printSnatWarning, servicesExposingNginx, servicesWithSnat } from '../../engine/client-address.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const clientAddressLost: LintRule = {
   id: 'client-address-lost',
@@ -27,8 +27,7 @@ metadata: {name: ingress-nginx-controller}
 data: {whitelist-source-range: 10.0.0.0/8}
 `,
   check: (snapshot, objects = []) => {
-    // `model` describes the nginx configuration that the controller would generate from these objects.
-    const { value: model } = translationOf(snapshot)
+    const model = nginxModelOf(snapshot)
     const snatServices = servicesWithSnat(servicesExposingNginx({ snapshot, objects }, model), model)
     if (snatServices.length === 0) return []
     // `features` are the parsed annotation values that apply to one nginx location.

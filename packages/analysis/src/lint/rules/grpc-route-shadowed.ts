@@ -1,6 +1,6 @@
 // Lint rule `grpc-route-shadowed`: reports a GRPCRoute whose calls go to an HTTPRoute with a match of equal precedence.
-// Each finding comes from a `kubewire/ShadowedByHTTPRoute` condition (`shadowedByHttpRouteType`) that the controller would
-// write to the route's status.
+// Each finding comes from a `kubewire/ShadowedByHTTPRoute` condition that the controller would write to the route's
+// status.
 
 import { shadowedByHttpRouteType } from '@kubewire/kube-model/internal/gateway'
 import { exampleRoute, gatewayFindings } from '../gateway-findings.ts'

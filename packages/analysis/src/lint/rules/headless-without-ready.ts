@@ -22,7 +22,6 @@ spec: {clusterIP: None, selector: {app: db}, ports: [{port: 5432}]}
     sortedObjects(snapshot.services)
       .filter(({ spec }) => spec?.clusterIP === 'None' && spec.type !== 'ExternalName')
       .filter((service) => readyEndpoints(endpointSlicesOf(snapshot, service)).length === 0)
-      // `noEndpointsFindingBuilder` returns a function that builds the finding for a Service. It lowers the warning to a note
-      // if the Service's Pods may be defined in files that were not given.
+      // The warning becomes a note if the Service's Pods may be defined in files that were not given.
       .map(noEndpointsFindingBuilder(snapshot, objects, 'no endpoint is ready: its name does not resolve')),
 }

@@ -5,7 +5,7 @@ import { asPortNumber, type ClusterSnapshot, type ServicePort } from '@kubewire/
 import { type Backend, backendsByName, findServicePort } from '@kubewire/nginx-gen'
 import { annotationOf } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const httpsPortAsHttp: LintRule = {
   id: 'https-port-as-http',
@@ -30,12 +30,11 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 443}}}}]}
 `,
   check: (snapshot) => {
-    // The model is the nginx configuration that the controller would build. Each location has the Ingress and backend
-    // that it serves (`route`), and the position of its path in that Ingress (`field`).
-    const { value: model } = translationOf(snapshot)
+    const model = nginxModelOf(snapshot)
     const backends = backendsByName(model)
     // Keyed by content, because one Ingress path can produce several locations.
     const findings = new Map<string, LintFinding>()
+    // `route` has the Ingress and backend of an nginx location, and `field` the position of its path in that Ingress.
     for (const { route, field } of model.servers.flatMap(({ locations }) => locations)) {
       const ingress = route.ingress && snapshot.ingresses.get(route.ingress.name, route.ingress.namespace)
       // Any explicit `backend-protocol`, even HTTP, is taken as deliberate.

@@ -27,7 +27,7 @@ spec:
     spec:
       containers: [{name: tea, env: [{name: API, value: "https://api.example.org/v1"}]}]
 `,
-  // `isAnalysedKind` skips the kinds that are not analysed, including custom resources named like a built-in kind.
+  // `isAnalysedKind` excludes, for example, a custom resource that is named like a built-in kind.
   check: (snapshot, objects = []) =>
     objects.filter(isAnalysedKind).flatMap((object) => checkEnvHostnames(object, snapshot)),
 }

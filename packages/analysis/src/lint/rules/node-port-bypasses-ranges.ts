@@ -19,10 +19,10 @@ metadata: {name: tea, namespace: shop}
 spec: {type: LoadBalancer, loadBalancerSourceRanges: [203.0.113.0/24], ports: [{port: 80, nodePort: 30080}]}
 `,
   check: (snapshot) => {
-    // `portsWithSourceRanges` lists each LoadBalancer Service with source ranges once per IP family, so duplicates are removed.
     const open = portsWithSourceRanges(snapshot).filter(({ ports }) =>
       ports.some(({ nodePort }) => nodePort !== undefined),
     )
+    // A Service is listed once for each IP family, so duplicates are removed.
     return [...new Set(open.map(({ service }) => service))].map((service) =>
       finding(
         service,

@@ -5,7 +5,7 @@
 import { type Ingress, quoteFound, sortedObjects } from '@kubewire/kube-model'
 import { catchAllHost } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const pathTypeRefused: LintRule = {
   id: 'path-type-refused',
@@ -25,11 +25,9 @@ spec:
       http: {paths: [{path: "/v[0-9]+/", pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
-    // `translationOf` gives the controller's view of the objects: its ConfigMap settings and its nginx servers.
-    if (!translationOf(snapshot).value.settings['strict-validate-path-type']) return []
-    const regexHosts = new Set(
-      translationOf(snapshot).value.servers.flatMap(({ host, usesRegex }) => (usesRegex ? [host] : [])),
-    )
+    const { settings, servers } = nginxModelOf(snapshot)
+    if (!settings['strict-validate-path-type']) return []
+    const regexHosts = new Set(servers.flatMap(({ host, usesRegex }) => (usesRegex ? [host] : [])))
     return sortedObjects(snapshot.ingresses).flatMap((ingress) => rejectedPaths(ingress, regexHosts))
   },
 }

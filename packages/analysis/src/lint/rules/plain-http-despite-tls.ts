@@ -5,7 +5,7 @@ import { sortedObjects } from '@kubewire/kube-model'
 import { exampleIngress, exampleService } from '../example-objects.ts'
 import { annotationOf, annotationPath } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { simulateRequestOutcome, translationOf } from '../translation-of.ts'
+import { nginxModelOf, simulateRequestOutcome } from '../translation-of.ts'
 
 export const plainHttpDespiteTls: LintRule = {
   id: 'plain-http-despite-tls',
@@ -25,8 +25,8 @@ export const plainHttpDespiteTls: LintRule = {
     sortedObjects(snapshot.ingresses)
       .filter((ingress) => annotationOf(ingress, 'ssl-redirect') === 'false')
       .flatMap((ingress) => {
-        // The model is the controller's configuration for these objects. `tls.hosts` has the hosts with a certificate.
-        const { value: model } = translationOf(snapshot)
+        // `model.tls.hosts` has the hosts with a certificate.
+        const model = nginxModelOf(snapshot)
         return (ingress.spec?.rules ?? []).flatMap(({ host = '', http }): LintFinding[] => {
           const [first] = http?.paths ?? []
           if (first === undefined || !Object.hasOwn(model.tls.hosts, host)) return []

@@ -3,9 +3,10 @@
 
 import { printRef } from '@kubewire/kube-model'
 import { peerOf } from '../../engine/explain-context.ts'
+import type { KnownPod } from '../../input/known-pods.ts'
 import { podIndex } from '../../input/pod-index.ts'
 import { type NetworkPolicy, type PolicyRule, policyRulesOf, typicalDnsPod } from '../../policy/network-policy.ts'
-import { buildPolicyIndex } from '../../policy/policy-index.ts'
+import { buildPolicyIndex, type PolicyDecision } from '../../policy/policy-index.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const policyBlocksDns: LintRule = {
@@ -33,27 +34,38 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const dnsFlow = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
-      // `verdict` is true, false, or a text that says why the result is undecided. `isolatingPolicies` lists the policies
-      // that select the Pod for egress. Each of `ruleResults` says whether its `peers` and `ports` match the query.
-      const { verdict, isolatingPolicies, ruleResults, undecidedPolicy } = policies.decide(dnsFlow, 'egress')
+      const decision = policies.decide(dnsFlow, 'egress')
       // If no policy has an egress rule, the Pod is taken to be isolated on purpose.
-      const policy = isolatingPolicies.find((one) => policyRulesOf(one, 'egress')?.length)
+      const policy = decision.isolatingPolicies.find((one) => policyRulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
-      if (verdict === true || pod.spec.hostNetwork) continue
-      // Policies of other APIs, such as Cilium's, are not evaluated, and one of them might allow DNS.
-      const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
-      const hasDnsRule = ruleResults.some(
-        ({ rule, peersMatch, portsMatch }) => (peersMatch === true && portsMatch === true) || mayAllowDns(rule),
-      )
-      if (mayOtherPolicyKindDecide || hasDnsRule) continue
-      const message = `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`
-      // Unless the input is known to be the whole cluster, an undecided result is only a note with this text.
-      const noteIfIncomplete =
-        verdict === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${verdict}`
-      findings.set(policy, finding(policy, 'spec.egress', message, noteIfIncomplete))
+      const podFinding = findingForPod(pod, policy, decision)
+      if (podFinding !== undefined) findings.set(policy, podFinding)
     }
     return [...findings.values()]
   },
+}
+
+/**
+ * Returns a finding on `policy`, unless the Pod's DNS query may be allowed. In the decision about that query, `verdict`
+ * is true, false, or a text that says why the result is undecided.
+ */
+function findingForPod(
+  pod: KnownPod,
+  policy: NetworkPolicy,
+  { verdict, ruleResults, undecidedPolicy }: PolicyDecision,
+): LintFinding | undefined {
+  if (verdict === true || pod.spec.hostNetwork) return undefined
+  // Policies of other APIs, such as Cilium's, are not evaluated, and one of them might allow DNS.
+  const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
+  const hasDnsRule = ruleResults.some(
+    ({ rule, peersMatch, portsMatch }) => (peersMatch === true && portsMatch === true) || mayAllowDns(rule),
+  )
+  if (mayOtherPolicyKindDecide || hasDnsRule) return undefined
+  const message = `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`
+  // Unless the input is known to be the whole cluster, an undecided result is only a note with this text.
+  const noteIfIncomplete =
+    verdict === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${verdict}`
+  return finding(policy, 'spec.egress', message, noteIfIncomplete)
 }
 
 // Reports whether a rule might allow DNS. Clusters run their DNS Pods in different places, so any peer that could be a

@@ -2,7 +2,9 @@
 // Policies apply after DNAT, so they see the Pod's port.
 
 import { groupBy, keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
-import { declaredPorts, type KnownPod, type PodIndex, podIndex } from '../../input/pod-index.ts'
+import type { KnownPod } from '../../input/known-pods.ts'
+import { type PodIndex, podIndex } from '../../input/pod-index.ts'
+import { declaredPorts } from '../../input/pod-ports.ts'
 import {
   type Direction,
   matchPorts,

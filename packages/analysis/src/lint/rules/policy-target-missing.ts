@@ -17,8 +17,7 @@ metadata: {name: staff}
 spec: {targetRefs: [{kind: HTTPRoute, name: front}], basicAuth: {users: {name: staff}}}
 `,
   check: (_snapshot, objects = []) => {
-    // `objects` includes custom resources such as these policies. `printObjectRef` and `printRef` both identify an object
-    // by kind, namespace and name, so their results can be compared.
+    // `objects` includes custom resources such as these policies. Names and targets are `Kind namespace/name`.
     const names = new Set(objects.map(printObjectRef))
     return objects.filter(isAccessPolicy).flatMap((policy) =>
       policyTargetsOf(policy)

@@ -3,7 +3,8 @@
 // those without any endpoints are skipped.
 
 import { printRef, type Service, sortedObjects } from '@kubewire/kube-model'
-import { declaredPorts, type PodIndex, podIndex, whyNoNamedPort } from '../../input/pod-index.ts'
+import { type PodIndex, podIndex } from '../../input/pod-index.ts'
+import { declaredPorts, whyNoNamedPort } from '../../input/pod-ports.ts'
 import { endpointSlicesOf } from '../../input/slices-of.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 

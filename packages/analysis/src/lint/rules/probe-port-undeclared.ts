@@ -21,8 +21,8 @@ kind: Service
 metadata: {name: tea}
 spec: {selector: {app: tea}, ports: [{port: 80}]}
 `,
-  // `findProbeBlockingReadiness` returns a probe only if every Pod that the Service selects has such a probe. The finding points to the
-  // Pod or workload that defines the probe.
+  // A Service counts only if every Pod that it selects has such a probe. The finding points to the Pod or workload that
+  // defines the probe.
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services)
       .flatMap((service) => findProbeBlockingReadiness(podIndex(objects), service) ?? [])

@@ -5,7 +5,7 @@
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { annotationOf, isCanary } from '../ingress-annotations.ts'
 import type { LintFinding, LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const regexSpreadsOverHost: LintRule = {
   id: 'regex-spreads-over-host',
@@ -40,7 +40,7 @@ spec:
     const byRef = new Map([...snapshot.ingresses].map((ingress) => [printRef(refOf(ingress, 'Ingress')), ingress]))
     const findings = new Map<string, LintFinding>()
     // `servers` are the nginx `server` blocks that the controller would generate, one for each host.
-    for (const { host, usesRegex, locations } of translationOf(snapshot).value.servers) {
+    for (const { host, usesRegex, locations } of nginxModelOf(snapshot).servers) {
       if (!usesRegex) continue
       const ingresses = [...new Set(locations.map(({ route }) => route.ingress).filter((ref) => ref !== undefined))]
       const cause = ingresses.find((ref) => wantsRegex(byRef.get(printRef(ref))))

@@ -12,7 +12,7 @@ export const routeInvalid: LintRule = {
   docs: 'An invalid rule is dropped. Requests to a backend or through an ExtensionRef or ExternalAuth filter that does not resolve get status 500, as do those of a rule whose access rules cannot be combined with those of its Gateway; connections of a TLSRoute or TCPRoute are closed. A backendRef names the `port` of a Service, not its `targetPort`, and a Service in another namespace needs a ReferenceGrant.',
   example: exampleRoute({ port: 8080 }),
   // Two kinds of error have their own lint rule: `route-not-attached` reports attachment errors, and
-  // `grpc-route-shadowed` reports a GRPCRoute whose calls go to an HTTPRoute (`shadowedByHttpRouteType`).
+  // `grpc-route-shadowed` reports a GRPCRoute whose calls go to an HTTPRoute.
   check: (snapshot) =>
     gatewayFindings(
       snapshot,

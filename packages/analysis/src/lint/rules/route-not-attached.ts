@@ -4,7 +4,7 @@
 import { unhandledParents } from '../../input/gateway-input.ts'
 import { exampleRoute, gatewayFindings, isAttachmentError, rewordAsNotInFiles } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const routeNotAttached: LintRule = {
   id: 'route-not-attached',
@@ -15,9 +15,9 @@ export const routeNotAttached: LintRule = {
   check: (snapshot) => [
     // The errors that resolving the routes found in `spec.parentRefs`.
     ...gatewayFindings(snapshot, isAttachmentError),
-    // Parents that do not exist, and routes without parentRefs. `translationOf` gives the controller's view of the
-    // routes. `unhandledParents` also returns the parents of other controllers, which are not errors.
-    ...(translationOf(snapshot).value.gateway?.resolution.routes ?? []).flatMap((route) =>
+    // Parents that do not exist, and routes without parentRefs. `unhandledParents` also returns the parents of other
+    // controllers, which are not errors.
+    ...(nginxModelOf(snapshot).gateway?.resolution.routes ?? []).flatMap((route) =>
       route.object.spec?.parentRefs?.length
         ? unhandledParents(snapshot, route)
             .filter(({ isMissing }) => isMissing)

@@ -5,7 +5,7 @@ import { printRef } from '@kubewire/kube-model'
 import { isAccessPolicy, policyTargetsOf, targetSelectsObject } from '../../input/attached-policies.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const routePolicyIgnored: LintRule = {
   id: 'route-policy-ignored',
@@ -25,7 +25,7 @@ spec:
     const policies = objects.filter(isAccessPolicy)
     if (policies.length === 0) return []
     // Take the Gateways and routes as ingress-ts resolves them. A route that is left without rules serves nothing.
-    const { gateways = [], routes = [] } = translationOf(snapshot).value.gateway?.resolution ?? {}
+    const { gateways = [], routes = [] } = nginxModelOf(snapshot).gateway?.resolution ?? {}
     const served = [
       ...gateways,
       ...gateways.flatMap((one) => one.listenerSets),

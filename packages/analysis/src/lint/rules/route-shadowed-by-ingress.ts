@@ -7,7 +7,7 @@ import type { RestrictedRoute } from '@kubewire/nginx-gen/internal'
 import { exampleIngress } from '../example-objects.ts'
 import { exampleRoute } from '../gateway-findings.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
-import { translationOf } from '../translation-of.ts'
+import { nginxModelOf } from '../translation-of.ts'
 
 export const routeShadowedByIngress: LintRule = {
   id: 'route-shadowed-by-ingress',
@@ -16,8 +16,8 @@ export const routeShadowedByIngress: LintRule = {
   docs: 'If the Gateway shares the address of the Ingresses, the whole host stays with the Ingress. That is expected during a migration: remove the Ingress to switch the host over.',
   example: `${exampleRoute()}---\n${exampleIngress({ rules: [['shop.example.org', '/', 'tea']] })}`,
   check: (snapshot) => {
-    // The model is the controller's view of the objects. Routes without a parent Gateway in it are skipped.
-    const { value: model } = translationOf(snapshot)
+    // Routes without a parent Gateway that the controller handles are skipped.
+    const model = nginxModelOf(snapshot)
     return (model.gateway?.resolution.routes ?? []).flatMap(
       ({ object, hostnames, parents, challenges }: RestrictedRoute) =>
         hostnames

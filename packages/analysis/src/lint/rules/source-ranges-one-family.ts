@@ -17,8 +17,8 @@ metadata: {name: tea, namespace: shop}
 spec: {type: LoadBalancer, ipFamilies: [IPv4, IPv6], loadBalancerSourceRanges: [203.0.113.0/24], ports: [{port: 80}]}
 `,
   check: (snapshot) =>
-    // `portsWithSourceRanges` has an entry for each IP family of each Service with source ranges. A port's `sourceRanges` are
-    // only those of that family.
+    // There is an entry for each IP family of each Service with source ranges. A port's `sourceRanges` are only those
+    // of that family.
     portsWithSourceRanges(snapshot)
       .filter(({ ports }) => ports.some(({ sourceRanges }) => sourceRanges.length === 0))
       .map(({ service, family }) =>

@@ -2,7 +2,8 @@
 // declare other ports.
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
-import { declaredPorts, podIndex, probablyLacksPort } from '../../input/pod-index.ts'
+import { podIndex } from '../../input/pod-index.ts'
+import { declaredPorts, probablyLacksPort } from '../../input/pod-ports.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
 export const targetPortUndeclared: LintRule = {
@@ -29,7 +30,7 @@ spec: {selector: {app: tea}, ports: [{port: 80}]}
       return ports.flatMap(({ port, targetPort = port }, index) => {
         const [pod] = pods
         if (pod === undefined || typeof targetPort !== 'number') return []
-        // `probablyLacksPort` is true if the Pod declares ports, other than for metrics, health checks and the like, and
+        // A Pod probably lacks the port if it declares ports, other than for metrics, health checks and the like, and
         // none of its ports, probes, arguments or variables contains this number. The message names the first Pod.
         const isUndeclared = pods.every((selected) => probablyLacksPort(selected, targetPort))
         if (!isUndeclared) return []
