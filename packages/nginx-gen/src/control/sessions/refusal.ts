@@ -10,7 +10,15 @@ import {
 } from '../../read/annotations/access-requirements.ts'
 import type { RequestSession, Session } from '../../read/model/session.ts'
 
-/** The reasons for ending a session, which `describeDenialCause` spells out. They are also the values of a metric label. */
+/**
+ * The reasons for ending a session. They are also the values of a metric label.
+ *
+ * - `address`: source ranges bar the client;
+ * - `login`, `certificate`: the rule requires authentication, or a client certificate, that the session began without;
+ * - `gone`: the Ingress or route no longer serves the session;
+ * - `grant`: no ReferenceGrant lets the route refer to the Service;
+ * - `denied`: every request is denied, because settings cannot be applied.
+ */
 export const denialCauses = ['address', 'login', 'certificate', 'gone', 'grant', 'denied'] as const
 
 /** Why a session is denied, and the object whose rule denies it. `undefined` stands for the controller's ConfigMap. */
@@ -22,7 +30,7 @@ export interface SessionDenial {
 /**
  * Checks a session against the requirements of a rule of `object`. Returns `undefined` if the rule admits the client.
  * `requirements.logins` has the kinds of authentication that the rule requires (`basic`, `external`), and
- * `session.logins` those that the client passed.
+ * `session.authMethods` those that the client passed.
  */
 export function checkClientAccess(
   requirements: AccessRequirements,
@@ -43,22 +51,13 @@ export function checkClientAccess(
  */
 function checkChangedRanges(
   requirements: AccessRequirements,
-  { clientAddress, authMethods, appliedAccessChecks = [] }: RequestSession,
+  session: RequestSession,
 ): ReturnType<typeof evaluateAddressLists> {
-  // A client certificate does not count, because it cannot replace the address check under `satisfy any`.
-  const hasAuthenticated = authMethods.some((authMethod) => authMethod !== 'certificate')
-  // `appliedAccessChecks` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
-  const wasSatisfyAny = appliedAccessChecks.includes('any')
-  // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then
-  // relied on only if it did not authenticate and the rule still has `satisfy any`.
-  const isKnownToPassLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
+  const { clientAddress } = session
   const rangesIfChanged = (list: AddressListName): readonly string[] => {
     // An unknown client address is not checked at all.
     if (clientAddress === '') return []
-    // The token of an address list contains a hash of its ranges, so it is found only if the list is unchanged.
-    const isAlreadyPassed =
-      isKnownToPassLists && appliedAccessChecks.includes(addressListToken(list, requirements[list]))
-    return isAlreadyPassed ? [] : requirements[list]
+    return wasListPassedAtStart(list, requirements, session) ? [] : requirements[list]
   }
   const addressResult = evaluateAddressLists(
     { allowed: rangesIfChanged('allowed'), denied: rangesIfChanged('denied'), blocked: rangesIfChanged('blocked') },
@@ -67,6 +66,26 @@ function checkChangedRanges(
   // `unlisted` means that no checked list decided. If the rule has an allow list, that list was skipped, so the client
   // counts as allowed.
   return addressResult === 'unlisted' && requirements.allowed.length > 0 ? 'allowed' : addressResult
+}
+
+/**
+ * Reports whether the client is known to have passed an address list, with its present ranges, when the session began.
+ * `appliedAccessChecks` has a token for each check that nginx applied then. The token of an address list contains a
+ * hash of its ranges, and the token `any` stands for `satisfy any`.
+ */
+function wasListPassedAtStart(
+  list: AddressListName,
+  requirements: AccessRequirements,
+  { authMethods, appliedAccessChecks = [] }: RequestSession,
+): boolean {
+  // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then
+  // relied on only if it did not authenticate and the rule still has `satisfy any`.
+  if (appliedAccessChecks.includes('any')) {
+    // A client certificate does not count, because it cannot replace the address check under `satisfy any`.
+    const hasAuthenticated = authMethods.some((authMethod) => authMethod !== 'certificate')
+    if (hasAuthenticated || !requirements.satisfiesAny) return false
+  }
+  return appliedAccessChecks.includes(addressListToken(list, requirements[list]))
 }
 
 /** Describes a denied session for logs and Events, with its client and host. */

@@ -7,28 +7,19 @@
 // configuration. A `MatchEntry` is one item of a rule's `matches`, as the Lua routing table stores it.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'
+import { anyHostname, type RuleTarget } from '@kubewire/kube-model/gateway'
 import { listenerKey, type MatchEntry } from '../../generate/routing/gateway-entry.ts'
 import { type GatewayMatch, matchGatewayEntries } from '../../generate/routing/gateway-match.ts'
-import { resolveEffectiveTarget } from '../../generate/routing/target-features.ts'
-import { readAccessRequirements } from '../../read/annotations/access-requirements.ts'
-import { extensionRefKey } from '../../read/model/gateway.ts'
-import { printOwnerAndServices, type RequestSession } from '../../read/model/session.ts'
+import type { RequestSession } from '../../read/model/session.ts'
 import { isConnectedToService, isSessionOwner, type MatchingRule } from './candidate.ts'
-import { checkClientAccess, type SessionDenial } from './refusal.ts'
+import type { SessionDenial } from './refusal.ts'
+import { checkTarget, type RuleOnPort } from './route-target-access.ts'
 import type { SessionRules } from './session-rules.ts'
 
-/** A route's rule on one Gateway port, with the path of the match that selected it. */
-interface RuleOnPort {
-  readonly route: ObjectRef
-  readonly rule: ResolvedRule
-  readonly path: string
-  readonly port: NonNullable<ReturnType<SessionRules['gatewayPortOf']>>
-}
-
 /**
- * Returns the rules that may match the session's request on a socket (`http`, `https` or a port number). `matchesHostname` is
- * true if the request's host matches a hostname of a listener or route, and false if they only accept every host.
+ * Returns the rules that may match the session's request on a socket (`http`, `https` or a port number).
+ * `matchesHostname` is true if the request's host matches a hostname of a listener or route, and false if they only
+ * accept every host.
  */
 export function findRouteRules(
   session: RequestSession,
@@ -74,8 +65,7 @@ function findUncertainMatches(
   { matches: satisfied, allMatches, isUncertain }: GatewayMatch,
   session: RequestSession,
 ): readonly MatchEntry[] {
-  // `set` has the values of the nginx variables for a target (a backend of the rule). The last is the match's path.
-  const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
+  const hasPath = (match: MatchEntry): boolean => rulePathOf(match) === session.rulePath
   const isOfSessionRoute = (match: MatchEntry): boolean => isSessionOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
     pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
@@ -86,6 +76,11 @@ function findUncertainMatches(
   if (!isUncertain) return []
   const unmatched = allMatches().filter((match) => !satisfied.includes(match))
   return unmatched.filter((match) => hasPath(match) && hasRegex(match))
+}
+
+/** A target (a backend of the rule) has the values of its nginx variables in `set`. The last is the match's path. */
+function rulePathOf({ targets }: MatchEntry): string | undefined {
+  return targets[0]?.set.at(-1)
 }
 
 function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
@@ -121,38 +116,4 @@ function leadsToService({ backend }: RuleTarget, session: RequestSession): boole
   const ports = [backend.port.port, backend.port.name]
   // The last argument is the name that an Ingress gives to this backend, in case the session began on an Ingress.
   return ports.some((port) => isConnectedToService(session, service, `${service.namespace}-${service.name}-${port}`))
-}
-
-/** Returns why a target would deny the session's client, or `undefined` if it admits the client. */
-function checkTarget(
-  { route, rule, path, port }: RuleOnPort,
-  target: RuleTarget,
-  session: RequestSession,
-  rules: SessionRules,
-): SessionDenial | undefined {
-  const requiresCertificate = port.clientValidation?.isOptional === false
-  if (requiresCertificate && !session.hasVerifiedCertificate) return { cause: 'certificate', object: port.gateway }
-  const settings = rules.settings()
-  // *Features* are parsed settings, such as source ranges, in the same form as the annotations of an Ingress. `key`
-  // identifies the target's ExtensionRef filters, and the empty key gives the features of a rule without any.
-  const key = extensionRefKey(route.namespace, target.filters.extensions)
-  const defaultFeatures = rules.extensionRefFeatures('')
-  const ruleFeatures = rules.extensionRefFeatures(key)
-  // `deniesAllRoutes` is true if a protection in the main ConfigMap cannot be applied, so that all routes deny requests.
-  if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesAllRoutes())
-    return { cause: 'denied', object: route }
-  const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
-  // `targetResult` has the features that apply to this target, and in `failure` the reason if it cannot be served.
-  const targetResult = resolveEffectiveTarget(context, route.namespace, rule, target)
-  // Deleting the session's Service also causes a `failure`, but must not end the session, just as losing all endpoints
-  // does not. `printOwnerAndServices` formats the route and its Services as the key for `hasService`.
-  if (
-    targetResult.target.failure !== undefined &&
-    rules.anyServiceExists(printOwnerAndServices(route, session.services))
-  )
-    return { cause: 'denied', object: route }
-  const requirements = readAccessRequirements(targetResult.features, path, settings)
-  if (target.filters.externalAuth === undefined) return checkClientAccess(requirements, session, route)
-  // `logins` lists the kinds of authentication that the client must have passed.
-  return checkClientAccess({ ...requirements, logins: [...requirements.logins, 'external'] }, session, route)
 }

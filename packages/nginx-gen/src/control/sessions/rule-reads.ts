@@ -52,19 +52,20 @@ export class RuleLookupTracker<Reader> {
   trackedRulesFor(reader: Reader): SessionRules {
     const lookupsOfReader = this.#byReader.get(reader) ?? new Set()
     this.#byReader.set(reader, lookupsOfReader)
-    const recordingLookup =
-      (rules: SessionRules, method: keyof SessionRules) =>
-      (key = ''): unknown => {
-        const name = `${method} ${key}`
-        const cached = this.#lookups.get(name) ?? { method, key, value: rules[method](key), readers: new Set() }
-        this.#lookups.set(name, cached)
-        cached.readers.add(reader)
-        lookupsOfReader.add(cached)
-        return cached.value
-      }
     // Reading a property of this JavaScript Proxy returns a function that calls the `SessionRules` method of that name
     // and records the call.
-    return new Proxy(this.#rules as SessionRules, { get: recordingLookup })
+    return new Proxy(this.#rules as SessionRules, {
+      get: (rules: SessionRules, method: keyof SessionRules) => {
+        return (key = ''): unknown => {
+          const name = `${method} ${key}`
+          const cached = this.#lookups.get(name) ?? { method, key, value: rules[method](key), readers: new Set() }
+          this.#lookups.set(name, cached)
+          cached.readers.add(reader)
+          lookupsOfReader.add(cached)
+          return cached.value
+        }
+      },
+    })
   }
 
   /** Removes a reader, and the cached lookups that no other reader has made. */

@@ -22,7 +22,7 @@ export interface SessionRules {
   /** Returns the settings of the controller's main ConfigMap. */
   settings(): Settings
   /** Reports whether a port number is one on which nginx serves Ingresses, rather than a Gateway's dedicated port. */
-  isIngressPort(gatewayPortOf: string): boolean
+  isIngressPort(port: string): boolean
   /** Returns the server with exactly this host or alias. */
   serverNamed(name: string): SessionServer | undefined
   /**
@@ -49,10 +49,12 @@ export interface SessionRules {
    * `origin` names the route and the Services: `TLSRoute shop db shop postgres` is route shop/db with shop/postgres.
    */
   mayReferenceAnyService(origin: string): boolean
-  /** Reports whether at least one Service in `origin` exists. The format is the same as for `mayReferenceAnyService`. */
+  /**
+   * Reports whether at least one Service in `origin` exists. The format is the same as for `mayReferenceAnyService`.
+   */
   anyServiceExists(origin: string): boolean
   /** Reports whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`. */
-  isConfigMapStreamPort(gatewayPortOf: string): boolean
+  isConfigMapStreamPort(port: string): boolean
   /**
    * Returns the route, Services and source ranges of a TLS, TCP or UDP listener. `key` is the protocol, port and
    * hostname, such as `TCP 20000 *`.

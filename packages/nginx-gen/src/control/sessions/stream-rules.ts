@@ -44,12 +44,11 @@ function routeCandidate(
   const whyDenied = (): SessionDenial | undefined => {
     // All routes deny their clients while an access restriction in the controller's ConfigMap cannot be applied.
     if (rules.deniesAllRoutes()) return { cause: 'denied', object: undefined }
-    // `sourceRanges.denied` already includes `block-cidrs`, so `blocked` is empty. `unmapIpv4Address` turns an IPv4-mapped IPv6
-    // address into IPv4.
+    // `sourceRanges.denied` already includes `block-cidrs`, so `blocked` is empty.
     if (evaluateAddressLists({ ...sourceRanges, blocked: [] }, unmapIpv4Address(session.clientAddress)) === 'denied')
       return { cause: 'address', object: gateway }
     // A session may not name its Service: during an upgrade, nginx workers of kubewire 0.3.0 report none on an HTTPS
-    // port. Such a session is refused if every backendRef of the route lacks a required ReferenceGrant.
+    // port. Such a session is denied if every backendRef of the route lacks a required ReferenceGrant.
     const targets =
       session.services.length > 0 ? [] : rules.rulesOfRoute(printRef(route)).flatMap((rule) => rule.targets)
     const lacksReferenceGrant = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)

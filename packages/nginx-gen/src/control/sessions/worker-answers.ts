@@ -16,6 +16,9 @@ import { RuleLookupTracker } from './rule-reads.ts'
 import type { SessionRules } from './session-rules.ts'
 import type { SubmittedSession, WorkerQuery } from './worker-query.ts'
 
+/** A list of sites whose sessions a worker must submit again. `undefined` means all of its sites. */
+type SitesToResubmit = readonly string[] | undefined
+
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerInstructions {
   /** Whether an old worker, which is shutting down after a reload, must end all its sessions. */
@@ -64,8 +67,8 @@ interface Worker {
   readonly sites: Map<string, Site>
   /** The sites whose rules have changed since the last response to this worker. */
   readonly newlyChangedSites: string[]
-  /** The `changed` list of the last response to this worker. `undefined` means all sites. */
-  lastSentChangedSites?: WorkerResponse['changed']
+  /** The `changed` list of the last response to this worker. */
+  lastSentChangedSites?: SitesToResubmit
 }
 
 interface Site {
@@ -102,11 +105,11 @@ export class WorkerQueryHandler {
     const notes: WorkerResponse['notes'][number][] = []
     const newDenials: SessionDenial[] = []
     for (const submitted of query.sessions) {
-      const { site, refusal, reason, heir } = this.#reauthorize(submitted, worker)
+      const { site, denial, reason, newOwner } = this.#reauthorize(submitted, worker)
       refusals.push(reason ?? false)
-      notes.push({ site, cause: refusal?.cause, heir })
+      notes.push({ site, cause: denial?.cause, heir: newOwner })
       if (isLegacyWorker) continue
-      if (refusal !== undefined && !submitted.wasRefused) newDenials.push(refusal)
+      if (denial !== undefined && !submitted.wasRefused) newDenials.push(denial)
       if (!hasTime()) break
     }
     const settings = rules.settings()
@@ -170,14 +173,14 @@ export class WorkerQueryHandler {
     const site = worker.sites.get(name) ?? { name, worker }
     worker.sites.set(name, site)
     const rules = this.#lookupTracker.trackedRulesFor(site)
-    const { newOwner, refusal: originalRefusal } = reauthorizeSession(session, rules)
+    const { newOwner, refusal: originalDenial } = reauthorizeSession(session, rules)
     // After an internal redirect, both the original request and the redirected one must still be admitted.
-    const refusal = originalRefusal ?? (redirected && reauthorizeSession(redirected, rules).refusal)
+    const denial = originalDenial ?? (redirected && reauthorizeSession(redirected, rules).refusal)
     return {
       site: name,
-      refusal,
-      reason: refusal && describeDenial(session, refusal),
-      heir: newOwner && printOwnerAndServices(newOwner),
+      denial,
+      reason: denial && describeDenial(session, denial),
+      newOwner: newOwner && printOwnerAndServices(newOwner),
     }
   }
 }
@@ -189,10 +192,7 @@ export class WorkerQueryHandler {
  * sites of the last response, which may have been lost. Repeating them is cheaper than having the worker submit all its
  * sessions again. It is `undefined`, meaning all sites, if the worker's state starts empty.
  */
-function sitesToResubmit(
-  newlyChanged: readonly string[],
-  missed: WorkerResponse['changed'],
-): WorkerResponse['changed'] {
+function sitesToResubmit(newlyChanged: readonly string[], missed: SitesToResubmit): SitesToResubmit {
   return missed === undefined ? undefined : [...new Set([...missed, ...newlyChanged])]
 }
 
@@ -200,10 +200,10 @@ function sitesToResubmit(
 interface DescribedDecision {
   readonly site?: string
   /** Why the session is denied. `reason` says the same as text. */
-  readonly refusal?: SessionDenial | undefined
+  readonly denial?: SessionDenial | undefined
   readonly reason?: string | undefined
   /** The Ingress or route that has taken over the session. */
-  readonly heir?: string | undefined
+  readonly newOwner?: string | undefined
 }
 
 /**

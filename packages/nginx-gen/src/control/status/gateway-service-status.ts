@@ -1,0 +1,70 @@
+// Inspects the Service that the controller creates for a Gateway that does not share the address of the Ingresses.
+// gateway-status.ts derives the Gateway's addresses and its `Programmed` condition from the results. A `Fault` is the
+// reason and message of a condition that is false.
+
+import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
+import type { Fault, GatewaySnapshot, ResolvedGateway } from '@kubewire/kube-model/gateway'
+import { resourceLimits } from '../../read/flags/budgets.ts'
+import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
+import type { GatewayModel } from '../../read/model/gateway.ts'
+import { listenersBySocket } from '../../read/translate/gateway-ports.ts'
+import { exposedPorts, gatewayServiceName, isGatewayService } from '../gateway/services.ts'
+
+export function ownServiceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service | undefined {
+  return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)
+}
+
+/** Returns why a Gateway has no Service of its own, or `undefined` if it has one. */
+export function whyNoOwnService(
+  resolved: ResolvedGateway,
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+): string | undefined {
+  if (options.serviceType === undefined)
+    return 'the Gateway is not listed in --shared-gateways, and without --gateway-service-type it gets no Service'
+  const service = ownServiceOf(resolved, snapshot)
+  if (service === undefined) return "the Gateway's Service has not been created yet"
+  if (isGatewayService(service, options, snapshot)) return undefined
+  return `Service ${keyOf(service)} exists and does not belong to this Gateway`
+}
+
+export function addressesOf(service: Service | undefined): readonly LoadBalancerIngress[] {
+  return service?.spec?.type === 'LoadBalancer'
+    ? (service.status?.loadBalancer?.ingress ?? [])
+    : (service?.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
+}
+
+/** Returns a `Pending` reason while a Gateway's own Service lacks one of its listeners' ports, or has no endpoints. */
+export function checkOwnServiceReady(
+  resolved: ResolvedGateway,
+  gatewayModel: GatewayModel,
+  snapshot: GatewaySnapshot,
+  options: GatewayOptions,
+): Fault | undefined {
+  if (sharesAddress(options, resolved.object)) return undefined
+  const areAllPortsOpen = hasAllPorts(ownServiceOf(resolved, snapshot), resolved, gatewayModel)
+  const name = gatewayServiceName(resolved.ref.name)
+  const hasEndpoints = ['ipv4', 'ipv6'].some(
+    (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
+  )
+  if (!areAllPortsOpen) {
+    const message = `a new port is being opened, unless the namespace already has ${resourceLimits.gatewayPortsPerNamespace}`
+    return { reason: 'Pending', message }
+  }
+  if (hasEndpoints) return undefined
+  return { reason: 'Pending', message: `Service ${name} has no endpoints; see --gateway-endpoints-service` }
+}
+
+/** Reports whether a Gateway's own Service has as many open ports as the Gateway's listeners need. */
+function hasAllPorts(service: Service | undefined, resolved: ResolvedGateway, gatewayModel: GatewayModel): boolean {
+  const servicePorts = service?.spec?.ports ?? []
+  const openPorts = exposedPorts(gatewayModel)
+    .filter(({ gateway }) => printRef(gateway) === printRef(resolved.ref))
+    .filter(({ localPort }) => servicePorts.some(({ targetPort }) => targetPort === localPort))
+  // `listenersBySocket` has one entry for each port that the listeners need, but two if TLS passthrough and HTTPS
+  // listeners share a port. The Service has only one port for both, so the open passthrough ports are counted again.
+  const passthroughPorts = (gatewayModel.passthrough ?? []).filter(({ own }) =>
+    openPorts.some(({ localPort }) => localPort === own?.localPort),
+  )
+  return openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
+}
