@@ -17,6 +17,9 @@ import type { SyncEffects } from './sync-port.ts'
  */
 const graceMs = 3000
 
+/** Means that it is not known which list of denied paths nginx has, for example after a failed push. */
+const unknownList: unique symbol = Symbol('unknown list')
+
 /**
  * Maintains the list of denied paths in the routing table (shared memory) of the running configuration. A reload starts
  * with a new table, which has no such list.
@@ -27,10 +30,13 @@ export class AccessGuard {
   /** The interface for side effects: the clock, pushes to nginx, and reports. */
   readonly #effects: SyncEffects
   #failingSinceMs: number | undefined
-  /** Whether `denyPendingPaths` has brought nginx's list up to date since the last `clearDeniedPaths`, even if no path was denied. */
+  /**
+   * Whether `denyPendingPaths` has brought nginx's list up to date since the last `clearDeniedPaths`, even if no path
+   * was denied.
+   */
   #hasUpdatedList = false
-  /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
-  #pushedDeniedPaths: string | null | undefined = null
+  /** The list that nginx has, as JSON, or `null` if it has none. */
+  #pushedDeniedPaths: string | null | typeof unknownList = null
   /** The objects whose changes have already been reported as waiting for a reload. */
   #reportedObjectKeys: ReadonlySet<string> = new Set()
 
@@ -43,12 +49,15 @@ export class AccessGuard {
   noteFailure(): void {
     this.#failingSinceMs ??= this.#effects.nowMs()
     // A reload that was reported as failed may still have replaced the routing table.
-    if (this.#pushedDeniedPaths !== null) this.#pushedDeniedPaths = undefined
+    if (this.#pushedDeniedPaths !== null) this.#pushedDeniedPaths = unknownList
   }
 
-  /** Reports whether `denyPendingPaths` is needed: the grace period is over, and the list is not pushed yet or may be lost. */
+  /**
+   * Reports whether `denyPendingPaths` is needed: the grace period is over, and the list is not pushed yet or may be
+   * lost.
+   */
   needsUpdate(): boolean {
-    return this.#isGracePeriodOver() && (!this.#hasUpdatedList || this.#pushedDeniedPaths === undefined)
+    return this.#isGracePeriodOver() && (!this.#hasUpdatedList || this.#pushedDeniedPaths === unknownList)
   }
 
   /**
@@ -86,7 +95,7 @@ export class AccessGuard {
 
   async #push(text: string | null): Promise<void> {
     if (text === this.#pushedDeniedPaths) return
-    this.#pushedDeniedPaths = undefined
+    this.#pushedDeniedPaths = unknownList
     await this.#effects.pushChange({ backends: {}, servers: {}, certificates: {}, routes: { [deniedPathsKey]: text } })
     this.#pushedDeniedPaths = text
   }

@@ -31,7 +31,7 @@ export class DataPusher {
    * Replaces nginx's data. Use the scope `all-but-routes` after a reload, which loads the routes itself. That scope
    * sends only the routes that changed after nginx.conf was rendered, and all the other data.
    *
-   * @param reloaded - the configuration that nginx has just loaded, if any. Its data is pushed instead of the
+   * @param reloadedConfig - the configuration that nginx has just loaded, if any. Its data is pushed instead of the
    * pipeline's, which may have changed since.
    */
   async pushAll(scope: 'all' | 'all-but-routes', reloadedConfig: NextConfig | undefined): Promise<void> {
@@ -42,7 +42,8 @@ export class DataPusher {
     else {
       const { routes: _, ...withoutRoutes } = data
       await this.#effects.pushAll(withoutRoutes)
-      // `routesPushedSinceRender` were pushed to the old workers during the reload, so the new workers may have missed them.
+      // `routesPushedSinceRender` were pushed to the old workers during the reload, so the new workers may have missed
+      // them.
       const routes = reloadedConfig?.routesPushedSinceRender ?? unpushedDataChange(outputs).routes
       if (Object.keys(routes).length > 0)
         await this.#effects.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
@@ -53,12 +54,14 @@ export class DataPusher {
 
   /**
    * Pushes a change to the running workers. If a reload is in progress, the change and its `files` (the result of
-   * `writeNewFiles`) are also added to `nextConfig`, the configuration that is being loaded, so that the reload keeps them.
+   * `writeNewFiles`) are also added to `nextConfig`, the configuration that is being loaded, so that the reload keeps
+   * them.
    */
   async pushChange(change: DataChange, files: readonly NamedFile[], nextConfig: NextConfig | undefined): Promise<void> {
     const certificates = changedCertificates(this.#pipeline)
     nextConfig?.addPushedChange(change, files)
-    // `nextConfig` is only the controller's copy, so the reload that is under way must be given the routes and files too.
+    // `nextConfig` is only the controller's copy, so the reload that is under way must be given the routes and files
+    // too.
     this.#effects.amendReload(change.routes, files)
     if (!isEmptyChange(change)) await this.#effects.pushChange(change)
     for (const [kind, table] of Object.entries(this.#pipeline.outputs.sharedDictData))

@@ -9,7 +9,7 @@
 // 4. an Ingress that conflicts with others.
 //
 // `nginx -t` also fails for reasons such as a full disk, so a search yields only *suspects*. `confirmSuspects` keeps
-// those for which the test `including` fails while the *control* test `without` passes. Each resulting entry gets a
+// those for which the test `testWith` fails while the *control* test `testWithout` passes. Each resulting entry gets a
 // `retest`, which releases it from the quarantine once it passes.
 //
 // An object is *served* if the running nginx has it in this version. Its *last good* version is the last one that nginx
@@ -19,17 +19,12 @@ import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-mod
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { type ConfigCheck, confirmSuspects } from '../quarantine/confirm-suspects.ts'
 import { errorRefersTo, findInvalidIngresses, type Rejection, withUnknownVariableRetry } from '../quarantine/isolate.ts'
-import {
-  affectsClientAccess,
-  buildSettingsTestIngress,
-  isExpendableSetting,
-  mainConfigMap,
-  type SettingTexts,
-  sortKeysByDependency,
-} from '../quarantine/rejected-settings.ts'
+import { buildSettingsTestIngress, mainConfigMap, type SettingTexts } from '../quarantine/rejected-settings.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { findGuilty } from '../quarantine/search.ts'
-import { createIngressRetest, createRetest, type RetestableEntry } from './retries.ts'
+import { createIngressRetest, createRetest } from './create-retest.ts'
+import { findInvalidSetting, type SettingSearch } from './find-invalid-setting.ts'
+import type { RetestableEntry } from './retries.ts'
 import { type ClusterSubset, SubsetRenderer } from './subset-renderer.ts'
 import type { ConfigTest } from './sync-port.ts'
 
@@ -45,9 +40,6 @@ export interface RunningConfigProbe {
    */
   hasFailedTooLong(): boolean
 }
-
-/** Runs `nginx -t` with this data in the main ConfigMap. */
-type SettingsTest = (settings: SettingTexts) => Promise<Rejection | undefined>
 
 /**
  * If more new Ingresses than this have the same error, such as an unknown directive, only one of them is confirmed by a
@@ -104,7 +96,7 @@ class RejectionSearch {
   readonly #running: RunningConfigProbe | undefined
   readonly #renderer: SubsetRenderer
   /** Builds the quarantine entry of an Ingress from its key and nginx's error. */
-  readonly #buildQuarantineEntries: ReturnType<Pipeline['createQuarantineEntryBuilder']>
+  readonly #quarantineEntriesOf: ReturnType<Pipeline['createQuarantineEntryBuilder']>
   readonly #allIngresses: readonly Ingress[]
   /** The Ingresses of `#allIngresses` that nginx has already accepted in this version. The others are *new*. */
   readonly #servedIngresses: ReadonlySet<Ingress>
@@ -113,10 +105,8 @@ class RejectionSearch {
    * an Ingress's location.
    */
   readonly #minimalIngresses: readonly Ingress[]
-  /**
-   * The main ConfigMap's data: as the pipeline applies it, as it is in the cluster, and as nginx last accepted it.
-   */
-  readonly #settings: Readonly<Record<'applied' | 'inCluster' | 'lastGood', SettingTexts>>
+  /** The versions of the main ConfigMap's data. */
+  readonly #settings: SettingSearch['settings']
 
   constructor(pipeline: Pipeline, test: ConfigTest, parallel: number, running: RunningConfigProbe | undefined) {
     const { lastGood } = pipeline.quarantine
@@ -129,7 +119,7 @@ class RejectionSearch {
     this.#parallelTests = parallel
     this.#running = running
     this.#renderer = new SubsetRenderer(pipeline)
-    this.#buildQuarantineEntries = pipeline.createQuarantineEntryBuilder()
+    this.#quarantineEntriesOf = pipeline.createQuarantineEntryBuilder()
     this.#allIngresses = pipeline.outputs.ingressesToTranslate.values().map(({ parsed }) => parsed.ingress)
     this.#servedIngresses = new Set(
       this.#allIngresses.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)),
@@ -145,19 +135,25 @@ class RejectionSearch {
   async run(): Promise<readonly RetestableEntry[]> {
     // If even a minimal Ingress fails, the cause is a Gateway content or a setting.
     const rejection = await this.#testSubset({ ingresses: this.#minimalIngresses })
-    if (rejection !== undefined) {
-      const allContents = this.#renderer.gatewayContentKeys()
-      const invalidContents = await this.#findInvalidContents(allContents)
-      // Test the settings without any Gateway contents, because an invalid one would fail every test.
-      return invalidContents.length > 0 ? invalidContents : this.#findInvalidSetting(allContents, rejection)
-    }
+    if (rejection !== undefined) return this.#findInvalidContentsOrSetting(rejection)
     const newIngresses = this.#allIngresses.filter((one) => !this.#servedIngresses.has(one))
     const onlyNew = newIngresses.length === 1 ? newIngresses[0] : undefined
     const invalidNew =
       onlyNew === undefined ? await this.#findInvalidIngresses(newIngresses) : await this.#testOnlyNewIngress(onlyNew)
-    if (invalidNew.length > 0) return invalidNew
-    // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or
-    // the like, so nothing is quarantined until `hasFailedTooLong`.
+    return invalidNew.length > 0 ? invalidNew : this.#findInvalidServedOrConflicts(newIngresses)
+  }
+
+  async #findInvalidContentsOrSetting(rejection: Rejection): Promise<readonly RetestableEntry[]> {
+    const allContents = this.#renderer.gatewayContentKeys()
+    const invalidContents = await this.#findInvalidContents(allContents)
+    // Test the settings without any Gateway contents, because an invalid one would fail every test.
+    return invalidContents.length > 0 ? invalidContents : this.#findInvalidSetting(allContents, rejection)
+  }
+
+  /** Continues the search when no new Ingress is invalid by itself. */
+  async #findInvalidServedOrConflicts(newIngresses: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
+    // If the running configuration now fails too, the cause may be a full disk or the like, so nothing is quarantined
+    // until `hasFailedTooLong`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
       const blocking = this.#running?.hasFailedTooLong() ? await this.#findBlockingIngresses(newIngresses) : []
@@ -178,8 +174,8 @@ class RejectionSearch {
   }
 
   /**
-   * Runs `nginx -t` on a part of the cluster. If it fails on an unknown variable, `withUnknownVariableRetry` repeats it with an
-   * Ingress whose snippet defines that variable.
+   * Runs `nginx -t` on a part of the cluster. If it fails on an unknown variable, `withUnknownVariableRetry` repeats it
+   * with an Ingress whose snippet defines that variable.
    */
   #testSubset(subset: ClusterSubset): Promise<Rejection | undefined> {
     const test = withUnknownVariableRetry(this.#allIngresses, (ingresses) =>
@@ -233,81 +229,29 @@ class RejectionSearch {
     }))
   }
 
-  /**
-   * Finds the first key of the main ConfigMap that nginx rejects, by bisection. `excludedContentKeys` are left out of
-   * every test. Throws if no key is confirmed.
-   */
-  async #findInvalidSetting(
+  /** Searches the keys of the main ConfigMap. `excludedContentKeys` are left out of every test. */
+  #findInvalidSetting(
     excludedContentKeys: readonly string[],
     rejection: Rejection,
   ): Promise<readonly RetestableEntry[]> {
-    const { applied, inCluster, lastGood } = this.#settings
     const subsetOf = (settings: SettingTexts): ClusterSubset => ({
       ingresses: this.#minimalIngresses,
       excludedContentKeys,
       settings,
     })
-    const test: SettingsTest = (settings) => this.#testSubset(subsetOf(settings))
-    // Each key is tested with the keys before it, so it must follow those that it may depend on, like `http-snippet`.
-    const allKeys = sortKeysByDependency(applied)
-    // First search all keys, starting from the defaults. If the key found is not confirmed, search only the changed
-    // keys, starting from the last good settings.
-    const searches = [
-      { base: {}, keys: allKeys },
-      { base: lastGood, keys: allKeys.filter((key) => applied[key] !== lastGood[key]) },
-    ]
-    for (const { base, keys } of searches) {
-      const withKeys = (selected: readonly string[]): SettingTexts => ({
-        ...base,
-        ...Object.fromEntries(selected.map((key) => [key, applied[key] ?? ''])),
-      })
-      const { guilty } = await findGuilty(keys, rejection, (selected) => test(withKeys(selected)), /* limit */ 1)
-      const [found] = guilty
-      if (found === undefined) break
-      const key = found.item
-      const { quarantine } = this.#pipeline
-      const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
-      if (!this.#mayDiscardValue(key, isAlreadyQuarantined)) continue
-
-      const earlierSettings = withKeys(keys.slice(0, keys.indexOf(key)))
-      if (!(await this.#confirmSetting(key, earlierSettings, test))) continue
-      // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
-      if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGood, [key]: '' }
-      const failingConfig = this.#renderer.render(subsetOf({ ...earlierSettings, [key]: applied[key] ?? '' }))
-      const retest = createRetest(this.#testConfig, failingConfig)
-      return [{ kind: 'setting', key, value: inCluster[key] ?? '', reason: found.refusal.message, retest }]
+    const search: SettingSearch = {
+      settings: this.#settings,
+      quarantine: this.#pipeline.quarantine,
+      running: this.#running,
+      test: (settings) => this.#testSubset(subsetOf(settings)),
+      retestOf: (settings) => createRetest(this.#testConfig, this.#renderer.render(subsetOf(settings))),
     }
-    throw new Error(`nginx rejects the configuration: ${rejection.message}`)
-  }
-
-  /** Reports whether the value that a key of the main ConfigMap has in the tests may be given up. */
-  #mayDiscardValue(key: string, isAlreadyQuarantined: boolean): boolean {
-    const { inCluster, lastGood } = this.#settings
-    // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
-    if (isAlreadyQuarantined) return Boolean(lastGood[key])
-    // Dropping a vital key, such as `use-proxy-protocol` or `global-auth-url`, could lock clients out or let them in.
-    const isEdited = inCluster[key] !== lastGood[key]
-    return isEdited || !affectsClientAccess(key)
-  }
-
-  /** Reports whether `earlierSettings` pass `test` by themselves, and fail it once `key` is added. */
-  async #confirmSetting(key: string, earlierSettings: SettingTexts, test: SettingsTest): Promise<boolean> {
-    const { applied, lastGood } = this.#settings
-    const testValue = (value = '') => test({ ...earlierSettings, [key]: value })
-    // If the value is unchanged, or the last good value fails too, no edit caused the failure. The key is then marked
-    // `isServed`, so `confirmSuspects` requires it to fail twice.
-    const isServed =
-      applied[key] === lastGood[key] || (key in lastGood && (await testValue(lastGood[key])) !== undefined)
-    const suspect = { testWithout: () => test(earlierSettings), testWith: () => testValue(applied[key]), isServed }
-    // The test of the running configuration is an additional control, which must pass. Once `hasFailedTooLong` is true, it is
-    // skipped for a key that is safe to drop.
-    const control = this.#running?.hasFailedTooLong() && isExpendableSetting(key) ? undefined : this.#running?.test
-    return (await confirmSuspects([suspect], control)).length > 0
+    return findInvalidSetting(search, rejection)
   }
 
   /**
-   * Tests the only new Ingress without a search. It is confirmed if it fails while `#minimalIngresses` alone passes both before
-   * and after. The caller must have just run the earlier of those two control tests.
+   * Tests the only new Ingress without a search. It is confirmed if it fails while `#minimalIngresses` alone passes
+   * both before and after. The caller must have just run the earlier of those two control tests.
    */
   async #testOnlyNewIngress(ingress: Ingress): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#testSubset({ ingresses: [...this.#minimalIngresses, ingress] })
@@ -376,7 +320,7 @@ class RejectionSearch {
     const candidate = this.#renderer.render({ ingresses: [...conflicting, ingress] })
     const retest = createIngressRetest(this.#pipeline, this.#testConfig, { ingress, conflicting, candidate })
     return invalidIngresses
-      .flatMap((one) => this.#buildQuarantineEntries(keyOf(one), message))
+      .flatMap((one) => this.#quarantineEntriesOf(keyOf(one), message))
       .map((entry) => ({ ...entry, retest }))
   }
 }

@@ -1,7 +1,7 @@
 // Holds the nginx.conf that the controller is testing and loading, with its files and shared-memory data (endpoints,
 // certificates and routes). The `Pipeline`, which computes all of these from the cluster, keeps changing during a
-// reload. So `NextConfig` copies the data that matches its nginx.conf, and `addPushedChange` adds the changes that the controller
-// pushes to the running workers in the meantime.
+// reload. So `NextConfig` copies the data that matches its nginx.conf, and `addPushedChange` adds the changes that the
+// controller pushes to the running workers in the meantime.
 
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -10,8 +10,8 @@ import type { NamedFile } from '../../read/model/tls.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { PipelineSettings } from '../pipeline/stage-parts.ts'
+import { type AccessUpdate, uncommittedAccessChanges } from './applied-access.ts'
 import { allDynamicData } from './pending.ts'
-import { type AccessUpdate, uncommittedAccessChanges } from './pending-access.ts'
 
 /**
  * What an nginx.conf was rendered from: its settings classes (the named locations that routes share), and its base

@@ -56,8 +56,8 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
   const toStop: OldWorker[] = []
   for (const [olderCount, worker] of byAge.entries()) {
     const { memoryBytes, ageMs, isFromLatestReload } = worker
-    // For 240 s after it was replaced (`defaultShutdownTimeoutMs`, the default timeout of ingress-nginx), a worker is exempt
-    // from the budget if the last reload replaced it, or if the container has no memory limit.
+    // For 240 s after it was replaced (`defaultShutdownTimeoutMs`, the default timeout of ingress-nginx), a worker is
+    // exempt from the budget if the last reload replaced it, or if the container has no memory limit.
     const isSpared = ageMs < defaultShutdownTimeoutMs && (isFromLatestReload || memory.limitBytes === undefined)
     const exceedsCount = workers.length - olderCount > maxOldWorkers
     const exceedsBudget = excessBytes > 0 && !isSpared

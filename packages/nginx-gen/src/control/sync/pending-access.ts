@@ -2,18 +2,16 @@
 // paths.
 //
 // The pipeline translates cluster objects into nginx's configuration. This file reads two of its output tables:
-// `servers` has the hosts of Ingresses, and `attachments` has each Gateway API route on each of its listeners and
+// `servers` has the hosts of Ingresses, and `routeAttachments` has each Gateway API route on each of its listeners and
 // hostnames. For each key, a table has a current value, which nginx should apply, and a *committed* value, which nginx
-// does apply. `changes()` lists the keys for which the two differ, with their current values.
+// does apply. `uncommittedChanges()` lists the keys for which the two differ, with their current values.
 //
-// A path *gains* a protection (`addsProtection`) if, for example, its Ingress gets `auth-url`. Only such paths are denied. In
-// this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
+// A path *gains* a protection (`addsProtection`) if, for example, its Ingress gets `auth-url`. Only such paths are
+// denied. In this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
 
-import { deepEqual, groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
+import { groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
 import { aliasPatterns } from '../../read/claims/name-pattern.ts'
-import { routerPortKey } from '../../read/model/gateway.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import {
   buildHostDenialIndex,
@@ -24,72 +22,16 @@ import {
 import { compareHostAccess } from '../access/host-changes.ts'
 import { type AccessChange, addsProtection } from '../access/path-access.ts'
 import { createAnnotationTest, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
-import { compareRouteAccess, type RouteAttachment } from '../access/route-changes.ts'
+import { compareRouteAccess } from '../access/route-changes.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
-import type { PipelineOutputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { asRouteTable } from '../pipeline/session-rules.ts'
-
-/** Changed entries of the tables `servers` and `attachments`. `undefined` means that the entry was removed. */
-export interface AccessUpdate {
-  readonly servers: readonly (readonly [string, Server | undefined])[]
-  readonly attachments: readonly (readonly [string, RouteAttachment | undefined])[]
-}
 
 /** An Ingress or route with a change to its access checks that nginx has not applied. */
 export interface PendingAccessObject {
   readonly object: ObjectRef
   /** Whether one of its paths has gained a protection, rather than only had one edited. */
   readonly hasNewAccessCheck: boolean
-}
-
-/** Returns all uncommitted changes of `servers` and `attachments`. */
-export function uncommittedAccessChanges({ servers, routeAttachments }: PipelineOutputs): AccessUpdate {
-  return { servers: servers.uncommittedChanges(), attachments: routeAttachments.uncommittedChanges() }
-}
-
-/**
- * Returns the uncommitted changes that are already in effect without a reload, because their entries have been pushed
- * to the routing table in nginx's shared memory.
- */
-export function pushedAccessChanges(
-  { servers, routeAttachments, sharedDictData }: PipelineOutputs,
-  running: WantedBaseConfig,
-): AccessUpdate {
-  // `sharedDictData.routes` is the routing table, so its uncommitted changes have not been pushed yet. A large entry is stored in
-  // parts, whose keys start with `P<n> `. It counts as unpushed while any of its parts is.
-  const unpushed = new Set(sharedDictData.routes.uncommittedChanges().map(([key]) => key.replace(/^P\d+ /, '')))
-  const isServerPushed = (host: string, current: Server | undefined): boolean => {
-    if (unpushed.has(host) || hostsWithServerBlocks(running).has(host)) return false
-    const isRemoved = current === undefined
-    // `getAllUntracked` lists the values that the routing table has for this key.
-    return isRemoved || sharedDictData.routes.getAllUntracked(host).length > 0
-  }
-  const isAttachmentPushed = (key: string, current: RouteAttachment | undefined): boolean => {
-    // `entryKey` is the attachment's key in the routing table. A removed attachment has only its committed value.
-    const { routingTableKey = '' } = current ?? routeAttachments.committed(key) ?? {}
-    if (unpushed.has(routingTableKey)) return false
-    if (current === undefined) return true
-    // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
-    const runningPort = running.model.gateway?.ports.find((port) => routerPortKey(port) === current.socket)
-    return deepEqual(runningPort?.clientValidation, current.clientValidation)
-  }
-  return {
-    servers: servers.uncommittedChanges().filter(([host, current]) => isServerPushed(host, current)),
-    attachments: routeAttachments.uncommittedChanges().filter(([key, current]) => isAttachmentPushed(key, current)),
-  }
-}
-
-/** Returns the lower-case hosts that have their own server block, and so change only with a reload. */
-const hostsWithServerBlocks = memoizeByIdentity(
-  ({ model, routingTableHosts }: WantedBaseConfig): ReadonlySet<string> =>
-    new Set(model.servers.flatMap(({ host }) => (routingTableHosts.has(host) ? [] : host.toLowerCase()))),
-)
-
-/** Records that nginx now applies these values. */
-export function commitAccessChanges(outputs: PipelineOutputs, { servers, attachments }: AccessUpdate): void {
-  outputs.servers.commitValues(servers)
-  outputs.routeAttachments.commitValues(attachments)
 }
 
 /**
@@ -149,7 +91,9 @@ function collectHostDenials(
   })
 }
 
-/** Like `collectHostDenials`, for the matches of Gateway API routes. The keys are those of their routing table entries. */
+/**
+ * Like `collectHostDenials`, for the matches of Gateway API routes. The keys are those of their routing table entries.
+ */
 function collectRouteDenials({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): DenialsByKey {
   const gains = outputs.routeAttachments.uncommittedChanges().flatMap(([key, current]) => {
     if (current === undefined) return []

@@ -1,8 +1,8 @@
-// Computes what the controller has not yet pushed to nginx's shared memory, or reported in statuses and Events.
+// Computes what the controller has not yet pushed to nginx's shared memory, and why the rest needs a reload.
 //
 // The pipeline translates the cluster's objects into key-value tables (see ../graph/graph.ts). To *commit* a value is
-// to record it as delivered, and a table's `changes()` lists the entries that differ from their committed value. Here,
-// only `preparePreReloadChange` and the function that `captureCheckpoint` returns commit values.
+// to record it as delivered, and a table's `uncommittedChanges()` lists the entries that differ from their committed
+// value. Here, only `preparePreReloadChange` commits values.
 //
 // The keys of the routing table, `sharedDictData.routes`, have these forms (see generate/routing/gateway-entry.ts):
 //
@@ -12,7 +12,6 @@
 // - `S` and a hash: a value that several routes share.
 // - Another capital first: other Gateway API data, such as the listener `Lhttp *.example`.
 
-import type { Ingress } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
 import {
   type DataChange,
@@ -26,8 +25,7 @@ import type { PipelineTable } from '../graph/graph.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { PipelineOutputs } from '../pipeline/outputs.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
-import { isSameIngress } from '../quarantine/same-ingress.ts'
-import type { LoadedConfig } from './sync-machine.ts'
+import type { LoadedConfig } from './sync-machine-types.ts'
 import type { AcceptedChanges } from './sync-port.ts'
 
 const isGatewayRulesKey = (key: string): boolean => key.startsWith('R')
@@ -69,7 +67,7 @@ export function unpushedDataChange(outputs: PipelineOutputs): DataChange {
  * Returns the part of the pending change that can be pushed before a reload. It omits:
  *
  * - routes that need a settings class (a named location shared by routes with equal settings) that is not among the
- *   `classes` that nginx has loaded;
+ *   `loadedSettingsClasses`;
  * - entries that refer to a file that is not written yet, or to one of the `reassignedBackends`;
  * - removals of anything that the running configuration may still use.
  *
@@ -166,49 +164,4 @@ export function changedCertificates({ outputs, settings }: Pipeline): AcceptedCh
   })
 }
 
-/**
- * Captures the pipeline's current state, and returns a function to call once nginx serves that state, even if the
- * pipeline has changed since. That function:
- *
- * - records the captured Ingresses and settings as the last good versions, the fallback if later ones are rejected;
- * - commits the captured changes;
- * - returns the changed Ingresses and routes and the new problems (`AcceptedChanges`), for statuses, Events and metrics.
- */
-export function captureCheckpoint(pipeline: Pipeline): () => Omit<AcceptedChanges, 'certificates'> {
-  const { outputs, quarantine, gateway, settings } = pipeline
-  const { lastGood } = quarantine
-  const tables = [
-    outputs.servedIngresses,
-    outputs.problems,
-    outputs.backends,
-    ...pipeline.statusTables(),
-  ] as PipelineTable<unknown>[]
-  const captured = tables.map((table) => ({ table, changes: table.uncommittedChanges() }))
-  // `outputs.served` has each Ingress that is served, in its current or its last good version.
-  const served = outputs.servedIngresses.uncommittedChanges()
-  const accepted = {
-    problems: addedEntries(outputs.problems).map(([, problem]) => problem),
-    routes: gateway.routesWithStatus.uncommittedChanges().map(([key]) => key),
-    haveGatewaysChanged:
-      gateway.gatewayModel.uncommittedChanges().length + gateway.backendTlsPolicies.uncommittedChanges().length > 0 ||
-      pipeline.hasNewBaseConfig(),
-  }
-  return () => {
-    const ingresses: Ingress[] = []
-    for (const [key, entry] of served) {
-      if (entry === undefined) {
-        lastGood.ingresses.delete(key)
-        continue
-      }
-      const { ingress } = entry
-      const before = lastGood.ingresses.get(key)
-      lastGood.ingresses.set(key, ingress)
-      const isUnchanged = before?.metadata?.uid === ingress.metadata?.uid && isSameIngress(before ?? {}, ingress)
-      if (!isUnchanged) ingresses.push(ingress)
-    }
-    lastGood.settings = settings.configMapData
-    lastGood.extension = settings.extension
-    for (const { table, changes } of captured) table.commitValues(changes)
-    return { ...accepted, ingresses }
-  }
-}
+export { captureCheckpoint } from './checkpoint.ts' // MOVED

@@ -17,16 +17,21 @@ const maxRepeatedUpdates = 3
 export class PipelineUpdater {
   readonly #pipeline: Pipeline
   readonly #effects: SyncEffects
-  readonly #retries: RetestScheduler
-  readonly #hasStarted: () => boolean
+  readonly #retestScheduler: RetestScheduler
+  readonly #hasSyncedOnce: () => boolean
   #rejectedExtension: Pipeline['extension']
 
-  /** `effects` performs the side effects, such as reporting. `hasStarted` reports whether the first sync has completed. */
-  constructor(pipeline: Pipeline, effects: SyncEffects, retries: RetestScheduler, hasStarted: () => boolean) {
+  /** `effects` performs the side effects, such as reporting. */
+  constructor(
+    pipeline: Pipeline,
+    effects: SyncEffects,
+    retestScheduler: RetestScheduler,
+    hasSyncedOnce: () => boolean,
+  ) {
     this.#pipeline = pipeline
     this.#effects = effects
-    this.#retries = retries
-    this.#hasStarted = hasStarted
+    this.#retestScheduler = retestScheduler
+    this.#hasSyncedOnce = hasSyncedOnce
   }
 
   /**
@@ -45,9 +50,9 @@ export class PipelineUpdater {
       const names =
         externalNames.uncommittedChanges().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()
-      // The port waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
+      // This waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
       // Until the first sync has completed, it also waits for those DNS results.
-      const needsUpdate = await this.#effects.waitForDependencies(names, this.#hasStarted())
+      const needsUpdate = await this.#effects.waitForDependencies(names, this.#hasSyncedOnce())
       if (!needsUpdate) break
     }
     if (addedEntries(regexUses).length > 0) return true
@@ -74,7 +79,7 @@ export class PipelineUpdater {
     pipeline.configure({}, { extension: lastGoodExtension })
     this.#rejectedExtension = extension
     const isActive = (): boolean => pipeline.extension === lastGoodExtension && this.#rejectedExtension === extension
-    if (retest) this.#retries.schedule(retest, { isActive, lift: () => pipeline.configure({}, { extension }) })
+    if (retest) this.#retestScheduler.schedule(retest, { isActive, lift: () => pipeline.configure({}, { extension }) })
     this.#effects.report({ kind: 'extension-rejected', file: extension.file, message })
     return true
   }

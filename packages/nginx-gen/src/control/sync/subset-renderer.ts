@@ -34,21 +34,8 @@ export class SubsetRenderer {
   #excludedContentKeys: readonly string[] = []
 
   constructor(source: Pipeline) {
-    const frozen = frozenSnapshot(source.view.snapshot())
+    const snapshot = this.#createSubsetSnapshot(source)
     const { options } = source.options
-    const configMapOf = (name: string, namespace?: string): ConfigMap | undefined =>
-      objectKey(namespace, name) === options.configMap
-        ? { data: this.#settings }
-        : frozen.configMaps.get(name, namespace)
-    const snapshot = {
-      ...frozen,
-      configMaps: { ...frozen.configMaps, get: configMapOf },
-      ingresses: {
-        size: frozen.ingresses.size,
-        get: (name: string, namespace?: string) => this.#ingresses.get(name, namespace),
-        [Symbol.iterator]: () => this.#ingresses[Symbol.iterator](),
-      },
-    }
     this.#currentSettings = source.settings.configMapData
     this.#settings = this.#currentSettings
     this.#scratchPipeline = new Pipeline(
@@ -69,6 +56,28 @@ export class SubsetRenderer {
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     // Copy the last good certificate and key of each Secret.
     for (const [key, secret] of source.quarantine.lastGood.tlsSecrets) quarantine.lastGood.tlsSecrets.set(key, secret)
+  }
+
+  /**
+   * Returns the cluster as the scratch pipeline sees it: a frozen copy, except that the Ingresses and the main
+   * ConfigMap are read from `#ingresses` and `#settings` on each access.
+   */
+  #createSubsetSnapshot(source: Pipeline): ReturnType<typeof frozenSnapshot> {
+    const frozen = frozenSnapshot(source.view.snapshot())
+    const { options } = source.options
+    const configMapOf = (name: string, namespace?: string): ConfigMap | undefined =>
+      objectKey(namespace, name) === options.configMap
+        ? { data: this.#settings }
+        : frozen.configMaps.get(name, namespace)
+    return {
+      ...frozen,
+      configMaps: { ...frozen.configMaps, get: configMapOf },
+      ingresses: {
+        size: frozen.ingresses.size,
+        get: (name: string, namespace?: string) => this.#ingresses.get(name, namespace),
+        [Symbol.iterator]: () => this.#ingresses[Symbol.iterator](),
+      },
+    }
   }
 
   /** Returns the keys of the Secrets, ConfigMaps and regexes that Gateways and routes used in the last `render`. */

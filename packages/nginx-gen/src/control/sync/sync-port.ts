@@ -93,7 +93,7 @@ export interface SyncEffects extends PatternCompiler {
    * Resolves to true if the translation should be repeated with what has arrived.
    *
    * @param externalNames - the host names of ExternalName Services to start resolving, or `undefined` if unchanged
-   * @param hasStarted - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
+   * @param hasSyncedOnce - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
    */
   waitForDependencies(externalNames: readonly string[] | undefined, hasSyncedOnce: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>

@@ -11,44 +11,34 @@
 // A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
 // without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
 //
-// The *access checks* of a path are its source ranges, authentication and the like. `commitAccessChanges` records which of
-// them nginx applies, so that `#accessGuard` knows which are still waiting for a reload.
+// The *access checks* of a path are its source ranges, authentication and the like. `commitAccessChanges` records which
+// of them nginx applies, so that `#accessGuard` knows which are still waiting for a reload.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { ReloadCause } from '../../generate/shared-memory/changes.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import { AccessGuard } from './access-guard.ts'
+import { commitAccessChanges, pushedAccessChanges, uncommittedAccessChanges } from './applied-access.ts'
+import { captureCheckpoint } from './checkpoint.ts'
 import { DataPusher } from './data-pusher.ts'
 import { findEntriesToQuarantine, findExtensionFailure, type RunningConfigProbe } from './find-rejected.ts'
 import { buildRegexQuarantineEntries } from './invalid-regexes.ts'
 import { NextConfig, type RenderedConfig } from './next-config.ts'
-import {
-  addedEntries,
-  captureCheckpoint,
-  preparePreReloadChange,
-  reasonsToReload,
-  unpushedDataChange,
-} from './pending.ts'
-import { commitAccessChanges, pushedAccessChanges, uncommittedAccessChanges } from './pending-access.ts'
+import { addedEntries, preparePreReloadChange, reasonsToReload, unpushedDataChange } from './pending.ts'
 import { PipelineUpdater } from './pipeline-updater.ts'
 import { type RetestableEntry, RetestScheduler } from './retries.ts'
-import {
-  initialSyncState,
-  type LoadedConfig,
-  type NginxSyncCommand,
-  type NginxSyncEvent,
-  type NginxSyncState,
-  type PushScope,
-  stepSyncMachine,
-} from './sync-machine.ts'
+import { initialSyncState, stepSyncMachine } from './sync-machine.ts'
+import type { LoadedConfig, NginxSyncCommand, NginxSyncEvent, NginxSyncState, PushScope } from './sync-machine-types.ts'
 import type { SyncEffects } from './sync-port.ts'
 
 /** The limits on reloads and on concurrent runs of `nginx -t`. */
 export interface SynchronizerOptions {
   readonly reloadsPerSecond: number
   readonly parallelTests: number
-  /** Set if an nginx is already running. `configText` is the nginx.conf that its workers have loaded, if that is known. */
+  /**
+   * Set if an nginx is already running. `configText` is the nginx.conf that its workers have loaded, if that is known.
+   */
   readonly existingNginx?: { readonly configText: string | undefined } | undefined
 }
 
@@ -251,10 +241,10 @@ export class Synchronizer {
     return { kind: 'pushed' }
   }
 
-  /** Pushes the changes that the running nginx can serve with only the settings classes in `classes`. */
-  async #pushEarly(classes: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
+  /** Pushes the changes that the running nginx can serve with only the settings classes in `loadedClasses`. */
+  async #pushEarly(loadedClasses: ReadonlySet<string>, files: readonly NamedFile[]): Promise<NginxSyncEvent> {
     const { outputs } = this.#pipeline
-    await this.#pusher.pushChange(preparePreReloadChange(this.#pipeline, classes), files, this.#nextConfig)
+    await this.#pusher.pushChange(preparePreReloadChange(this.#pipeline, loadedClasses), files, this.#nextConfig)
     if (this.#runningRenderedConfig !== undefined) {
       const access = pushedAccessChanges(outputs, this.#runningRenderedConfig.baseConfig)
       commitAccessChanges(outputs, access)
@@ -303,21 +293,21 @@ export class Synchronizer {
 
   /**
    * Finds what made `nginx -t` fail with `message`, and leaves it out. It first suspects a new version of the user's
-   * extension module (the `--extension` flag), then the unused settings classes, and then the cluster's objects. In
-   * each case the result is the event `quarantined`, which makes the state machine render again.
+   * extension module (the `--extension` flag), then the unused settings classes, and then the cluster's objects. The
+   * result is always the event `quarantined`, which makes the state machine render again, even if nothing was left out.
    */
   async #isolate(message: string): Promise<NginxSyncEvent> {
-    const { baseConfig, usedSettingsClasses: usedClasses, settingsClasses, files } = this.#nextConfig as NextConfig
+    const { baseConfig, usedSettingsClasses, settingsClasses, files } = this.#nextConfig as NextConfig
     const extension = this.#updater.unacceptedExtension()
     const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#effects.test))
     if (failingTest !== undefined) {
       if (this.#pipeline.extension === extension) this.#updater.revertExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
-    // `classes` also has unused settings classes, kept from the running configuration. Try without them, because they
-    // may read a variable that no snippet defines any more.
-    if (settingsClasses.length > usedClasses.length) {
-      const rejection = await this.#effects.test({ text: baseConfig.printWithClasses(usedClasses), files })
+    // `settingsClasses` also has unused settings classes, kept from the running configuration. Try without them,
+    // because they may read a variable that no snippet defines any more.
+    if (settingsClasses.length > usedSettingsClasses.length) {
+      const rejection = await this.#effects.test({ text: baseConfig.printWithClasses(usedSettingsClasses), files })
       if (rejection === undefined) {
         // The next configuration takes its unused classes from this list, and so will have none.
         this.#runningRenderedConfig &&= { ...this.#runningRenderedConfig, settingsClasses: [] }
@@ -338,8 +328,8 @@ export class Synchronizer {
   }
 
   /**
-   * Describes the running configuration for `findEntriesToQuarantine`. Returns `undefined` while nginx is down or runs another
-   * controller's configuration, since there is then none to preserve.
+   * Describes the running configuration for `findEntriesToQuarantine`. Returns `undefined` while nginx is down or runs
+   * another controller's configuration, since there is then none to preserve.
    */
   #createRunningConfigProbe(): RunningConfigProbe | undefined {
     if (this.#state.loaded === undefined || this.#runningRenderedConfig === undefined) return undefined
@@ -357,8 +347,8 @@ export class Synchronizer {
   }
 
   async #reload(): Promise<NginxSyncEvent> {
-    const { text, baseConfig, settingsClasses, settings, gatewayContentKeys, files, data, accessUpdates } = this
-      .#nextConfig as NextConfig
+    const nextConfig = this.#nextConfig as NextConfig
+    const { text, baseConfig, settingsClasses, settings, gatewayContentKeys, files, data, accessUpdates } = nextConfig
     // `isForeign` means that another controller process started nginx, so its shared-memory data is unknown.
     await this.#effects.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.sharedDictData.routes.commitAll(data.routes)
