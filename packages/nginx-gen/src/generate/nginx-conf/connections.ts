@@ -13,8 +13,8 @@ import { listenAddresses } from './listeners.ts'
 const fixedConnections = 6
 
 /**
- * Returns the configured value of `worker_connections`. A result of 0 means that `defaultWorkerConnections` applies, because
- * `max-worker-connections` is 0 and the open-file limit (`options.openFiles`) is unknown.
+ * Returns the configured value of `worker_connections`. A result of 0 means that `defaultWorkerConnections` applies,
+ * because `max-worker-connections` is 0 and the open-file limit (`options.openFiles`) is unknown.
  *
  * COMPAT: `max-worker-connections: 0` means three quarters of `max-worker-open-files`. That setting defaults to the
  * open-file limit minus 1,024, but at least 1,024 (ingress-nginx, `generateTemplate` in nginx.go).

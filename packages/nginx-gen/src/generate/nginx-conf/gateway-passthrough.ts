@@ -13,9 +13,9 @@ import type { Model } from '../../read/model/model.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
 import { renderSourceRanges, streamConnectTimeout } from './gateway-streams.ts'
 import { backlogParameter, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
+import { renderRecordingProxyPass } from './passthrough-sessions.ts'
 import type { ConfigPaths } from './paths.ts'
 import { gatewayAddressSource, renderPassthroughProxyBind } from './real-ip.ts'
-import { renderRecordingProxyPass } from './sessions.ts'
 import { backendTableName, renderHeadlessProxyPass } from './stream-script.ts'
 import { type PassTarget, renderVariableProxyPass, renderWeightedTargets } from './stream-target.ts'
 import { escapeMapKey } from './variables.ts'
@@ -79,7 +79,7 @@ function renderFirstHop(
   // and from another for all other peers.
   const addressSource = gatewayAddressSource({ parameters, isBehindPassthrough: true }, model)
   const hopBind = renderPassthroughProxyBind(addressSource, ownPorts.localPort, variable, httpsServer.text)
-  // `recordedPass.pass` is the `proxy_pass`. `hopBind.stream` and `recordedPass.stream` are maps for the `stream` block.
+  // The `stream` fields of `hopBind` and `recordedPass` are maps that go in the `stream` block.
   const recordedPass = renderRecordingProxyPass(variable, httpsServer.text, recordsSessions)
   const server = [
     ...listenAddresses(model).map((address) =>

@@ -31,8 +31,8 @@ export function servedStreamHosts({ hosts }: GatewayStream, { gateway }: Model):
 export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
-  // With `usesNjsScript`, an njs (nginx JavaScript) script picks the targets and checks the source ranges, so neither is
-  // written into nginx.conf.
+  // With `usesNjsScript`, an njs (nginx JavaScript) script picks the targets and checks the source ranges, so neither
+  // is written into nginx.conf.
   const { nodes, pass } = mode.usesNjsScript
     ? { nodes: [], pass: renderNjsProxyPass(options) }
     : renderTargets(stream, model)

@@ -50,7 +50,7 @@ export function renderHttp(render: RenderModel, router?: RouterServers): ConfigN
   const { model, paths } = render
   const listedNames = router?.hostListingServer?.names ?? []
   // nginx takes the first regex `server_name` that matches. Servers whose aliases could take requests from a wildcard
-  // host are therefore `afterListing`: they follow the other servers and `router.hostListingServer`.
+  // host therefore follow the other servers and `router.hostListingServer`.
   const { beforeListing, afterListing } = orderServers(model.servers, listedNames)
   const servers = [
     ...beforeListing.map((server) => renderServer(server, render)),

@@ -19,11 +19,9 @@ import {
 import { renderUserSnippet } from '../../language/syntax/set-misc.ts'
 import { backendProtocolFamily, speaksGrpc } from '../../read/annotations/backend-protocol.ts'
 import { withGeneratedGroupNames } from '../../read/annotations/captures.ts'
-import { substituteBackendPrefix } from '../../read/annotations/default-backend.ts'
 import { luaRewriteHook } from '../../read/annotations/lua-directives.ts'
 import { luaCountsConnections } from '../../read/annotations/rate-limit.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
-import { rewrite } from '../../read/annotations/rewrite.ts'
 import { sslRedirect, sslRedirectMode } from '../../read/annotations/ssl-redirect.ts'
 import { hasLua, tracksOpenSessions } from '../../read/flags/form.ts'
 import {
@@ -35,11 +33,12 @@ import {
   type PlacedOutput,
   type RenderContext,
 } from '../../read/model/annotation.ts'
-import { backendLabel, defaultBackendName } from '../../read/model/backend.ts'
+import { backendLabel } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
 import { withoutInherited } from './inherit.ts'
-import { type RenderedSettings, type RenderModel, renderDefaultBodyLimit, type SettingsKey } from './render-model.ts'
+import { settingsKeyOf } from './location-settings-key.ts'
+import { type RenderedSettings, type RenderModel, renderDefaultBodyLimit } from './render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
 import { type RouteVariable, withRouteVariables } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
@@ -121,10 +120,10 @@ function renderSettingsUncached(location: Location, server: Server, render: Rend
     ...renderSessionRecord(context),
     ...renderFamilies(location.features, context, render.model.options.extraFamilies),
   ]
-  // `resolveSnippetConflicts` drops generated directives that a snippet sets again. `withTlsConnectionPool` gives a location with
-  // backend TLS settings a separate connection pool.
+  // `resolveSnippetConflicts` drops generated directives that a snippet sets again. `withTlsConnectionPool` gives a
+  // location with backend TLS settings a separate connection pool.
   const { body, http } = withTlsConnectionPool(
-    resolveSnippetConflicts(renderSlotDirectives(outputs, context, render)),
+    resolveSnippetConflicts(renderSections(outputs, context, render)),
     context,
     render,
   )
@@ -141,46 +140,6 @@ function renderSettingsUncached(location: Location, server: Server, render: Rend
     hostRedirects: outputs.filter((output) => output.kind === 'host-redirect'),
     http: [...http, ...outputs.flatMap((output) => (output.kind === 'http' ? output.nodes : []))],
   }
-}
-
-/**
- * Returns the cache key for a location's settings. It covers everything that the families read from the location and
- * its server, apart from their own values. The common case is a number of bit flags, which is cheaper than a string
- * when there are thousands of hosts with several locations each.
- */
-function settingsKeyOf({ route, features }: Location, server: Server, { model }: RenderModel): SettingsKey {
-  const { settings, options } = model
-  let flags = 0
-  if (startsWithAny(route.path, settings['no-tls-redirect-locations'])) flags |= keyFlags.skipsTlsRedirect
-  if (startsWithAny(route.path, settings['no-auth-locations'])) flags |= keyFlags.skipsAuth
-  if (route.ingress === undefined) flags |= keyFlags.isBuiltIn
-  if (route.backend === defaultBackendName) flags |= keyFlags.usesDefaultBackend
-  if (route.backend.startsWith(substituteBackendPrefix)) flags |= keyFlags.usesCustomDefaultBackend
-  const hasRewriteTarget = featureOf(features, rewrite).target !== undefined
-  // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
-  // the host, path and backend.
-  const dependsOnRoute = !hasLua(options) || options.extraFamilies.length > 0
-  // These host-wide settings also affect the directives of each location.
-  const dependsOnServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) !== undefined
-  const needsStringKey = hasRewriteTarget || dependsOnServer || dependsOnRoute
-  if (!needsStringKey) return flags
-  const rewriteKey = hasRewriteTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
-  const serverKey = dependsOnServer ? JSON.stringify([server.clientAuth, server.proxyTls, server.snippet]) : ''
-  const routeKey = dependsOnRoute ? `${server.host} ${route.match} ${route.path} ${route.backend}` : ''
-  return `${flags}|${rewriteKey}|${serverKey}|${routeKey}`
-}
-
-const keyFlags = {
-  skipsTlsRedirect: 1,
-  skipsAuth: 2,
-  isBuiltIn: 4,
-  usesDefaultBackend: 8,
-  usesCustomDefaultBackend: 16,
-}
-
-function startsWithAny(path: string, prefixes: readonly string[]): boolean {
-  for (const prefix of prefixes) if (path.startsWith(prefix)) return true
-  return false
 }
 
 function renderHostRedirect({ path, status, target }: HostRedirect): ConfigNode {
@@ -252,7 +211,7 @@ function prependRouteVariables(
   settings: readonly ConfigNode[],
   { model, backends, lastLocationCache }: RenderModel,
 ): readonly ConfigNode[] {
-  // `withRouteVariables` also puts one `set` per variable before the settings, reusing those of the previous location if equal.
+  // This reuses the `set` directives of the previous location where they are equal.
   if (hasLua(model.options)) return withRouteVariables(route, settings, routeVariables, lastLocationCache)
   const sets = routeVariables.map(({ name, valueFor }) => {
     // Without Lua, this variable selects the upstream, so it must contain the choice between a backend and its canary.
@@ -278,28 +237,24 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
 }
 
 /**
- * Renders the directives of the settings part, ordered by "slot" (a section of the location, such as `auth` or
- * `proxy`). The caller removes those that the location inherits from `http` anyway.
+ * Renders the directives of the settings part, ordered by the section of the location, such as `auth` or `proxy`, that
+ * each output names in `slot`. The caller removes those that the location inherits from `http` anyway.
  */
-function renderSlotDirectives(
-  outputs: readonly PlacedOutput[],
-  context: RenderContext,
-  render: RenderModel,
-): ConfigNode[] {
-  const bySlot = new Map<LocationSection, ConfigNode[]>(locationSections.map((slot) => [slot, []]))
+function renderSections(outputs: readonly PlacedOutput[], context: RenderContext, render: RenderModel): ConfigNode[] {
+  const bySection = new Map<LocationSection, ConfigNode[]>(locationSections.map((section) => [section, []]))
   const headers: RequestHeader[] = []
   for (const output of outputs) {
-    if (output.kind === 'location') bySlot.get(output.slot)?.push(...output.nodes)
+    if (output.kind === 'location') bySection.get(output.slot)?.push(...output.nodes)
     else if (output.kind === 'request-header') headers.push(output)
   }
-  bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.requestHeaders, headers), context.setHeader))
+  bySection.get('proxy')?.push(...renderHeaders(withHeaders(render.requestHeaders, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
-  if (snippet !== '') bySlot.get('snippet')?.push(renderUserSnippet(snippet))
-  // Without Lua, the HTTPS redirect and the 503 go in the `return` slot, before the rewrite, because nginx skips
+  if (snippet !== '') bySection.get('snippet')?.push(renderUserSnippet(snippet))
+  // Without Lua, the HTTPS redirect and the 503 go in the `return` section, before the rewrite, because nginx skips
   // an `if` or `return` that follows `rewrite … break`. A Lua handler runs after all of those, wherever it is placed.
-  const logicSlot = hasLua(context.options) ? 'rewrite' : 'return'
-  bySlot.get(logicSlot)?.push(...renderRequestLogic(context, render))
-  return locationSections.flatMap((slot) => bySlot.get(slot) ?? [])
+  const logicSection = hasLua(context.options) ? 'rewrite' : 'return'
+  bySection.get(logicSection)?.push(...renderRequestLogic(context, render))
+  return locationSections.flatMap((section) => bySection.get(section) ?? [])
 }
 
 /**

@@ -13,9 +13,9 @@ import type { Server } from '../../read/model/server.ts'
 import { firstHopKeepalive, gatewaySecondHopSocket } from './gateway-passthrough.ts'
 import { streamConnectTimeout } from './gateway-streams.ts'
 import { backlogParameter, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
+import { renderRecordingProxyPass } from './passthrough-sessions.ts'
 import type { ConfigPaths } from './paths.ts'
 import { ingressAddressSource, renderPassthroughProxyBind } from './real-ip.ts'
-import { renderRecordingProxyPass } from './sessions.ts'
 import { renderHeadlessProxyPass } from './stream-script.ts'
 import { renderDnsNameProxyPass, renderWeightedTargets } from './stream-target.ts'
 import { escapeMapKey, wildcardHostRegex } from './variables.ts'
@@ -26,7 +26,7 @@ interface PassthroughHost {
   readonly target: string
   /** The directives with which the host's second hop connects to the backend. */
   readonly passDirectives: readonly ConfigNode[]
-  /** The blocks that `pass` needs in the `stream` block, such as an upstream. */
+  /** The blocks that `passDirectives` need in the `stream` block, such as an upstream. */
   readonly streamBlocks: readonly ConfigNode[]
 }
 
@@ -49,7 +49,8 @@ export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessi
     targetVariable,
     httpsServer.text,
   )
-  // `hopBind.server` and `recordedPass.pass` go into the first hop. The two `stream` fields have the maps that they need.
+  // `hopBind.server` and `recordedPass.pass` go into the first hop. The two `stream` fields have the maps that they
+  // need.
   const recordedPass = renderRecordingProxyPass(targetVariable, httpsServer.text, recordsSessions)
   return [
     ...hopBind.stream,

@@ -2,8 +2,8 @@
 // passthrough. Source: ingress-nginx 1.15 template; ngx_http_realip_module.
 //
 // The realip module replaces the address at most once per request, from one source (a header or the PROXY protocol). It
-// makes two attempts: the "first try" uses the server's directives, just after the request is read, and the "second
-// try" uses the location's, before the access checks.
+// makes two attempts: at *server level*, with the server's directives just after the request is read, and at *location
+// level*, with the location's before the access checks.
 //
 // With SSL passthrough, a stream server (the "hop", see passthrough.ts) accepts all HTTPS connections. It forwards them
 // to the HTTPS server over loopback, with the address of its own peer in a PROXY header.
@@ -11,11 +11,11 @@
 // A port that takes the address from a proxy is in one of three cases. A *forwarding header* is an HTTP header such as
 // X-Forwarded-For.
 //
-// 1. One source: the first try reads it, and there is no second try.
-// 2. A forwarding header behind the hop (`passthroughHidesClient`): the first try reads the header. If that does not replace the
-//    address, the second try reads the hop's PROXY header.
+// 1. One source: it is read at server level, and locations need no directives.
+// 2. A forwarding header behind the hop (`passthroughHidesClient`): the header is read at server level. If that does
+//    not replace the address, the hop's PROXY header is read at location level.
 // 3. The PROXY protocol and a forwarding header (`usesProtocolAndHeader`): nginx joins both in an *internal header*.
-//    The first try trusts no address, and the second try reads that header.
+//    No address is trusted at server level, and that header is read at location level.
 
 import { type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -43,7 +43,7 @@ export interface ClientAddressSource {
  */
 const hopAddresses = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
-/** Returns the client source of the HTTP and HTTPS ports that serve Ingresses, according to the ConfigMap. */
+/** Returns the address source of the HTTP and HTTPS ports that serve Ingresses, according to the ConfigMap. */
 export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientAddressSource {
   const usesProxyProtocol = settings['use-proxy-protocol']
   const readsHeader = settings['use-forwarded-headers'] || (settings['enable-real-ip'] && !usesProxyProtocol)
@@ -57,17 +57,17 @@ export function ingressAddressSource({ settings, options }: Pick<Model, 'setting
 }
 
 /**
- * Returns the client source of one port of a Gateway that has its own Service. The Gateway's parameters override the
+ * Returns the address source of one port of a Gateway that has its own Service. The Gateway's parameters override the
  * ConfigMap.
  */
 export function gatewayAddressSource(
   { parameters = {}, isBehindPassthrough = false }: Pick<GatewayPort, 'parameters' | 'isBehindPassthrough'>,
   model: Model,
 ): ClientAddressSource {
-  const shared = ingressAddressSource(model)
-  const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
-  if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol)
-    return { ...shared, isBehindPassthrough }
+  const ingressSource = ingressAddressSource(model)
+  const { trustedProxies, usesProxyProtocol = ingressSource.usesProxyProtocol } = parameters
+  if (trustedProxies === undefined && usesProxyProtocol === ingressSource.usesProxyProtocol)
+    return { ...ingressSource, isBehindPassthrough }
   // A Gateway's own parameters give one source: the PROXY protocol if enabled, else X-Forwarded-For from its proxies.
   const readsHeader = trustedProxies !== undefined && !usesProxyProtocol
   const header = readsHeader ? 'X-Forwarded-For' : undefined
@@ -76,7 +76,7 @@ export function gatewayAddressSource(
 
 /**
  * Reports whether the hop can hide the client's address: a request without a trusted forwarding header keeps the hop's
- * loopback address until the second try.
+ * loopback address until the location-level attempt.
  */
 export function passthroughHidesClient({
   isBehindPassthrough,
@@ -86,49 +86,13 @@ export function passthroughHidesClient({
   return isBehindPassthrough && header !== undefined && !usesProxyProtocol
 }
 
-/**
- * Renders a `geo` block that sets `variable` to 1 if the connection comes from a proxy whose PROXY header is trusted,
- * and to 0 otherwise.
- */
-export function renderPeerTrust(source: ClientAddressSource, variable: string): ConfigNode {
-  return renderIsInRanges('$realip_remote_addr', variable, trustedProxyProtocolPeers(source))
-}
-
-/**
- * Renders a block that sets `variable` to 1 if the sender of the HTTP headers is a trusted proxy, and to 0 otherwise. A
- * load balancer that uses the PROXY protocol only relays the headers, so it does not count as their sender.
- *
- * @param peerTrustVariable - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
- */
-export function renderSenderTrust(
-  source: ClientAddressSource,
-  variable: string,
-  peerTrustVariable: string,
-): ConfigNode {
-  // Cases 2 and 3 (see above) must not read `$remote_addr`: nginx would cache it before the second try has set it.
-  if (usesProtocolAndHeader(source)) {
-    // Both the peer and the address in its PROXY header must be trusted. `renderInternalHeader` defines
-    // `$proxy_protocol_addr_trusted`.
-    const entries = [directive('default', 0), directive('1:1', 1)]
-    return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
-  }
-  // `$realip_remote_addr` is the connection's peer. Its `$kubewire_` variant is the hop's peer instead of the hop. With
-  // the PROXY protocol, the sender is the address in the PROXY header, which the first try has put in `$remote_addr`.
-  const peer = passthroughHidesClient(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
-  return renderIsInRanges(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trustedProxies)
-}
-
-function renderIsInRanges(address: string, variable: string, ranges: readonly string[]): ConfigNode {
-  return block('geo', [address, variable], [directive('default', 0), ...ranges.map((range) => directive(range, 1))])
-}
-
 /** Reports whether `passthroughHidesClient` is true for any port. */
 export function anyPassthroughHidesClient(model: Model): boolean {
   const gatewaySources = (model.gateway?.ports ?? []).map((port) => gatewayAddressSource(port, model))
   return [ingressAddressSource(model), ...gatewaySources].some(passthroughHidesClient)
 }
 
-/** Renders the realip directives of the first try, for the `http` block or a server. */
+/** Renders the server-level realip directives, for the `http` block or a server. */
 export function renderServerRealIp(source: ClientAddressSource): readonly ConfigNode[] {
   const { trustedProxies, header, isBehindPassthrough } = source
   if (passthroughHidesClient(source))
@@ -141,7 +105,7 @@ export function renderServerRealIp(source: ClientAddressSource): readonly Config
 }
 
 /**
- * Renders the realip directives of the second try, which every location needs. Returns none if the first try is enough.
+ * Renders the realip directives that every location needs. Returns none if those at server level are enough.
  */
 export function renderLocationRealIp(source: ClientAddressSource): readonly ConfigNode[] {
   if (passthroughHidesClient(source)) return renderRealIpDirectives(undefined, [hopAddresses.both])
@@ -187,12 +151,15 @@ export function renderPassthroughProxyBind(
 }
 
 /** Reports whether the port takes the client's address from both the PROXY protocol and a forwarding header. */
-function usesProtocolAndHeader({ header, usesProxyProtocol }: ClientAddressSource): boolean {
+export function usesProtocolAndHeader({ header, usesProxyProtocol }: ClientAddressSource): boolean {
   return usesProxyProtocol && header !== undefined
 }
 
 /** Returns the peers whose PROXY header is trusted. They include the hop, which by default connects from 127.0.0.1. */
-function trustedProxyProtocolPeers({ trustedProxies, isBehindPassthrough }: ClientAddressSource): readonly string[] {
+export function trustedProxyProtocolPeers({
+  trustedProxies,
+  isBehindPassthrough,
+}: ClientAddressSource): readonly string[] {
   return isBehindPassthrough ? [...trustedProxies, '127.0.0.1'] : trustedProxies
 }
 
@@ -269,3 +236,5 @@ function renderInternalHeader(settings: Model['settings']): readonly ConfigNode[
     directive('more_set_input_headers', list('', literal(internal), ': ', '$forwarded_for_proxy_protocol')),
   ]
 }
+
+export { renderPeerTrust, renderSenderTrust } from './proxy-trust.ts' // MOVED

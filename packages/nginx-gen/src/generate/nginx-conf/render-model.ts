@@ -5,7 +5,6 @@
 // CORS, and a location's `features` are the parsed values of each family. The *settings part* of a location is the
 // directives that its annotations produce; it excludes the `set` directives that identify its Ingress and Service.
 
-import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { families } from '../../read/annotations/registry.ts'
 import { type ConfigForm, chooseConfigForm, hasLua } from '../../read/flags/form.ts'
@@ -13,14 +12,13 @@ import { featureOf, type HostRedirect, type RenderContext } from '../../read/mod
 import type { Backend } from '../../read/model/backend.ts'
 import type { FeatureValues, Location } from '../../read/model/location.ts'
 import type { Model } from '../../read/model/model.ts'
-import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import type { RouteData } from '../../read/model/route-data.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { type InheritedDirectives, indexInheritedDirectives } from './inherit.ts'
 import type { ConfigPaths } from './paths.ts'
+import { hasSameGlobalInputs, unchangedServers } from './render-cache.ts'
 import { commonRequestHeaders, type RequestHeader, renderHeaders } from './request-headers.ts'
 import type { LastLocationCache } from './route-directives.ts'
-import { hasCustomCatchAllTls } from './tls-context.ts'
 
 /** The model, with the derived values and caches that all servers and locations share. */
 export interface RenderModel {
@@ -42,8 +40,8 @@ export interface RenderModel {
   /** The location defaults that are written in the `http` block. */
   readonly httpDefaults: readonly ConfigNode[]
   /**
-   * An index of `defaults`, with which a location omits the directives that it inherits unchanged. It is empty unless
-   * `hoistsDefaultsToHttp` is true.
+   * An index of `httpDefaults`, with which a location omits the directives that it inherits unchanged. It is empty
+   * unless `hoistsDefaultsToHttp` is true.
    */
   readonly inheritedDirectives: InheritedDirectives
   /** Caches the settings part of locations, first by annotation values and then by the other inputs. */
@@ -79,7 +77,8 @@ const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response'
 
 /**
  * Computes the values that all locations share. The caches of `previous` may be reused if the options, settings and
- * paths are unchanged. If `hoistsDefaultsToHttp` is true, the default directives of locations are written once in `http`.
+ * paths are unchanged. If `hoistsDefaultsToHttp` is true, the default directives of locations are written once in
+ * `http`.
  */
 export function buildRenderModel(
   model: Model,
@@ -129,74 +128,10 @@ function reusableCaches(
   if (!hasLua(model.options))
     return { locationSettingsCache: new WeakMap(), serverBlockCache: unchangedServers(previous, model, backends) }
   // `extraFamilies` are the annotations that a user's plug-in (an extension) adds. Their directives may depend on parts
-  // of a location that the key of `rendered` does not cover, so that cache is dropped if there are any.
+  // of a location that the key of `locationSettingsCache` does not cover, so that cache is dropped if there are any.
   const locationSettingsCache =
     model.options.extraFamilies.length === 0 ? previous.locationSettingsCache : new WeakMap()
   return { locationSettingsCache, serverBlockCache: previous.serverBlockCache }
-}
-
-/**
- * Returns the cached servers that are still valid, for a configuration without Lua. There a server's text also depends
- * on the endpoints and canaries of its backends.
- */
-function unchangedServers(
-  previous: RenderModel,
-  model: Model,
-  backends: RenderModel['backends'],
-): RenderModel['serverBlockCache'] {
-  const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
-  const hasSameBackends = ({ route }: Location): boolean => {
-    if (!isSameBackend(route.backend)) return false
-    const canaries = backends.get(route.backend)?.alternatives ?? []
-    return canaries.every(isSameBackend)
-  }
-  const isSameServer = createServerComparison()
-  const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
-  const stillValid: RenderModel['serverBlockCache'] = new WeakMap()
-  for (const server of model.servers) {
-    const old = byHost.get(server.host)
-    if (old === undefined) continue
-    if (old !== server && !isSameServer(server, old)) continue
-    const rendered = previous.serverBlockCache.get(old)
-    if (server.locations.every(hasSameBackends) && rendered) stillValid.set(server, rendered)
-  }
-  return stillValid
-}
-
-/**
- * Returns a `deepEqual` for servers that compares each pair of `features` objects only once, because thousands of
- * locations share a few of them.
- */
-function createServerComparison(): (current: Server, old: Server) => boolean {
-  const isSameFeatures = memoizeByIdentity((current: FeatureValues) =>
-    memoizeByIdentity((old: FeatureValues) => deepEqual(old, current)),
-  )
-  // These two compare one field separately, then overwrite it with the old value so that `deepEqual` checks the rest.
-  const isSameLocation = (current: Location, old: Location | undefined): boolean =>
-    old !== undefined &&
-    isSameFeatures(current.features)(old.features) &&
-    deepEqual({ ...current, features: old.features }, old)
-  return (current, old) =>
-    current.locations.length === old.locations.length &&
-    current.locations.every((location, index) => isSameLocation(location, old.locations[index])) &&
-    deepEqual({ ...current, locations: old.locations }, old)
-}
-
-function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigPaths): boolean {
-  const globalInputs = (compared: Model, configPaths: ConfigPaths): unknown => [
-    // The `lua_shared_dict` sizes change with the amount of data, but no server or location depends on them.
-    { ...configPaths, sharedDicts: undefined },
-    compared.options,
-    compared.settings,
-    compared.global,
-    compared.defaults,
-    // Whether an Ingress has changed the default server's TLS settings, so that every server needs its own.
-    hasCustomCatchAllTls(compared),
-  ]
-  // Without Lua, `unchangedServers` compares servers with `deepEqual`. That is unreliable for the arbitrary values that
-  // an extension may store in `features`, so nothing is reused then.
-  const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
-  return isComparable && deepEqual(globalInputs(previous.model, previous.paths), globalInputs(model, paths))
 }
 
 /**

@@ -51,7 +51,6 @@ export function createRenderer(): Renderer {
         model,
         { ...defaultConfigPaths, ...withoutUndefined(paths) },
         previous,
-        // "Hoisting" writes the default directives of locations once, in the `http` block, instead of in each.
         mayHoistDefaultsToHttp(model),
       )
       previous = render
@@ -62,8 +61,8 @@ export function createRenderer(): Renderer {
 
 /**
  * Renders the whole of nginx.conf. `render` is the model together with the paths and other inputs of the rendering.
- * With dynamic routing, `router` is the one server that serves all hosts in the routing table, and `serverBlocksRender` is
- * `render` reduced to the hosts that keep their own server block.
+ * With dynamic routing, `router` is the one server that serves all hosts in the routing table, and `serverBlocksRender`
+ * is `render` reduced to the hosts that keep their own server block.
  */
 export function renderTree(
   render: RenderModel,

@@ -1,8 +1,8 @@
 // Adds realip directives to the locations of a rendered nginx.conf tree, including those in snippets.
 //
 // nginx's realip module tries twice to replace the client address: with the server's directives just after the request
-// is read, and with the location's just before the access checks. This "second try" is needed when a header such as
-// X-Forwarded-For is combined with SSL passthrough or with the PROXY protocol (see real-ip.ts).
+// is read, and with the location's just before the access checks. The location-level attempt is needed when a header
+// such as X-Forwarded-For is combined with SSL passthrough or with the PROXY protocol (see real-ip.ts).
 
 import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
@@ -12,12 +12,13 @@ import { memoizeByIdentityAndInput } from '../../read/model/once-per-object.ts'
 import { type ClientAddressSource, passthroughHidesClient, renderLocationRealIp } from './real-ip.ts'
 
 /**
- * Returns the nodes with the second try added to each location that does not configure realip itself. `source` says how
- * the port learns the client's address. If it needs no second try, the nodes are returned unchanged.
+ * Returns the nodes with the realip directives added to each location that does not configure realip itself. `source`
+ * says how the port learns the client's address. If it needs no location-level attempt, the nodes are returned
+ * unchanged.
  *
  * With SSL passthrough, HTTPS connections arrive through a stream server on loopback (the "hop"), so `$remote_addr` can
- * be the hop's address until the second try. In that case, `$remote_addr` is also replaced by `$kubewire_remote_addr`,
- * which is the client's address in every phase.
+ * be the hop's address until the location-level attempt. In that case, `$remote_addr` is also replaced by
+ * `$kubewire_remote_addr`, which is the client's address in every phase.
  */
 export function withLocationRealIp(nodes: readonly ConfigNode[], source: ClientAddressSource): readonly ConfigNode[] {
   const realIpDirectives = renderLocationRealIp(source)
@@ -40,8 +41,8 @@ export function withLocationRealIp(nodes: readonly ConfigNode[], source: ClientA
     const snippetSetsHeader = node.children.some(
       (child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'),
     )
-    // The snippet's header replaces the generated one, so nothing nested in this block gets the second try. Behind the
-    // hop, the block is still rewritten, because its `$remote_addr` must be replaced.
+    // The snippet's header replaces the generated one, so nothing nested in this block gets the realip directives.
+    // Behind the hop, the block is still rewritten, because its `$remote_addr` must be replaced.
     if (snippetSetsHeader && !isAddressHidden) return withTrustedProxies(node, realIpDirectives)
     // nginx rejects a location that has these directives twice.
     const needsDirectives =

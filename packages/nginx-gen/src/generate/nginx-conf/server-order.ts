@@ -15,7 +15,7 @@ import {
 import type { Server } from '../../read/model/server.ts'
 
 /**
- * The servers that go before (`beforeListing`) and after (`afterListing`) the "listing" server block. The `server_name` of that block
+ * The servers that go before and after the "listing" server block. The `server_name` of that block
  * lists the hosts that have no block of their own, because Lua serves them from the routing table.
  */
 export interface ServerOrder {
@@ -24,11 +24,12 @@ export interface ServerOrder {
 }
 
 /**
- * Splits the servers into an early and a late group. If any wildcard or regex alias may overlap a wildcard host, all
- * servers with wildcard or regex aliases go late; otherwise none does. `listedNames` has the names of the listing block.
+ * Splits the servers into those before and those after the listing block. If any wildcard or regex alias may overlap a
+ * wildcard host, all servers with wildcard or regex aliases go after it; otherwise none does. `listedNames` has the
+ * names of the listing block.
  *
- * A late server that also has a wildcard host appears in both groups: early for its host and exact aliases, and late
- * for its wildcard and regex aliases.
+ * If such a server also has a wildcard host, it appears in both groups: before for its host and exact aliases, and
+ * after for its wildcard and regex aliases.
  */
 export function orderServers(servers: readonly Server[], listedNames: readonly ServerNamePattern[]): ServerOrder {
   const withPatternAliases = servers.filter((server) => patternAliases(server).length > 0)

@@ -156,7 +156,7 @@ function renderBuiltInLocations(render: RenderModel): ConfigNode[] {
     block(
       'location',
       [literal(options.healthCheckPath)],
-      // `renderDefaultBodyLimit` restores nginx's default body size limit, instead of the inherited `proxy-body-size`.
+      // Restores nginx's default body size limit, instead of the inherited `proxy-body-size`.
       [...renderDefaultBodyLimit(render), directive('access_log', 'off'), directive('return', 200)],
     ),
     block(

@@ -31,7 +31,7 @@ export function headlessPassthroughBackends({ servers, gateway }: Model): readon
  * Renders the `stream` directives that load the script, and a small DNS server on loopback that the script implements.
  *
  * nginx fails over to another endpoint only if a DNS name resolves to several addresses. So the script picks a name
- * that encodes a group of endpoints, and this server decodes it (see `withFailoverTargets` in stream-tables.ts).
+ * that encodes a group of endpoints, and this server decodes it (see stream-failover.ts).
  *
  * @param dnsPort - the UDP port of the DNS server; each of the two nginx processes needs its own
  */
@@ -47,7 +47,8 @@ export function renderNjsScriptSetup(
     // The directory in which the script records sessions, so that those that a later change denies can be closed. The
     // empty string disables this.
     directive('js_var', '$stream_sessions', literal(sessions ?? '')),
-    // The table file of a headless Service (see `renderHeadlessProxyPass`). If it is empty, the script goes by the port.
+    // The table file of a headless Service (see `renderHeadlessProxyPass`). If it is empty, the script goes by the
+    // port.
     directive('js_var', '$stream_backend'),
     directive('js_set', '$stream_endpoint', 'streams.target'),
     directive('js_var', '$stream_dns_response'),

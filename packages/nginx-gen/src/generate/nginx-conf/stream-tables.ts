@@ -10,10 +10,9 @@
 // - The file named by the hash ORIGIN: the Gateway API route and its Service. The script records them with each
 //   session, so that it can be closed if a later configuration denies it. Ports from the TCP and UDP ConfigMaps have
 //   no ORIGIN.
-// - `tcp-5432.ranges`: sorted, disjoint source ranges, each as its last and first address in hexadecimal. Allowing
-//   10.0.0.0/8 gives `allow4-0affffff allow4-0a000000`. The other prefixes are `allow6`, `deny4` and `deny6`.
+// - `tcp-5432.ranges`: the source ranges that are allowed and denied (see stream-range-rows.ts).
 
-import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
+import { joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { whyDestinationForbidden } from '../../read/destinations/policy.ts'
 import { tracksOpenSessions } from '../../read/flags/form.ts'
@@ -23,12 +22,14 @@ import { memoizeByIdentity } from '../../read/model/once-per-object.ts'
 import { printOwnerAndServices } from '../../read/model/session.ts'
 import type { StreamBackend, StreamTarget } from '../../read/model/stream.ts'
 import { effectiveSourceRanges, servedStreamHosts } from './gateway-streams.ts'
+import { withFailoverTargets } from './stream-failover.ts'
+import { buildRangeRows } from './stream-range-rows.ts'
 import { backendTableName } from './stream-script.ts'
 
 /** Maps file names to contents. A backend's file comes before the files of the ports that refer to it. */
 export type StreamTables = ReadonlyMap<string, string>
 
-/** One weighted target of a hostname. `backend` and `originFile` are file names; an empty `backend` means no endpoints. */
+/** One weighted target of a hostname. An empty `backendFile` means that it has no endpoints. */
 interface WeightedFiles {
   readonly weight: number
   readonly backendFile: string
@@ -37,22 +38,12 @@ interface WeightedFiles {
 
 /** The exclusive upper bound of the random number that the script draws for each session. */
 const drawLimit = 1e9
-/**
- * For failover, a TCP target is a DNS name that encodes a group of endpoint addresses (see `withFailoverTargets`). This
- * is the number of IPv6 addresses that fit into one name.
- */
-const failoverGroupSize = 6
-/**
- * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
- * connections could overflow a socket buffer.
- */
-const maxPerEndpointNames = 64
 
 /**
  * Renders the tables of all stream ports.
  *
  * @param resolve - returns the addresses of an ExternalName
- * @param headless - the headless Services that are backends of SSL passthrough. Each gets a backend file.
+ * @param headlessBackends - the headless Services that are backends of SSL passthrough. Each gets a backend file.
  */
 export function renderStreamTables(
   model: Model,
@@ -98,7 +89,7 @@ export function renderStreamTables(
     })
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
     const portFile = `${transport}-${stream.localPort}`
-    tables.set(`${portFile}.ranges`, printRanges(effectiveSourceRanges(stream, model)))
+    tables.set(`${portFile}.ranges`, printRows(buildRangeRows(effectiveSourceRanges(stream, model))))
     tables.set(portFile, printRows(rows.sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
@@ -123,42 +114,6 @@ function usableEndpoints(
     .filter((endpoint) => whyDestinationForbidden({ ...endpoint, purpose: 'endpoint' }, options) === undefined)
 }
 
-/** Prints a `.ranges` file. An empty `allowed` list allows all addresses. */
-function printRanges({ allowed, denied }: ReturnType<typeof effectiveSourceRanges>): string {
-  const allowRows = rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0'])
-  return printRows([...allowRows, ...rangeRows('deny', denied)])
-}
-
-/** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
-function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
-  const spans = ranges.map((range) => rangeBoundKeys(action, range))
-  spans.sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
-  // The end of the last range that was kept.
-  let covered = ''
-  const rows: string[] = []
-  for (const { first, last } of spans) {
-    if (last <= covered) continue
-    covered = last
-    rows.push(`${last} ${first}`)
-  }
-  return rows
-}
-
-/**
- * Returns the first and last address of a range as keys, such as `allow4-0a000000`. The keys of one IP family have a
- * fixed width, so they can be compared as text.
- */
-function rangeBoundKeys(action: 'allow' | 'deny', range: string): { readonly first: string; readonly last: string } {
-  const [address = '', prefixLength] = range.split('/')
-  const family = address.includes(':') ? 6 : 4
-  const bits = family === 6 ? 128 : 32
-  const hostBits = prefixLength === undefined ? 0 : bits - Number(prefixLength)
-  const hostMask = 2n ** BigInt(hostBits) - 1n
-  const value = parseIp(address)?.value ?? 0n
-  const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
-  return { first: keyOf(value & ~hostMask), last: keyOf(value | hostMask) }
-}
-
 /**
  * Returns the rows that split a hostname's sessions by weight. A row without a backend makes the script close the
  * connection.
@@ -177,41 +132,6 @@ function buildWeightedRows(hostname: string, targetFiles: readonly WeightedFiles
     rows.push(originFile === undefined ? row : `${row} ${originFile}`)
   }
   return rows
-}
-
-/**
- * Returns a target for each TCP endpoint. After a failed connect, nginx tries another address only if the target is a
- * DNS name with several addresses. So if several endpoints have the same port, each target is a name that encodes a
- * group of their addresses: `HEX.HEX.addresses.invalid`. A DNS server in the njs script answers with those addresses.
- */
-function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
-  return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {
-    const addresses = endpointsOfPort.map(({ address }) => address)
-    const hosts = addresses.length === 1 ? addresses : failoverNames(addresses)
-    return hosts.map((host) => joinHostPort(host, port))
-  })
-}
-
-/** Distributes the addresses evenly over groups, and returns for each address a DNS name that encodes its group. */
-function failoverNames(addresses: readonly string[]): readonly string[] {
-  const groupCount = Math.ceil(addresses.length / failoverGroupSize)
-  const groups = Array.from({ length: groupCount }, (): string[] => [])
-  for (const [index, address] of addresses.entries()) groups[index % groupCount]?.push(hexOf(address))
-  // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its first
-  // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxPerEndpointNames`
-  // endpoints, a group shares one name.
-  const hasPerEndpointNames = addresses.length <= maxPerEndpointNames
-  const names: string[] = []
-  for (const group of groups)
-    for (const index of group.keys()) {
-      const first = hasPerEndpointNames ? index : 0
-      names.push([...group.slice(first), ...group.slice(0, first), 'addresses.invalid'].join('.'))
-    }
-  return names
-}
-
-function hexOf(address: string): string {
-  return (parseIp(address)?.value ?? 0n).toString(16).padStart(address.includes(':') ? 32 : 8, '0')
 }
 
 /** Pads all rows to the same length, so that the script can seek to any of them. */

@@ -31,14 +31,14 @@ export interface StreamMode {
 }
 
 /**
- * The address that `proxy_pass` connects to, with the `definingBlock` or `server` block that defines it, if one is needed.
+ * The address that `proxy_pass` connects to, with the `upstream` or `server` block that defines it, if one is needed.
  */
 export interface PassTarget {
   readonly address: string
   readonly definingBlock?: ConfigNode
 }
 
-/** Renders an `definingBlock` block. If there are no endpoints, the upstream closes every connection. */
+/** Renders an `upstream` block. If there are no endpoints, the upstream closes every connection. */
 export function renderUpstream(name: string, endpoints: readonly BackendEndpoint[]): ConfigNode {
   const servers = endpoints.map(({ address, port }) => directive('server', literal(joinHostPort(address, port))))
   // nginx requires at least one `server`. The address of one that is marked `down` is never used.
@@ -74,8 +74,8 @@ export function renderVariableProxyPass(value: TextArgument, options: Controller
 }
 
 /**
- * Returns a value for `renderVariableProxyPass` that chooses among the targets by weight, and the blocks that it needs in `stream`.
- * `hopOf` can replace a target with an intermediate stream server that forwards to it.
+ * Returns a value for `renderVariableProxyPass` that chooses among the targets by weight, and the blocks that it needs
+ * in `stream`. `hopOf` can replace a target with an intermediate stream server that forwards to it.
  */
 export function renderWeightedTargets(
   targets: readonly StreamTarget[],
@@ -112,7 +112,7 @@ function renderSplit(
   return block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))])
 }
 
-/** Returns the address for a target. A single endpoint is used directly, and several need an `definingBlock` block. */
+/** Returns the address for a target. A single endpoint is used directly, and several need an `upstream` block. */
 function buildPassTarget({ backend }: StreamTarget, options: ControllerOptions): PassTarget {
   const [first, second] = backend?.endpoints ?? []
   if (backend === undefined || first === undefined)

@@ -4,8 +4,8 @@
 // Most servers therefore have none. Their connections keep the context of the listener's default server, in which Lua
 // has already chosen the certificate by SNI name (nginx 1.22 ngx_http_ssl_module: merge, servername callback).
 //
-// Lua can choose the certificate in two hooks: the ClientHello hook (`luaClientHelloHook`), and the later certificate hook
-// (`luaCertificateHook`). With `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
+// Lua can choose the certificate in two hooks: the ClientHello hook, and the later certificate hook. With
+// `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificateHook, luaClientHelloHook } from '../../read/annotations/lua-directives.ts'

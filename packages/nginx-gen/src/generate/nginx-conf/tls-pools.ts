@@ -33,48 +33,93 @@ export function withTlsConnectionPool(
   { location, server }: RenderContext,
   render: RenderModel,
 ): PooledLocation {
-  const { model, backends } = render
+  const tlsPass = findTlsPass(body, server, render)
+  if (tlsPass === undefined) return { body, http: [] }
+  return hasLua(render.model.options)
+    ? withLuaPool(body, tlsPass, render)
+    : withStaticUpstreams(body, tlsPass, location.route.backend, render)
+}
+
+/** A `proxy_pass` or `grpc_pass` directive that may use TLS, with the TLS settings that apply to it. */
+interface TlsPass {
+  readonly pass: Directive
+  readonly scheme: string
+  readonly prefix: 'proxy_ssl' | 'grpc_ssl'
+  readonly tlsDirectives: ReturnType<typeof plainTree>
+  /** The scheme and `tlsDirectives` as JSON. */
+  readonly settingsText: string
+  /** Whether the settings contain a variable. They can then differ between requests, so no connection may be reused. */
+  readonly hasVariable: boolean
+}
+
+/** Returns `undefined` if the location does not proxy over TLS, or has no backend TLS settings. */
+function findTlsPass(
+  body: readonly ConfigNode[],
+  server: RenderContext['server'],
+  render: RenderModel,
+): TlsPass | undefined {
   const pass = body.find(
     (node): node is Directive => node.kind === 'directive' && /^(?:proxy|grpc)_pass$/.test(node.name),
   )
   const target = pass?.args[0]
   // The scheme is `undefined` if the backend cannot be reached over TLS. `$scheme` follows the client's scheme.
   const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
-  if (pass === undefined || scheme === undefined) return { body, http: [] }
+  if (pass === undefined || scheme === undefined) return undefined
   const prefix = pass.name === 'grpc_pass' ? 'grpc_ssl' : 'proxy_ssl'
   // Locations may share a pool only if these `proxy_ssl_*` or `grpc_ssl_*` directives are equal.
   const tlsDirectives = applicableDirectives(body, server, render).filter(({ name }) => name.startsWith(prefix))
-  if (tlsDirectives.length === 0) return { body, http: [] }
-  // Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets.
-  const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
+  if (tlsDirectives.length === 0) return undefined
+  const settingsText = JSON.stringify([scheme, tlsDirectives])
+  return { pass, scheme, prefix, tlsDirectives, settingsText, hasVariable: settingsText.includes('$') }
+}
+
+/** With Lua, the location gets a copy of `upstream_balancer` that is named after its TLS settings. */
+function withLuaPool(body: readonly ConfigNode[], tlsPass: TlsPass, { model }: RenderModel): PooledLocation {
+  const { prefix, settingsText, hasVariable } = tlsPass
+  const keepalive = hasVariable ? renderWithoutReuse(model.options, hasVariable) : renderKeepalive(model)
+  const name = `upstream_balancer_${hashText(settingsText + JSON.stringify(keepalive))}`
+  return {
+    // nginx uses the upstream's name as the default TLS server name. Keep the name that the shared upstream would give.
+    body: withUpstream(body, tlsPass, name, [directive(`${prefix}_name`, 'upstream_balancer')]),
+    http: [block('upstream', [name], [...renderLuaBalancer(), ...keepalive])],
+  }
+}
+
+/**
+ * Without Lua, the backend and its canaries (`alternatives`) each get a second upstream, `tls~NAME`, which never reuses
+ * connections. The TLS server name, which defaults to the upstream's name, is set back to plain `NAME`.
+ */
+function withStaticUpstreams(
+  body: readonly ConfigNode[],
+  tlsPass: TlsPass,
+  backendName: string,
+  { model, backends }: RenderModel,
+): PooledLocation {
+  const { prefix, hasVariable } = tlsPass
+  const withoutReuse = renderWithoutReuse(model.options, hasVariable)
+  const names = [backendName, ...(backends.get(backendName)?.alternatives ?? [])]
+  return {
+    body: withUpstream(body, tlsPass, 'tls~$proxy_upstream_name', [
+      directive(`${prefix}_name`, '$proxy_upstream_name'),
+      directive(`${prefix}_session_reuse`, 'off'),
+    ]),
+    http: names
+      .flatMap((name) => backends.get(name) ?? [])
+      .map((backend) => renderBackendUpstream({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
+  }
+}
+
+/** Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets. */
+function withUpstream(
+  body: readonly ConfigNode[],
+  { pass, scheme, tlsDirectives }: TlsPass,
+  upstream: string,
+  defaults: readonly Directive[],
+): readonly ConfigNode[] {
+  return [
     ...body.map((node) => (node === pass ? directive(pass.name, `${scheme}://${upstream}`) : node)),
     ...defaults.filter((node) => !tlsDirectives.some(({ name }) => name === node.name)),
   ]
-  const tlsSettingsText = JSON.stringify([scheme, tlsDirectives])
-  // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
-  const hasVariable = tlsSettingsText.includes('$')
-  const withoutReuse = renderWithoutReuse(model.options, hasVariable)
-  // Without Lua, the backend and its canaries (`alternatives`) each get a second upstream, `tls~NAME`, which never
-  // reuses connections. The TLS server name, which defaults to the upstream's name, is set back to plain `NAME`.
-  if (!hasLua(model.options)) {
-    const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
-    return {
-      body: passTo('tls~$proxy_upstream_name', [
-        directive(`${prefix}_name`, '$proxy_upstream_name'),
-        directive(`${prefix}_session_reuse`, 'off'),
-      ]),
-      http: names
-        .flatMap((name) => backends.get(name) ?? [])
-        .map((backend) => renderBackendUpstream({ ...backend, name: `tls~${backend.name}` }, withoutReuse)),
-    }
-  }
-  const keepalive = hasVariable ? withoutReuse : renderKeepalive(model)
-  const name = `upstream_balancer_${hashText(tlsSettingsText + JSON.stringify(keepalive))}`
-  return {
-    // nginx uses the upstream's name as the default TLS server name. Keep the name that the shared upstream would give.
-    body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
-    http: [block('upstream', [name], [...renderLuaBalancer(), ...keepalive])],
-  }
 }
 
 /** Returns the directives of the enclosing snippets, of the server's backend TLS settings, and of the location. */

@@ -121,8 +121,8 @@ function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
   const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
   // nginx's `$proxy_add_x_forwarded_for` is not usable: it appends the address that the realip module has substituted,
-  // not that of the TCP peer. `anyPassthroughHidesClient` means that SSL passthrough relays connections through nginx's own stream
-  // server, which hides the peer. `$kubewire_realip_remote_addr` then has the address of the real peer.
+  // not that of the TCP peer. `anyPassthroughHidesClient` means that SSL passthrough relays connections through nginx's
+  // own stream server, which hides the peer. `$kubewire_realip_remote_addr` then has the address of the real peer.
   const peer = anyPassthroughHidesClient(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')

@@ -23,19 +23,15 @@ import {
 } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { luaRoutingHook } from '../../read/annotations/lua-directives.ts'
-import {
-  aliasPatterns,
-  createOverlapTest,
-  ingressHostPattern,
-  toServerNameRegex,
-} from '../../read/claims/name-pattern.ts'
+import { aliasPatterns, toServerNameRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
-import { catchAllHost, type Server, type ServerNamePattern } from '../../read/model/server.ts'
+import { catchAllHost, type ServerNamePattern } from '../../read/model/server.ts'
 import type { RouterServers } from '../nginx-conf/http.ts'
 import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
 import type { RenderedServer, RenderModel } from '../nginx-conf/render-model.ts'
 import { withLocationRealIp } from '../nginx-conf/second-try.ts'
+import { planHosts } from './choose-routed-hosts.ts'
 import { renderSharedRouter, withHeaderDefaultsRestored } from './gateway-headers.ts'
 import {
   hasCatchAllIngress,
@@ -45,19 +41,12 @@ import {
 } from './gateway-servers.ts'
 import { isGatewaySettingsClass } from './gateway-settings-class.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
-import {
-  createNeedsListing,
-  namesOfHosts,
-  namesWithoutServer,
-  selectListedNames,
-  serverBlockPatterns,
-} from './listed-names.ts'
+import { createNeedsListing, namesOfHosts, namesWithoutServer, selectListedNames } from './listed-names.ts'
 import { type HostPlan, whyNoRouter, wwwRedirectsNeedBlocks } from './plan-hosts.ts'
 import { placeholderServerName, renderRouterParts, renderRouterServer } from './router-server.ts'
 import { buildRoutingTable, type RoutingContext } from './routing.ts'
 import { servingNameMap, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
-import { acmeSolverPaths } from './solver-paths.ts'
 import { challengesOf, withChallengeLocations } from './solver-routes.ts'
 import type { RouteTable } from './table.ts'
 
@@ -147,7 +136,8 @@ function renderFullRouting(routing: RoutingContext, hosts: readonly HostPlan[]):
     return withRouterHttp(withGatewayPortSharing(tree, model, classes), gatewayHttp)
   }
   const { routingTable, usedSettingsClasses } = buildRoutingTable(routedServers, redirectRoutes, routing)
-  // Adds the classes of nginx's own paths, such as the health check, so `usedSettingsClasses` is never empty when there is a router.
+  // Adds the classes of nginx's own paths, such as the health check, so `usedSettingsClasses` is never empty when there
+  // is a router.
   const builtIn = renderRouterParts(render).builtInPaths.map(
     ({ settingsClass }) => [settingsClass.name, settingsClass] as const,
   )
@@ -260,41 +250,6 @@ function renderGatewayRouting(routing: RoutingContext, hosts: readonly HostPlan[
 function renderWithoutRouter({ render }: RoutingContext): RenderedParts {
   const tree = renderTree(render)
   return { renderWithClasses: () => tree, routingTable: {}, usedSettingsClasses: new Map() }
-}
-
-/** Decides for each server whether it is `routedServers`, or is `static` and keeps its server block. */
-function planHosts({ render: { model }, inspectServer }: RoutingContext): readonly HostPlan[] {
-  const noRouterReason = whyNoRouter(model)
-  // Even if Ingress hosts cannot be routed in general, the hosts of some ACME solvers must be.
-  const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
-  return model.servers.map((server): HostPlan => {
-    const globalReason = solvers.has(server) ? undefined : noRouterReason
-    const reason = globalReason ?? inspectServer(server).whyServerBlock
-    return reason === undefined ? { host: server.host, kind: 'routed' } : { host: server.host, kind: 'static', reason }
-  })
-}
-
-/**
- * Returns the servers that have only ACME challenge paths and whose other paths belong to a Gateway API route. They
- * must be routed, because a server block would take all paths of the host.
- */
-function solversOnRouteHosts(model: Model): readonly Server[] {
-  if (whyNoGateways(model) !== undefined) return []
-  const names = namesWithoutServer(model)
-  const isRouteHost = createOverlapTest(names)
-  // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
-  const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
-  // Skip a host that a wildcard Ingress host (pattern `one-label`, such as `*.example.org`) covers. Its other paths
-  // belong to that Ingress, which takes precedence over a route.
-  const isUnderWildcardHost = createOverlapTest(
-    serverBlockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
-  )
-  return model.servers.filter((server) => {
-    if (acmeSolverPaths(server) === undefined) return false
-    const name = ingressHostPattern(server.host)
-    const hasRoute = hasHostlessRoute || isRouteHost(name)
-    return hasRoute && !isUnderWildcardHost(name)
-  })
 }
 
 /** Appends `extraNodes`, and the directives that the router needs, to the `http` block. */
