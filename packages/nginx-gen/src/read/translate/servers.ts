@@ -2,27 +2,26 @@
 // given oldest first: if several have the same host, path and path type, the oldest wins.
 //
 // `features` has an Ingress's parsed annotations by family (group of related annotations), and `featureOf` reads one
-// family. `denialReason` is the reason why a location must answer 503, such as a missing auth Secret.
+// family.
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
 import { type AffinitySettings, affinity } from '../annotations/affinity.ts'
 import { serverAnnotations } from '../annotations/server.ts'
-import { sslRedirect, withoutSslRedirect } from '../annotations/ssl-redirect.ts'
 import { wwwRedirect } from '../annotations/www-redirect.ts'
 import { aliasPatterns } from '../claims/name-pattern.ts'
 import { featureOf } from '../model/annotation.ts'
-import { defaultBackendName } from '../model/backend.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
-import { ingressBackendName, type LocationDraft, portText } from './rule-parts.ts'
+import { assignCatchAllBackend, defaultRootLocation } from './root-location.ts'
+import { ingressBackendName, type LocationDraft } from './rule-parts.ts'
 
 /**
  * Builds the servers by host, as mutable drafts. The catch-all server (`_`) receives the requests that match no host.
  *
- * @param builtIn - a nameless stand-in for an Ingress, which supplies the settings of the catch-all server's default
- * `/` location
+ * @param placeholderIngress - a nameless stand-in for an Ingress, which supplies the settings of the catch-all server's
+ * default `/` location
  */
 export function buildServers(
   ingresses: readonly ParsedIngress[],
@@ -56,71 +55,6 @@ function ingressesByHost(nonCanaries: readonly ParsedIngress[]): ReadonlyMap<str
     }
   }
   return byHost
-}
-
-/** Gives the catch-all server's `/` to the oldest Ingress that has a default backend and no rules. */
-function assignCatchAllBackend(nonCanaries: readonly ParsedIngress[], servers: ReadonlyMap<string, ServerDraft>): void {
-  const catchAll = servers.get(catchAllHost)
-  if (catchAll === undefined) return
-  for (const parsed of nonCanaries) {
-    if (parsed.hosts.length > 0) continue
-    // `isDefaultBackend` marks the automatic `/` location. It is false once an Ingress has taken that location.
-    const root = catchAll.locations[0]
-    const ownDefaultBackend = ingressBackendName(parsed, parsed.ingress.spec?.defaultBackend)
-    if (root?.isDefaultBackend && ownDefaultBackend !== undefined)
-      catchAll.locations[0] = catchAllRootLocation(parsed, root, ownDefaultBackend)
-  }
-}
-
-/** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
-function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
-  // These two families keep the values of the built-in location, for the reason under COMPAT below.
-  const { redirect, rewrite } = root.features
-  const { defaultBackend } = parsed.ingress.spec ?? {}
-  return {
-    ...root,
-    backend,
-    isDefaultBackend: false,
-    ingress: parsed.ref,
-    field: 'spec.defaultBackend',
-    serviceName: defaultBackend?.service?.name ?? '',
-    servicePort: portText(defaultBackend),
-    denialReason: parsed.denialReason,
-    // COMPAT: the Ingress's rewrites and redirects, including that to HTTPS, do not apply here (controller.go
-    // createServers).
-    features: {
-      ...parsed.features,
-      redirect,
-      rewrite,
-      [sslRedirect.name]: withoutSslRedirect(featureOf(parsed.features, sslRedirect)),
-    },
-  }
-}
-
-/**
- * Returns the `/` location that a server has unless a rule defines one. `backend` names the Ingress's
- * `spec.defaultBackend`. If it is absent or not in `backends`, the controller's global default backend is used.
- */
-function defaultRootLocation(
-  parsed: ParsedIngress,
-  backend: string | undefined,
-  backends: ReadonlyMap<string, BackendDraft>,
-): LocationDraft {
-  const backendExists = backend !== undefined && backends.has(backend)
-  const defaultBackend = backendExists ? parsed.ingress.spec?.defaultBackend : undefined
-  return {
-    path: '/',
-    pathType: 'Prefix',
-    backend: backendExists ? backend : defaultBackendName,
-    serviceName: defaultBackend?.service?.name ?? '',
-    servicePort: portText(defaultBackend),
-    // Only `placeholderIngress`, the stand-in that `buildServers` uses for the catch-all server, has no name.
-    ingress: parsed.name === '' ? undefined : parsed.ref,
-    field: defaultBackend === undefined ? 'spec.rules' : 'spec.defaultBackend',
-    isDefaultBackend: true,
-    denialReason: parsed.denialReason,
-    features: parsed.features,
-  }
 }
 
 function newServer(host: string, root: LocationDraft, ingresses: readonly ParsedIngress[]): ServerDraft {
@@ -206,7 +140,7 @@ function addLocation(server: ServerDraft, location: LocationDraft, problems: Pro
     return true
   }
   const existing = server.locations[position] as LocationDraft
-  // A rule for `/` replaces the server's default `/` location.
+  // `isDefaultBackend` marks the `/` location that the server started with. A rule for `/` replaces it.
   if (existing.isDefaultBackend) {
     server.locations[position] = location
     return true

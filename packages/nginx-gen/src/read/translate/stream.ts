@@ -77,8 +77,17 @@ function readEntry(
 }
 
 /**
- * Adds the endpoints to an entry. If its Service is unusable, returns a message. In a running controller it then also
- * returns the entry, without endpoints, because closing the port would end every UDP session.
+ * Adds the endpoints to an entry, or returns a message if its Service is unusable. Offline tools and a running
+ * controller differ:
+ *
+ * | The Service                          | Offline tools        | Running controller      |
+ * | ------------------------------------ | -------------------- | ----------------------- |
+ * | is missing, or lacks the port        | message, port closed | message, port kept open |
+ * | is an ExternalName without endpoints | message, port closed | message, port kept open |
+ * | is another type without endpoints    | message, port closed | port kept open          |
+ *
+ * A running controller keeps the port open because closing it would end every UDP session. It does not report the last
+ * case, because Pods come and go.
  */
 function resolveEndpoints(entry: StreamService, context: ReadContext, slicesOf: EndpointSliceLookup): EntryResult {
   const { protocol, servicePort, service: ref } = entry
@@ -97,8 +106,6 @@ function resolveEndpoints(entry: StreamService, context: ReadContext, slicesOf: 
   if (matchingPort === undefined) return unusable(`has no ${protocol} port ${quoteFound(servicePort)}`)
   const backend = buildStreamBackend(service, matchingPort, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
-  // Offline tools report any Service without endpoints. A running controller, in which Pods come and go, reports only
-  // an ExternalName Service, which does not depend on Pods.
   const needsEndpoints = runningController === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
   const withEndpoints = { ...entry, endpoints: backend.endpoints }

@@ -1,48 +1,20 @@
-// Reads TLS Secrets and chooses the certificate for each host. Used when servers and Gateway listeners are built. A
-// host whose Secret is unusable gets the controller's default certificate (`--default-ssl-certificate`).
+// Chooses the certificate for each host of the Ingresses, and collects the results in the TLS model. A host whose
+// Secret is unusable gets the controller's default certificate (`--default-ssl-certificate`).
 // Source: ingress-nginx 1.15 controller.go createServers (SSL part) and extractTLSSecretName.
 
-import { compareText, type ObjectRef, type Problem, refOf, type Secret } from '@kubewire/kube-model'
-import { decodeBase64 } from '../../language/encoding/base64.ts'
-import { coversHost, keyMatches, matchesSubjectAltName, readCertificate } from '../../language/encoding/certificate.ts'
-import { hashText } from '../../language/encoding/hash.ts'
-import type { KeyMatcher } from '../../language/encoding/key-matcher.ts'
+import { compareText, type Problem, refOf } from '@kubewire/kube-model'
+import { coversHost, matchesSubjectAltName } from '../../language/encoding/certificate.ts'
 import { memoizeByIdentity } from '../model/once-per-object.ts'
 import type { Server, WwwRedirect } from '../model/server.ts'
 import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
-import type { ParsedIngress, ReadContext } from './drafts.ts'
+import type { CertificateStore } from './certificate-store.ts'
+import type { ParsedIngress } from './drafts.ts'
 
-/** The certificate in a Secret, or a message that says why the Secret is unusable. */
-export type CertificateOrError = Certificate | string
+export { type CertificateOrError, createCertificateStore, readTlsSecret } from './certificate-store.ts' // MOVED
 
 /** The certificate of a host: its own, the default certificate, or `undefined` if the host has no TLS settings. */
 export type HostCertificate = Certificate | typeof defaultCertificateId | undefined
-
-/** Looks up certificates by Secret. Each Secret is parsed only once. */
-export interface CertificateStore {
-  read(namespace: string, name: string): CertificateOrError
-  has(namespace: string, name: string): boolean
-}
-
-/** Creates a store that parses Secrets on demand, so that unreferenced ones are never read. */
-export function createCertificateStore(context: ReadContext): CertificateStore {
-  return {
-    has: (namespace, name) => context.snapshot.secrets.get(name, namespace) !== undefined,
-    read: (namespace, name) => {
-      const secret = context.snapshot.secrets.get(name, namespace)
-      return secret === undefined ? 'the Secret does not exist' : readTlsSecret(secret, context.options)
-    },
-  }
-}
-
-/**
- * Parses the certificate and key in a Secret, and checks that they belong together. `options.keyMatches` replaces the
- * built-in check.
- */
-export function readTlsSecret(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): CertificateOrError {
-  return cachedSecretParser(options.keyMatches ?? keyMatches)(secret)
-}
 
 /**
  * Returns the certificate for `host` from the first of `ingresses` that has a `tls` section, or `defaultCertificateId`
@@ -60,7 +32,7 @@ export function selectCertificate(
   const secretName = findSecretName(host, parsed, store)
   if (secretName === undefined || secretName === '') return defaultCertificateId
   const candidate = store.read(parsed.namespace, secretName)
-  // A certificate's `facts` are its parsed fields, such as its DNS names.
+  // `candidate` is an error message, or a certificate whose `facts` are its parsed fields, such as its DNS names.
   if (typeof candidate !== 'string' && coversHost(candidate.facts, host)) return candidate
   const reason = typeof candidate === 'string' ? candidate : `it does not cover ${host}`
   const missing = { kind: 'Secret', namespace: parsed.namespace, name: secretName }
@@ -142,26 +114,6 @@ const secretNamesByHost = memoizeByIdentity(
     return byHost
   },
 )
-
-/**
- * Returns a cached `parseTlsSecret`. `memoizeByIdentity` memoizes by the identity of its argument, so there is one cache for
- * each function that checks keys, and in it one result for each Secret object.
- */
-const cachedSecretParser = memoizeByIdentity((matches: KeyMatcher) =>
-  memoizeByIdentity((secret: Secret) => parseTlsSecret(secret, matches)),
-)
-
-function parseTlsSecret(secret: Secret, matches: KeyMatcher): CertificateOrError {
-  const certificate = decodeBase64(secret.data?.['tls.crt'])
-  const key = decodeBase64(secret.data?.['tls.key'])
-  if (certificate === undefined || key === undefined) return 'the Secret has no tls.crt and tls.key'
-  const info = readCertificate(certificate)
-  if (info === undefined) return 'tls.crt is not a valid certificate'
-  if (!matches(certificate, key)) return 'tls.key does not belong to tls.crt'
-  const { namespace = 'default', name = '' } = secret.metadata ?? {}
-  const ref: ObjectRef = { kind: 'Secret', namespace, name }
-  return { id: hashText(`${namespace}/${name}\0${certificate}\0${key}`), secret: ref, certificate, key, facts: info }
-}
 
 function certificateProblem(parsed: ParsedIngress, host: string, secretName: string, reason: string): Problem {
   return {
