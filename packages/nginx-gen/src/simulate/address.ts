@@ -8,7 +8,9 @@ export function parseAddressRange(text: string): Cidr | undefined {
   return address === undefined ? parseCidr(text) : cidrOf(address, familyBits(address.family))
 }
 
-/** Reports whether `address` matches `text`, which is an address, a CIDR or `all`. Invalid text matches nothing. */
+/**
+ * Reports whether `address` matches `rangeText`, which is an address, a CIDR or `all`. Invalid text matches nothing.
+ */
 export function rangeContains(rangeText: string, address: string): boolean {
   if (rangeText === 'all') return true
   const range = parseAddressRange(rangeText)

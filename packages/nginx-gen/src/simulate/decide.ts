@@ -6,15 +6,16 @@
 // `other`. The tags on its steps (`fact`) say why. `by` in the result names what decided the request.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
-import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
 import type { Location } from '../read/model/location.ts'
 import type { Model } from '../read/model/model.ts'
-import { memoizeByIdentity } from '../read/model/once-per-object.ts'
-import { catchAllHost, type Server } from '../read/model/server.ts'
+import type { Server } from '../read/model/server.ts'
 import { backendsByName, type ServingBackend, servingBackends } from './canary.ts'
+import { findServerForHost, findTracedLocation } from './find-server.ts'
 import { normalizeHostHeader, type SimulatedRequest } from './request.ts'
 import type { Trace, TraceStep } from './trace.ts'
+
+export { findServerForHost } from './find-server.ts' // MOVED
 
 /** The classified outcome of a request. */
 export type DecisionOutcome =
@@ -113,28 +114,70 @@ export function isBuiltInBackend({ name, service }: Backend): boolean {
   return name === defaultBackendName && service === undefined
 }
 
-/** Determines the outcome. The first check that applies decides. */
+/**
+ * Determines the outcome. The checks roughly follow the request through nginx, from the connection to the response, and
+ * the first that applies decides.
+ */
 function classifyOutcome(
   request: SimulatedRequest,
   trace: Trace,
-  { status, receivingBackends, server, location }: DecisionDetails,
+  details: DecisionDetails,
   problems: readonly Problem[],
 ): DecisionOutcome {
-  const { outcome } = trace
-  const url = outcome.kind === 'answer' ? outcome.location : undefined
-  const clientAuth = server?.clientAuth
-  if (outcome.kind === 'refused') return { kind: 'denied', by: 'listener' }
+  return (
+    classifyConnection(trace, details, problems) ??
+    classifyRouting(trace, details, problems) ??
+    classifyAccess(trace) ??
+    classifyResponse(request, trace, details)
+  )
+}
+
+/** Returns the outcome if the listener or the host's TLS settings decide it. */
+function classifyConnection(
+  trace: Trace,
+  { server }: DecisionDetails,
+  problems: readonly Problem[],
+): DecisionOutcome | undefined {
+  if (trace.outcome.kind === 'refused') return { kind: 'denied', by: 'listener' }
   if (hasTag(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
-  // `denied`, here and on a location, marks settings that cannot be applied, so that requests are denied instead.
-  if (clientAuth?.kind === 'denied') return denialFromProblems(problems, server?.locations ?? [])
+  // `denied` marks client certificate settings that cannot be applied, so that requests are denied instead.
+  if (server?.clientAuth?.kind === 'denied') return denialFromProblems(problems, server.locations)
+  return undefined
+}
+
+/** Returns the outcome if the location is uncertain, has settings that cannot be applied, or has no endpoints. */
+function classifyRouting(
+  trace: Trace,
+  { location }: DecisionDetails,
+  problems: readonly Problem[],
+): DecisionOutcome | undefined {
   if (hasTag(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
   // A denied location may still redirect, for example to HTTPS, before it would answer 503.
-  if (location?.denied !== undefined && url === undefined) return denialFromProblems(problems, [location])
+  if (location?.denied !== undefined && redirectUrlOf(trace) === undefined)
+    return denialFromProblems(problems, [location])
   if (hasTag(trace, 'no-endpoints')) return { kind: 'no-endpoints' }
+  return undefined
+}
+
+/** Returns the outcome if nginx's access phase decides it. */
+function classifyAccess(trace: Trace): DecisionOutcome | undefined {
   if (hasTag(trace, 'address-denied')) return { kind: 'denied', by: 'address' }
   if (hasTag(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
   if (hasTag(trace, 'needs-subrequest')) return { kind: 'needs-credentials', by: 'subrequest' }
+  return undefined
+}
+
+/** Classifies any other request by its response, or by the backend that it goes to. */
+function classifyResponse(
+  request: SimulatedRequest,
+  trace: Trace,
+  { status, receivingBackends, server, location }: DecisionDetails,
+): DecisionOutcome {
+  const { outcome } = trace
+  const url = redirectUrlOf(trace)
   if (url !== undefined) return { kind: 'redirected', url }
+  // `classifyConnection` has already dealt with `denied`.
+  const clientAuth = server?.clientAuth?.kind === 'denied' ? undefined : server?.clientAuth
   // The simulated client has no certificate. That counts as missing credentials if the server requires one, or checks
   // its common name (`matchCn`), although the trace then shows only a `return 403`.
   const verifiesCertificate = request.scheme === 'https' && clientAuth?.verifyClient === 'on'
@@ -147,8 +190,12 @@ function classifyOutcome(
   return receivingBackends.length > 0 ? { kind: 'proxied', isPassthrough: false } : { kind: 'unknown', by: 'upstream' }
 }
 
-function hasTag({ steps }: Trace, fact: TraceStep['fact']): boolean {
-  return steps.some((step) => step.fact === fact)
+function redirectUrlOf({ outcome }: Trace): string | undefined {
+  return outcome.kind === 'answer' ? outcome.location : undefined
+}
+
+function hasTag({ steps }: Trace, tag: TraceStep['fact']): boolean {
+  return steps.some((step) => step.fact === tag)
 }
 
 /** Explains a denial by the problems of the locations' Ingresses, or else by those of a ConfigMap. */
@@ -161,39 +208,4 @@ function denialFromProblems(problems: readonly Problem[], locations: readonly Lo
     by: 'problem',
     problems: ofIngress.length > 0 ? ofIngress : denying.filter(({ object }) => object.kind === 'ConfigMap'),
   }
-}
-
-/** The lookup tables of `findServerForHost`, cached per model. `aliasMatchers` serves aliases with wildcards or regexes. */
-const serverIndex = memoizeByIdentity(({ servers, wwwRedirects }: Model) => ({
-  byName: new Map(servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server]))),
-  aliasMatchers: servers.flatMap((server) =>
-    server.aliases.flatMap(aliasPatterns).map((pattern) => ({ pattern, server })),
-  ),
-  wwwRedirectHosts: new Set(wwwRedirects.map(({ from }) => from)),
-}))
-
-/** Returns the model's server for a host, or `undefined` for a host that only has a www redirect. */
-export function findServerForHost(model: Model, host: string): Server | undefined {
-  const { byName, aliasMatchers, wwwRedirectHosts } = serverIndex(model)
-  if (wwwRedirectHosts.has(host)) return undefined
-  return (
-    byName.get(host) ??
-    byName.get(host.replace(/^[^.]+/, '*')) ??
-    aliasMatchers.find(({ pattern }) => matchesHost(pattern, host))?.server ??
-    byName.get(catchAllHost)
-  )
-}
-
-/**
- * Finds the model's location by the nginx variables that name the request's Ingress and path. If no path matches, it
- * returns the first location of that Ingress.
- */
-function findTracedLocation(server: Server | undefined, { variables }: Trace): Location | undefined {
-  const ofIngress = server?.locations.filter(
-    ({ route: { ingress } }) =>
-      ingress !== undefined &&
-      ingress.name === variables['ingress_name'] &&
-      ingress.namespace === variables['namespace'],
-  )
-  return ofIngress?.find(({ route }) => route.rulePath === variables['location_path']) ?? ofIngress?.[0]
 }

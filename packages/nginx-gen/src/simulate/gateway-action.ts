@@ -1,7 +1,8 @@
 // Predicts, without running nginx, what the filters of a Gateway API rule (its "action") do to a request. In nginx, Lua
 // applies the filters; this file mirrors lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
 //
-// The simulator calls `applyFiltersBeforeProxy`, evaluates the location's nginx directives, and then calls `applyFiltersToTrace`.
+// The simulator calls `applyFiltersBeforeProxy`, evaluates the location's nginx directives, and then calls
+// `applyFiltersToTrace`.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
 import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
@@ -26,8 +27,31 @@ export function applyFiltersBeforeProxy(
   port: number,
   state: RequestState,
 ): LuaEffect | undefined {
-  const { request, values } = state
-  const { status, redirect, cors, path } = action
+  const earlyResponse = responseBeforeRedirect(action, state)
+  if (earlyResponse !== undefined) return earlyResponse
+  const { redirect, path } = action
+  const requestTarget = rewriteRequestTarget(path, prefix, state)
+  if (redirect !== undefined) {
+    const { statusCode = 302 } = redirect
+    return {
+      kind: 'answer',
+      // `redirectsLate` means that the redirect is sent only after the request has passed the access checks.
+      followsAccess: action.redirectsLate ?? false,
+      status: statusCode,
+      location: `${redirectOrigin(redirect, port, state)}${requestTarget}`,
+      what: 'the RequestRedirect filter answers',
+    }
+  }
+  // `$gateway_target` is the path and query that `proxy_pass` sends to the backend.
+  if (path !== undefined) state.values.set('gateway_target', requestTarget)
+  setHeaderVariables(action, state)
+  return undefined
+}
+
+/** Returns the response to a request that the rule rejects, or to a CORS preflight. */
+function responseBeforeRedirect(action: ActionEntry, state: RequestState): LuaEffect | undefined {
+  const { request } = state
+  const { status, cors } = action
   if (status !== undefined) return { kind: 'answer', status, what: 'the rule cannot be served' }
   // A rule for ACME HTTP-01 challenges (`isChallenge`) bypasses the access rules, so it accepts only a GET or HEAD with
   // no query and an already normalized path. `state.uri` is the normalized path.
@@ -43,25 +67,14 @@ export function applyFiltersBeforeProxy(
     return { kind: 'answer', status: 400, what: 'the ExternalAuth filter takes no path with a dot segment' }
   if (cors !== undefined && isPreflight(request))
     return { kind: 'answer', status: 204, what: 'the CORS filter answers the preflight' }
-  const target = rewriteRequestTarget(path, prefix, state)
-  if (redirect !== undefined) {
-    const { statusCode = 302 } = redirect
-    return {
-      kind: 'answer',
-      // `redirectsLate` means that the redirect is sent only after the request has passed the access checks.
-      followsAccess: action.redirectsLate ?? false,
-      status: statusCode,
-      location: `${redirectOrigin(redirect, port, state)}${target}`,
-      what: 'the RequestRedirect filter answers',
-    }
-  }
-  // `$gateway_target` is the path and query that `proxy_pass` sends to the backend.
-  if (path !== undefined) values.set('gateway_target', target)
-  // A header that nginx sets itself is changed through a variable. `applyFiltersToTrace` applies the other changes.
+  return undefined
+}
+
+/** Changes the headers that nginx sets itself, each through its variable. `applyFiltersToTrace` changes the others. */
+function setHeaderVariables(action: ActionEntry, state: RequestState): void {
   for (const change of requestHeaderChanges(action))
     if (change.variable !== undefined)
-      values.set(change.variable, changedHeaderValue(variableValue(change.variable, state), change))
-  return undefined
+      state.values.set(change.variable, changedHeaderValue(variableValue(change.variable, state), change))
 }
 
 /** Returns `scheme://host[:port]` of a redirect. A filter that sets the scheme also resets the port to its default. */
@@ -111,15 +124,15 @@ function applyHeaderChanges(
  * the headers that would be copied from its response are removed. The removals are inserted at index `changesBefore`,
  * which is the number of changes from filters that precede ExternalAuth.
  */
-function requestHeaderChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
+function requestHeaderChanges({ auth, request: changes = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(
     (name) => ({ action: 'remove', name, variable: auth?.variables[name] }) as const,
   )
-  return request.toSpliced(auth?.changesBefore ?? 0, 0, ...cleared)
+  return changes.toSpliced(auth?.changesBefore ?? 0, 0, ...cleared)
 }
 
-function changedHeaderValue(old: string | undefined, { action, name, value = '' }: HeaderChange): string {
-  if (action !== 'add' || !old) return value
+function changedHeaderValue(old: string | undefined, { action: operation, name, value = '' }: HeaderChange): string {
+  if (operation !== 'add' || !old) return value
   const separator = /^cookie$/i.test(name) ? '; ' : ','
   return `${old}${separator}${value}`
 }

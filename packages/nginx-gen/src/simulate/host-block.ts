@@ -1,7 +1,7 @@
 // Helps to explain a simulated request, whose record is a `Trace`. With dynamic routing, hosts are entries of a Lua
-// routing table and share one generic `server` block, which shows no host, path, Ingress or settings. `equivalentServerBlock`
-// therefore renders the `server` block that a host would have without that table; no request is simulated in it.
-// `effectiveArgument` looks up a directive that applied to the request.
+// routing table and share one generic `server` block, which shows no host, path, Ingress or settings.
+// `equivalentServerBlock` therefore renders the `server` block that a host would have without that table; no request is
+// simulated in it. `effectiveArgument` looks up a directive that applied to the request.
 
 import { mayHoistDefaultsToHttp } from '../generate/nginx-conf/inherit.ts'
 import { defaultConfigPaths } from '../generate/nginx-conf/paths.ts'
@@ -19,8 +19,8 @@ import type { Trace } from './trace.ts'
 
 /**
  * Returns the data for the server blocks of a model, cached per model. `httpDefaults` has the default directives of
- * locations that are written once in the `http` block, which is done only if `mayHoistDefaultsToHttp` finds it safe. `blockFor`
- * renders a host, or a `from-to-www-redirect` redirect, which is recognized by its field `from`.
+ * locations that are written once in the `http` block, which is done only if `mayHoistDefaultsToHttp` finds it safe.
+ * `blockFor` renders a host, or a `from-to-www-redirect` redirect, which is recognized by its field `from`.
  */
 const serverBlockRenderer = memoizeByIdentity((model: Model) => {
   const renderModel = buildRenderModel(

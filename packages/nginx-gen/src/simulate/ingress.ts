@@ -76,7 +76,10 @@ function replaceSharedServer(
 
 /**
  * Replaces the router's `location /` and its jump to a shared named location (`@class-…`) by the location of `server`
- * that matches the same URI. `routedUris` has the URI of each pass through the router, in order.
+ * that matches the same URI. `routedUris` has the URI of each pass through the router, in order. For example:
+ *
+ *   before: `location /`, the router's jump to `@class-…`, the later steps
+ *   after:  `location /api/`, the later steps
  */
 function replaceSharedLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
   const uris = [...routedUris]

@@ -1,6 +1,18 @@
 // The simulator predicts how an nginx configuration handles a request, without running nginx. It cannot execute Lua, so
 // its caller supplies a function that models the Lua blocks: a `LuaPort`. `kubewireLua` creates one for this project's
 // Lua code. It is a TypeScript copy of the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
+//
+// nginx.conf and the Lua code communicate through nginx variables. The main ones are:
+//
+//   $proxy_upstream_name   the backend that gets the request; Lua may replace it
+//   $substitute_backend    the backend of the `default-backend` annotation, for a backend without endpoints
+//   $substitute_for        the backend that it may replace
+//   $ssl_redirect          when to redirect to HTTPS
+//   $redirect_code, $redirect_port, $redirect_slash   the status, port and trailing slash of that redirect
+//   $pass_access_scheme    the scheme that the client used
+//   $best_http_host        the host that the client used, possibly with a port
+//   $route_host            the entry of the routing table that the router chose
+//   $route_data            the key of another entry, with further settings of the route
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
 import { earlyResponseVariables } from '../generate/routing/settings-class.ts'

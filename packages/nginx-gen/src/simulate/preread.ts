@@ -40,7 +40,7 @@ export function simulateSslPreread(nodes: readonly SourceNode[], request: FullRe
   return { kind: 'passed', node, target: finalTarget.startsWith('$') ? 'the backend' : finalTarget }
 }
 
-/** Returns the `proxy_pass` target of the first stream server that has a `listen` directive that `matchesListen` accepts. */
+/** Returns the `proxy_pass` target of the first stream server with a `listen` directive that matches. */
 function findProxyPassTarget(
   stream: readonly SourceNode[],
   matchesListen: (listen: SourceNode) => boolean,

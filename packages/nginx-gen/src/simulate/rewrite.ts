@@ -1,6 +1,6 @@
 // Simulates what nginx's rewrite module does to one request, without running nginx. The directives `set`, `if`,
-// `return`, `rewrite` and `break` run in the order in which they are written. `expandVariables` substitutes the request's
-// variables and regex captures in a directive's argument.
+// `return`, `rewrite` and `break` run in the order in which they are written. `expandVariables` substitutes the
+// request's variables and regex captures in a directive's argument.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'

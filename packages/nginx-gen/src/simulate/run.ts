@@ -5,6 +5,15 @@
 // The result is a trace. Each of its steps has a description (`what`), and may have a machine-readable tag (`fact`). In
 // its outcome, `answer` is a response from nginx itself, and `refused` is a connection or handshake that fails.
 // `proxy` is a request that goes to a backend.
+//
+// The functions follow the request in this order:
+//
+//   simulateSource       SSL passthrough
+//   simulateHttp         selection of the server
+//   runServer            the server's rewrite directives
+//   runLocations         selection of the location and its rewrite directives, again whenever the URI changes
+//   runRemainingPhases   the Lua rewrite hook, the access checks and the content handler
+//   applyErrorPages      `error_page`, which may enter another location
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
@@ -195,9 +204,9 @@ function runLocations(run: SimulationRun): RequestOutcome {
   return { kind: 'answer', status: 500 }
 }
 
-function enterLocation(run: SimulationRun, path: readonly SourceNode[]): void {
-  run.location = path
-  run.levels = [run.http, run.server.children, ...path.map((node) => node.children)]
+function enterLocation(run: SimulationRun, blocks: readonly SourceNode[]): void {
+  run.location = blocks
+  run.levels = [run.http, run.server.children, ...blocks.map((node) => node.children)]
 }
 
 /**
@@ -216,15 +225,26 @@ function runRemainingPhases(run: SimulationRun, location: SourceNode | undefined
     if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationHeader(effect.location) }
     if (effect.kind === 'enter') return enterNamedLocation(run, effect.location)
   }
-  const access = checkAccess(levels, state)
-  // `access.tag` is the tag of the check that decides the request. Only steps with that tag get a `fact`.
-  for (const { node, description, result, tag } of access.checks)
-    steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
-  if (access.status !== undefined) return { kind: 'answer', status: access.status }
+  const denialStatus = runAccessPhase(run)
+  if (denialStatus !== undefined) return { kind: 'answer', status: denialStatus }
   if (deferredResponse !== undefined) {
     steps.push({ phase: 'access', node: script, what: deferredResponse.what })
     return { kind: 'answer', status: deferredResponse.status, ...locationHeader(deferredResponse.location) }
   }
+  return runContentHandler(run, location)
+}
+
+/** Runs and records the access checks. Returns the status of a denial, or `undefined` if the request continues. */
+function runAccessPhase({ state, steps, levels }: SimulationRun): number | undefined {
+  const access = checkAccess(levels, state)
+  // `access.tag` is the tag of the check that decides the request. Only steps with that tag get a `fact`.
+  for (const { node, description, result, tag } of access.checks)
+    steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
+  return access.status
+}
+
+/** Runs and records the handler that serves the request, such as `proxy_pass`. */
+function runContentHandler({ state, steps, levels }: SimulationRun, location: SourceNode | undefined): RequestOutcome {
   const locationPath = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = runContentPhase(levels, locationPath, state)
   steps.push({

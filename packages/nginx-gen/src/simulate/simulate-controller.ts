@@ -30,8 +30,8 @@ export interface ControllerSimulation {
 /**
  * Simulates a request, and classifies the outcome of each branch.
  *
- * @param gateway - the Gateway whose address the client connects to, as `namespace/name`; by default, an Ingress gets
- * the requests for its hosts, and otherwise the Gateway with the most specific hostname is chosen
+ * @param gatewayKey - the Gateway whose address the client connects to, as `namespace/name`; by default, an Ingress
+ * gets the requests for its hosts, and otherwise the Gateway with the most specific hostname is chosen
  * @param traceIngresses - replaces the simulation of Ingresses, for a caller that has its own nginx configuration
  */
 export function simulateController(

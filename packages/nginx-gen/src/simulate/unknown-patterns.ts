@@ -15,7 +15,7 @@ interface RegexUse {
 
 /**
  * Returns a trace step for each regex in a block that has no JavaScript equivalent, or that may backtrack too much on
- * `requestPath`, the request's path. The path is used for every regex, even for an `if` that tests another variable.
+ * `requestPath`. The path is used for every regex, even for an `if` that tests another variable.
  */
 export function unsupportedRegexSteps(block: SourceNode, requestPath: string): readonly TraceStep[] {
   return regexesInBlock(block)

@@ -7,7 +7,7 @@ import type { TraceStep } from './trace.ts'
 /** Matches the standard files that ship with nginx, which neither route nor deny requests. */
 const standardIncludeFiles = /(?:^|\/)(?:mime\.types|\w+gi_params|fastcgi\.conf)$/
 
-/** Returns a trace step for each `include` in the blocks that the request entered, except for the `standardIncludeFiles` files. */
+/** Returns a trace step for each `include` in the blocks that the request entered, except for standard files. */
 export function unreadIncludeSteps(levels: readonly (readonly SourceNode[])[]): readonly TraceStep[] {
   return levels
     .flatMap((level) => nodesNamed(level, 'include'))

@@ -1,5 +1,6 @@
 // Evaluates nginx variables for the simulator, which predicts how an nginx.conf handles a request without running
 // nginx. It covers built-in variables, those from `set` and regex captures, and those defined by `map` and `geo`.
+// Their values come from a `RequestState`, which every phase of the simulation reads and updates.
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
@@ -14,12 +15,14 @@ export interface RequestState {
   /** The parsed directives of the `http` block, which has the `map` and `geo` definitions. */
   readonly http: readonly SourceNode[]
   serverName: string
+  /** The current `$uri`: the normalized path, after any rewrites. */
   uri: string
   /**
    * Whether a rewrite has set the URI, even to the same value. The backend then gets the normalized URI instead of the
    * original target.
    */
   wasRewritten: boolean
+  /** The current `$args`: the query string, without `?`. */
   args: string
   /** The capture groups of the last regex that matched. */
   captures: ReadonlyMap<string, string>
